@@ -1,71 +1,74 @@
-//! Which lanes vote: decided by the leader, one change at a time.
+//! Decides which lanes are voters. The leader makes one membership change at a time.
 //!
-//! [`decide`] is pure: it looks at the group and names the next step, or none. Few voters keep a
-//! commit fast, enough of them survive a lane's death, and an odd number wastes none. A dead voter is
-//! replaced by promoting another lane before it is demoted.
+//! [`decide`] is a pure function that returns the next step, if any. The group needs few enough voters to
+//! keep commits fast and enough to survive the loss of a lane. The count is odd because an extra voter would
+//! add no fault tolerance. To replace a dead voter, another lane is promoted before the dead one is demoted.
 //!
-//! A lane that closed for the night is not dead: it keeps its vote, so that the lanes that open in
-//! the morning are the ones that can agree. Only where the loss of one voter more would stop the
-//! store does an open lane stand in for it.
+//! A lane that closed for the night is not considered dead. It remains a voter, so the lanes that open in the
+//! morning can form a quorum. An open lane replaces it only if losing one more voter would cost the quorum.
 //!
-//! A store grows from one voter to three in one joint step, never by way of two. While that step is
-//! under way the store needs the first voter and either of the new ones; with two voters it would
-//! need both. What no order of steps can change: until the step is committed, the first voter is the
-//! only one whose log is known to be whole, so losing it for good before then means a new epoch.
+//! A store grows from one voter to three in a single joint-consensus step, never through two. During that
+//! step a quorum consists of the first voter and either of the new ones, whereas two voters would both be
+//! required. One risk is unavoidable: until the step commits, only the first voter is known to have the
+//! complete log, so losing it permanently before then requires a new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::NodeId;
 
-/// Entries that a lane may lack and still count as caught up: what is on its way to it.
+/// The number of entries a lane may lag and still count as caught up. This allows for entries in flight.
 pub const CAUGHT_UP_ENTRIES_MAX: u64 = 256;
 
-/// How many voters a store of `lanes` lanes has.
-pub fn voters_wanted(lanes: usize) -> usize {
+/// Returns the target number of voters for a store with `lanes` lanes.
+pub fn target_voter_count(lanes: usize) -> usize {
     match lanes {
         0..=2 => 1,
-        3..=4 => planted::instead("too-few-voters", 1, 3),
+        3..=4 => failpoints::instead("too-few-voters", 1, 3),
         5..=14 => 5,
         _ => 7,
     }
 }
 
-/// What the leader knows of another lane.
+/// The leader's view of another lane's health.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Contact {
-    /// How long ago it was last heard from.
+pub struct PeerHealth {
+    /// Time since the lane last responded.
     pub silent_for: Duration,
-    /// For how long it has been caught up and heard from; `None` when it is not.
+    /// How long the lane has been caught up and responsive, or `None` if it currently is not.
     pub caught_up_for: Option<Duration>,
 }
 
 /// The group as its leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct View {
+pub struct GroupView {
     pub me: NodeId,
-    /// The voters; two sets while a change is under way.
+    /// The voters. There are two sets during a joint-consensus change.
     pub voters: Vec<BTreeSet<NodeId>>,
     pub learners: BTreeSet<NodeId>,
     /// Whether the latest membership is committed.
-    pub is_settled: bool,
-    /// Lanes that said they close.
+    pub is_committed: bool,
+    /// Lanes that announced a clean shutdown.
     pub closed: BTreeSet<NodeId>,
-    pub contacts: BTreeMap<NodeId, Contact>,
+    pub health: BTreeMap<NodeId, PeerHealth>,
 }
 
-/// One step.
+/// A single membership change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MembershipStep {
-    /// Ends a change of voters that was interrupted half-way: these are to vote.
+    /// Completes an interrupted joint-consensus change, leaving these nodes as the voters.
     Finish(BTreeSet<NodeId>),
     Promote(BTreeSet<NodeId>),
     Demote(BTreeSet<NodeId>),
 }
 
-/// The next step, if one is due.
-pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option<MembershipStep> {
-    if !view.is_settled {
+/// Returns the next membership change, if one is needed.
+pub fn decide(
+    view: &GroupView,
+    stable_for: Duration,
+    dead_after: Duration,
+) -> Option<MembershipStep> {
+    if !view.is_committed {
         return None;
     }
     let (voters, interrupted) = match view.voters.as_slice() {
@@ -74,12 +77,12 @@ pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option
         [.., goal] => (goal, true),
     };
     if interrupted {
-        let is_left = planted::is("joint-change-left-half-way");
+        let is_left = failpoints::is("joint-change-left-half-way");
         return (!is_left).then(|| MembershipStep::Finish(voters.clone()));
     }
-    let wanted = voters_wanted(voters.union(&view.learners).count());
+    let wanted = target_voter_count(voters.union(&view.learners).count());
     if voters.len() > wanted {
-        let demoted = least_useful(view, voters, dead_after, voters.len() - wanted);
+        let demoted = voters_to_demote(view, voters, dead_after, voters.len() - wanted);
         return (!demoted.is_empty()).then_some(MembershipStep::Demote(demoted));
     }
     let dead = voters
@@ -92,7 +95,7 @@ pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option
     let live = voters.len() - dead - away.count();
     let spare = live.saturating_sub(voters.len() / 2 + 1);
     let missing = match spare {
-        // One loss more would stop the store.
+        // Losing one more voter would cost the quorum.
         0 => wanted.saturating_sub(live),
         _ => wanted - (voters.len() - dead),
     };
@@ -102,18 +105,17 @@ pub fn decide(view: &View, stable_for: Duration, dead_after: Duration) -> Option
         .filter(|node| view.is_ready(**node, stable_for));
     let mut promoted: BTreeSet<NodeId> = ready.take(missing).copied().collect();
     let grown = voters.len() + promoted.len();
-    // An even number of voters survives no more deaths than one fewer. One that exceeds what is
-    // wanted only passes: the dead leave next.
+    // An even number of voters tolerates no more failures than the odd number below it. A count above the
+    // target is only temporary, because the dead voters are demoted next.
     if grown <= wanted && grown.is_multiple_of(2) {
         promoted.pop_last();
     }
     (!promoted.is_empty()).then_some(MembershipStep::Promote(promoted))
 }
 
-/// The voters to do without: the dead first, then the closed, then those that came last. Never the
-/// leader.
-fn least_useful(
-    view: &View,
+/// Picks the voters to demote: dead ones first, then closed ones, then the newest. Never picks the leader.
+fn voters_to_demote(
+    view: &GroupView,
     voters: &BTreeSet<NodeId>,
     dead_after: Duration,
     count: usize,
@@ -127,38 +129,38 @@ fn least_useful(
     others.into_iter().take(count).collect()
 }
 
-impl View {
+impl GroupView {
     fn is_silent(&self, node: NodeId, dead_after: Duration) -> bool {
-        let is_silent = |contact: &Contact| contact.silent_for >= dead_after;
-        node != self.me && self.contacts.get(&node).is_some_and(is_silent)
+        let is_silent = |contact: &PeerHealth| contact.silent_for >= dead_after;
+        node != self.me && self.health.get(&node).is_some_and(is_silent)
     }
 
     fn is_dead(&self, node: NodeId, dead_after: Duration) -> bool {
-        let is_closed = self.closed.contains(&node) && !planted::is("closed-taken-for-dead");
+        let is_closed = self.closed.contains(&node) && !failpoints::is("closed-treated-as-dead");
         !is_closed && self.is_silent(node, dead_after)
     }
 
-    /// Whether it has been closed for so long that it is not just being started again.
+    /// Whether the lane has been closed for too long to be merely restarting.
     fn is_away(&self, node: NodeId, dead_after: Duration) -> bool {
         self.closed.contains(&node) && self.is_silent(node, dead_after)
     }
 
     fn is_ready(&self, node: NodeId, stable_for: Duration) -> bool {
-        let is_stable = |contact: &Contact| {
-            planted::is("promoted-at-once") || contact.caught_up_for >= Some(stable_for)
+        let is_stable = |contact: &PeerHealth| {
+            failpoints::is("promoted-at-once") || contact.caught_up_for >= Some(stable_for)
         };
-        !self.closed.contains(&node) && self.contacts.get(&node).is_some_and(is_stable)
+        !self.closed.contains(&node) && self.health.get(&node).is_some_and(is_stable)
     }
 }
 
-/// Since when each lane has been caught up.
+/// Tracks how long each lane has been caught up.
 #[derive(Debug, Default)]
-pub struct Tracker {
+pub struct CatchUpTracker {
     caught_up_since: BTreeMap<NodeId, Duration>,
 }
 
-impl Tracker {
-    /// Notes which lanes are caught up at `now`, and for how long each of them has been.
+impl CatchUpTracker {
+    /// Records which lanes are caught up at `now` and returns how long each has been caught up.
     pub fn observe(
         &mut self,
         now: Duration,
@@ -187,48 +189,48 @@ mod tests {
         nodes.iter().copied().collect()
     }
 
-    /// A settled group led by node 1 in which every lane is well.
-    fn group(voters: &[NodeId], learners: &[NodeId]) -> View {
-        let well = Contact {
+    /// Returns a stable group of healthy lanes, led by node 1.
+    fn group(voters: &[NodeId], learners: &[NodeId]) -> GroupView {
+        let healthy = PeerHealth {
             silent_for: Duration::from_millis(50),
             caught_up_for: Some(STABLE),
         };
         let nodes = voters.iter().chain(learners);
-        View {
+        GroupView {
             me: 1,
             voters: vec![set(voters)],
             learners: set(learners),
-            is_settled: true,
+            is_committed: true,
             closed: BTreeSet::new(),
-            contacts: nodes.map(|node| (*node, well)).collect(),
+            health: nodes.map(|node| (*node, healthy)).collect(),
         }
     }
 
-    fn dead(mut view: View, nodes: &[NodeId]) -> View {
+    fn dead(mut view: GroupView, nodes: &[NodeId]) -> GroupView {
         for node in nodes {
-            let contact = Contact {
+            let contact = PeerHealth {
                 silent_for: DEAD,
                 caught_up_for: None,
             };
-            view.contacts.insert(*node, contact);
+            view.health.insert(*node, contact);
         }
         view
     }
 
-    fn behind(mut view: View, nodes: &[NodeId]) -> View {
+    fn behind(mut view: GroupView, nodes: &[NodeId]) -> GroupView {
         for node in nodes {
-            let contact = view.contacts.get_mut(node).unwrap();
+            let contact = view.health.get_mut(node).unwrap();
             contact.caught_up_for = Some(STABLE - Duration::from_millis(1));
         }
         view
     }
 
-    fn closed(mut view: View, nodes: &[NodeId]) -> View {
+    fn closed(mut view: GroupView, nodes: &[NodeId]) -> GroupView {
         view.closed = set(nodes);
         dead(view, nodes)
     }
 
-    fn check(view: View, expected: Option<MembershipStep>) {
+    fn check(view: GroupView, expected: Option<MembershipStep>) {
         assert_eq!(decide(&view, STABLE, DEAD), expected, "{view:?}");
     }
 
@@ -241,13 +243,13 @@ mod tests {
     }
 
     #[test]
-    fn a_store_has_as_many_voters_as_it_needs() {
-        let wanted: Vec<usize> = (1..=16).map(voters_wanted).collect();
+    fn target_voter_count_grows_with_the_store() {
+        let wanted: Vec<usize> = (1..=16).map(target_voter_count).collect();
         assert_eq!(wanted, [1, 1, 3, 3, 5, 5, 5, 5, 5, 5, 5, 5, 5, 5, 7, 7]);
     }
 
     #[test]
-    fn a_group_grows_by_pairs() {
+    fn promotes_voters_in_pairs() {
         check(group(&[1], &[]), None);
         check(group(&[1], &[2]), None);
         check(group(&[1], &[2, 3]), promote(&[2, 3]));
@@ -261,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_shrinks_to_what_it_needs() {
+    fn demotes_surplus_voters() {
         check(group(&[1, 2], &[]), demote(&[2]));
         check(group(&[1, 2, 3, 4, 5], &[]), None);
         check(group(&[1, 2, 3, 4], &[]), demote(&[4]));
@@ -298,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn an_open_lane_stands_in_where_one_loss_more_would_stop_the_store() {
+    fn replaces_a_closed_voter_when_the_quorum_is_at_risk() {
         check(closed(group(&[1, 2, 3], &[4]), &[2]), promote(&[4]));
         check(closed(group(&[1, 2, 3, 4], &[]), &[2]), demote(&[2]));
         let two = || closed(group(&[1, 2, 3, 4, 5], &[6, 7]), &[2, 3]);
@@ -307,9 +309,9 @@ mod tests {
             closed(group(&[1, 2, 3, 4, 5, 6, 7], &[]), &[2, 3]),
             demote(&[2, 3]),
         );
-        // One that closed a moment ago may be starting again.
+        // A lane that closed a moment ago may just be restarting.
         let mut just_now = two();
-        just_now.contacts.get_mut(&2).unwrap().silent_for = Duration::ZERO;
+        just_now.health.get_mut(&2).unwrap().silent_for = Duration::ZERO;
         check(just_now, None);
     }
 
@@ -318,13 +320,13 @@ mod tests {
         let mut view = group(&[1, 2, 3], &[]);
         view.voters = vec![set(&[1]), set(&[1, 2, 3])];
         check(view.clone(), Some(MembershipStep::Finish(set(&[1, 2, 3]))));
-        view.is_settled = false;
+        view.is_committed = false;
         check(view, None);
     }
 
     #[test]
-    fn a_spell_begins_anew_after_each_lapse() {
-        let mut tracker = Tracker::default();
+    fn caught_up_time_resets_when_a_lane_falls_behind() {
+        let mut tracker = CatchUpTracker::default();
         let mut check = |now: u64, caught_up: &[NodeId], expected: &[(NodeId, u64)]| {
             let spans = tracker.observe(Duration::from_secs(now), &set(caught_up));
             let expected: BTreeMap<NodeId, Duration> = expected

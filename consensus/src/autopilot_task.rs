@@ -1,4 +1,4 @@
-//! Carries out what [`crate::autopilot`] decides, while this node leads.
+//! Applies the decisions of [`crate::autopilot`] while this node is the leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,7 +10,9 @@ use openraft::{ChangeMembers, Instant, ServerState};
 use providers::{SharedClock, timeout};
 use tokio::sync::watch;
 
-use crate::autopilot::{CAUGHT_UP_ENTRIES_MAX, Contact, MembershipStep, Tracker, View, decide};
+use crate::autopilot::{
+    CAUGHT_UP_ENTRIES_MAX, CatchUpTracker, GroupView, MembershipStep, PeerHealth, decide,
+};
 use crate::node::{RaftNode, change_error};
 use crate::types::Types;
 use crate::{NodeId, Timing};
@@ -20,57 +22,64 @@ pub struct Autopilot {
     pub timing: Timing,
     pub clock: SharedClock,
     pub closed: Arc<Mutex<BTreeSet<NodeId>>>,
-    /// Held while this node changes the group: one change at a time.
+    /// Held during a membership change, so that only one runs at a time.
     pub changing: Arc<tokio::sync::Mutex<()>>,
 }
 
-/// What is remembered while this node leads without a break.
-struct Reign {
+/// State that lasts for one uninterrupted term as leader.
+struct LeaderTerm {
     term: u64,
     since: Duration,
-    tracker: Tracker,
+    tracker: CatchUpTracker,
 }
 
 impl Autopilot {
     pub async fn run(self, mut stop: watch::Receiver<()>) {
-        let mut reign: Option<Reign> = None;
+        let mut leader_term: Option<LeaderTerm> = None;
         loop {
             tokio::select! {
                 biased;
                 _ = stop.changed() => return,
-                () = self.clock.sleep(self.timing.autopilot_every) => {}
+                () = self.clock.sleep(self.timing.autopilot_interval) => {}
             }
             let metrics = self.raft.metrics().borrow_watched().clone();
             if metrics.state != ServerState::Leader {
-                reign = None;
+                leader_term = None;
                 continue;
             }
             let now = self.clock.monotonic();
             let term = metrics.current_term;
-            let current = reign.take().filter(|reign| reign.term == term);
-            let reign = reign.insert(current.unwrap_or_else(|| Reign {
+            let current = leader_term
+                .take()
+                .filter(|leader_term| leader_term.term == term);
+            let leader_term = leader_term.insert(current.unwrap_or_else(|| LeaderTerm {
                 term,
                 since: now,
-                tracker: Tracker::default(),
+                tracker: CatchUpTracker::default(),
             }));
-            let view = self.view(&metrics, reign, now);
+            let view = self.view(&metrics, leader_term, now);
             if let Some(change) = decide(&view, self.timing.stable_for, self.timing.dead_after) {
-                self.carry_out(change).await;
+                self.apply_step(change).await;
             }
         }
     }
 
-    fn view(&self, metrics: &RaftMetrics<Types>, reign: &mut Reign, now: Duration) -> View {
+    fn view(
+        &self,
+        metrics: &RaftMetrics<Types>,
+        leader_term: &mut LeaderTerm,
+        now: Duration,
+    ) -> GroupView {
         let membership = &metrics.membership_config;
         let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
         let nodes: BTreeSet<NodeId> = membership.nodes().map(|(node, _)| *node).collect();
-        let reign_span = now.saturating_sub(reign.since);
-        // A leader that just began has heard from nobody: silence counts from then on.
+        let time_as_leader = now.saturating_sub(leader_term.since);
+        // A new leader has not heard from any node yet, so silence is measured from the start of its term.
         let silent_for: BTreeMap<NodeId, Duration> = nodes
             .iter()
             .map(|node| {
-                let silent = silent_for(metrics, *node).unwrap_or(reign_span);
-                (*node, silent.min(reign_span))
+                let silent = silent_for(metrics, *node).unwrap_or(time_as_leader);
+                (*node, silent.min(time_as_leader))
             })
             .collect();
         let caught_up = nodes
@@ -79,57 +88,57 @@ impl Autopilot {
             .filter(|node| silent_for[node] <= 2 * self.timing.election_max)
             .filter(|node| has_caught_up(metrics, *node))
             .collect();
-        let spans = reign.tracker.observe(now, &caught_up);
-        let contact = |node: &NodeId| Contact {
+        let spans = leader_term.tracker.observe(now, &caught_up);
+        let contact = |node: &NodeId| PeerHealth {
             silent_for: silent_for[node],
             caught_up_for: spans.get(node).copied(),
         };
-        View {
+        GroupView {
             me: metrics.id,
             voters: membership.get_joint_config().clone(),
             learners: nodes.difference(&voters).copied().collect(),
-            is_settled: metrics.membership_config == metrics.committed_membership_config,
+            is_committed: metrics.membership_config == metrics.committed_membership_config,
             closed: self
                 .closed
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .clone(),
-            contacts: nodes.iter().map(|node| (*node, contact(node))).collect(),
+            health: nodes.iter().map(|node| (*node, contact(node))).collect(),
         }
     }
 
-    async fn carry_out(&self, change: MembershipStep) {
-        tracing::info!("the voters change: {change:?}");
+    async fn apply_step(&self, change: MembershipStep) {
+        tracing::info!("changing the voters: {change:?}");
         let members = match change {
             MembershipStep::Finish(voters) => ChangeMembers::ReplaceAllVoters(voters),
             MembershipStep::Promote(nodes) => ChangeMembers::AddVoterIds(nodes),
             MembershipStep::Demote(nodes) => ChangeMembers::RemoveVoters(nodes),
         };
-        // A demoted lane stays in the group. Without a quorum the change waits; whoever leads then
-        // looks at it again.
+        // A demoted lane stays in the group as a learner. Without a quorum the change stalls, and the next
+        // leader reconsiders it.
         let changed = Box::pin(async {
             let _one_at_a_time = self.changing.lock().await;
             self.raft.change_membership(members, true).await
         });
-        let limit = self.timing.propose_limit;
+        let limit = self.timing.propose_timeout;
         match timeout(self.clock.as_ref(), limit, changed).await {
             Some(Ok(_)) => {}
             Some(Err(error)) => {
-                tracing::warn!("the voters did not change: {}", change_error(error));
+                tracing::warn!("failed to change the voters: {}", change_error(error));
             }
-            None => tracing::warn!("the voters did not change in time"),
+            None => tracing::warn!("timed out changing the voters"),
         }
     }
 }
 
-/// How long ago the leader last heard from `node`; `None` if never.
+/// Returns the time since the leader last heard from `node`, or `None` if it never has.
 pub fn silent_for(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<Duration> {
     let heard = metrics.heartbeat.as_ref().and_then(|map| *map.get(&node)?);
     heard.map(|at| at.into_inner().elapsed())
 }
 
-/// Whether `node` is known to have nearly all of the leader's entries. One that has confirmed none, as
-/// long as it answers heartbeats alone, is not, however few there are.
+/// Whether `node` is known to have nearly all of the leader's entries. A node that has only answered
+/// heartbeats and acknowledged no entries is not caught up, however short the log is.
 fn has_caught_up(metrics: &RaftMetrics<Types>, node: NodeId) -> bool {
     let replication = metrics.replication.as_ref();
     let matched = replication.and_then(|map| map.get(&node)?.as_ref());
@@ -145,10 +154,10 @@ mod tests {
 
     use super::*;
 
-    /// Found by leader-flaps with seed 90012: a lane that joined a young store was to vote before it
-    /// held any of the log.
+    /// Found by `leader-flaps` with seed 90012: a lane that joined a new store was promoted before it had any
+    /// of the log.
     #[test]
-    fn a_lane_that_is_heard_and_has_confirmed_nothing_has_not_caught_up() {
+    fn a_lane_that_acknowledged_no_entries_is_not_caught_up() {
         let log_id = |index| LogId::new(LeaderId::new_committed(1, 1), index);
         let check = |last: u64, matched: Option<u64>, expected: bool| {
             let mut metrics = RaftMetrics::<Types>::new_initial(1);
@@ -166,7 +175,7 @@ mod tests {
         check(20, Some(20), true);
         check(CAUGHT_UP_ENTRIES_MAX + 9, Some(9), true);
         check(CAUGHT_UP_ENTRIES_MAX + 9, Some(8), false);
-        // Of a lane that was just admitted the leader's metrics say nothing yet.
+        // The leader's metrics have no data yet for a newly admitted lane.
         assert!(!has_caught_up(&RaftMetrics::new_initial(1), 7));
     }
 }

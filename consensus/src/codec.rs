@@ -1,5 +1,5 @@
-//! How consensus puts its values into bytes, on disk and between lanes: one byte of format, then
-//! CBOR. A lane one release older or newer reads what it knows and says so otherwise.
+//! The encoding used on disk and between lanes: a format version byte followed by CBOR. A lane on an older or
+//! newer release decodes the formats it knows and reports an error for any other.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -9,9 +9,9 @@ const FORMAT: u8 = 1;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CodecError {
-    #[error("it has format {0}, this release reads {FORMAT}: upgrade the older lane")]
+    #[error("found format {0}, but this release reads format {FORMAT}: upgrade the older lane")]
     Format(u8),
-    #[error("it is unreadable: {0}")]
+    #[error("unreadable data: {0}")]
     Unreadable(String),
 }
 
@@ -30,7 +30,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
         Some((&FORMAT, content)) => cbor4ii::serde::from_slice(content)
             .map_err(|error| CodecError::Unreadable(error.to_string())),
         Some((&format, _)) => Err(CodecError::Format(format)),
-        None => Err(CodecError::Unreadable("it is empty".to_owned())),
+        None => Err(CodecError::Unreadable("the input is empty".to_owned())),
     }
 }
 
@@ -39,13 +39,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_not_ours_is_refused_with_a_reason() {
+    fn rejects_invalid_input_with_a_reason() {
         assert_eq!(decode::<u64>(&encode(&7_u64)), Ok(7));
         let check = |bytes: &[u8], expected: &str| {
             let error = decode::<u64>(bytes).unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");
         };
-        check(&[], "it is empty");
+        check(&[], "the input is empty");
         check(&[9, 7], "format 9");
         check(&[FORMAT, 0x61], "unreadable");
         check(&encode(&"seven"), "unreadable");

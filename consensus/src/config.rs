@@ -1,4 +1,4 @@
-//! How a node of the group behaves in time and space.
+//! Timing and log size settings for a Raft node.
 
 use std::time::Duration;
 
@@ -6,59 +6,61 @@ use openraft::{Config, SnapshotPolicy};
 
 use crate::{ConsensusError, Member, NodeId};
 
-/// What a node needs to know besides its disk.
+/// The configuration of a Raft node.
 #[derive(Clone, Debug)]
 pub struct ConsensusConfig {
-    /// The group's identity (the store id). Messages of another group are refused.
+    /// The group's identity (the store id). Messages from any other group are rejected.
     pub group: String,
     pub me: NodeId,
     pub timing: Timing,
     pub limits: LogLimits,
-    /// Begin a new group that goes on with this node's log, and has this node alone. The old group
-    /// must never agree on anything again under this `group`; whether nodes of it still run, nobody
-    /// here can know.
-    pub alone: Option<Member>,
-    /// Follow and vote, and do not stand for election before [`crate::Consensus::stand_for_election`].
-    pub waits_to_stand: bool,
+    /// If set, starts a new group that continues this node's log and has this node as its only member. The
+    /// old group must never commit again under this `group` name, because there is no way to know whether its
+    /// nodes are still running.
+    pub recover_as: Option<Member>,
+    /// If true, the node follows and votes but does not start elections until
+    /// [`crate::Consensus::enable_elections`] is called.
+    pub defer_elections: bool,
 }
 
-/// How long the log grows before a snapshot takes its place.
+/// Limits on how far the log grows before it is compacted into a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogLimits {
-    /// A snapshot is built after this many further entries.
+    /// A snapshot is built after this many new entries.
     pub snapshot_after_entries: u64,
-    /// Entries kept in the log behind a snapshot, for lanes that were away for a moment.
-    pub entries_kept: u64,
+    /// The number of entries kept in the log after a snapshot covers them, so that briefly absent lanes can
+    /// catch up from the log.
+    pub entries_retained: u64,
 }
 
 impl Default for LogLimits {
-    /// Those of a store.
+    /// Returns the production limits.
     fn default() -> LogLimits {
         LogLimits {
             snapshot_after_entries: 20_000,
-            entries_kept: 10_000,
+            entries_retained: 10_000,
         }
     }
 }
 
 impl ConsensusConfig {
-    /// The settings of a store.
+    /// Returns the production configuration.
     pub fn new(group: String, me: NodeId) -> ConsensusConfig {
         ConsensusConfig {
             group,
             me,
             timing: Timing::default(),
             limits: LogLimits::default(),
-            alone: None,
-            waits_to_stand: false,
+            recover_as: None,
+            defer_elections: false,
         }
     }
 
     pub(crate) fn to_openraft(&self) -> Result<Config, ConsensusError> {
         let ms = |duration: Duration| duration.as_millis() as u64;
         let timing = &self.timing;
-        if timing.rpc_limit >= timing.election_min {
-            let reason = "an RPC may take longer than an election timeout".to_owned();
+        if timing.rpc_timeout >= timing.election_min {
+            let reason = "the RPC timeout must be shorter than the election timeout".to_owned();
             return Err(ConsensusError::Config { reason });
         }
         let config = Config {
@@ -66,24 +68,24 @@ impl ConsensusConfig {
             heartbeat_interval: ms(timing.heartbeat),
             election_timeout_min: ms(timing.election_min),
             election_timeout_max: ms(timing.election_max),
-            install_snapshot_timeout: ms(timing.snapshot_step_limit),
+            install_snapshot_timeout: ms(timing.snapshot_chunk_timeout),
             max_payload_entries: 512,
             max_append_entries: Some(4096),
             snapshot_policy: SnapshotPolicy::LogsSinceLast(self.limits.snapshot_after_entries),
-            max_in_snapshot_log_to_keep: self.limits.entries_kept,
+            max_in_snapshot_log_to_keep: self.limits.entries_retained,
             api_channel_size: Some(4096),
             notification_channel_size: Some(16_384),
             state_machine_channel_size: Some(256),
             backoff: "50ms 100ms 200ms ...500ms".to_owned(),
-            // A leader that has lost its quorum falls silent, so that lanes that can form one do,
-            // even if it still reaches them and only their answers are lost. An election starts up
-            // to two of the longest election timeouts into the silence; the third leaves it time.
+            // A leader that has lost its quorum stops sending heartbeats, so that the other lanes can elect a
+            // new one even if only their responses were being lost. An election starts after at most two
+            // maximum election timeouts of silence, and the third gives it time to finish.
             quorum_loss_probe_interval: Some(3 * ms(timing.election_max)),
-            enable_elect: !self.waits_to_stand,
+            enable_elect: !self.defer_elections,
             enable_pre_vote: Some(true),
             allow_log_reversion: Some(false),
-            // A leader that restarts is elected like any other: it may have lost what only the
-            // state knew about the commit.
+            // A restarted leader must be reelected like any other node, because it may have lost commit
+            // information that only the state machine had.
             enable_leader_restore: Some(false),
             ..Config::default()
         };
@@ -93,51 +95,50 @@ impl ConsensusConfig {
     }
 }
 
-/// When a node does what. A follower starts an election once it has heard nothing for
-/// `election_max` and then for a random time between `election_min` and `election_max`.
+/// A node's timeouts and intervals. A follower starts an election after hearing nothing for `election_max`
+/// plus a random time between `election_min` and `election_max`.
 #[derive(Clone, Debug)]
 pub struct Timing {
     pub heartbeat: Duration,
     pub election_min: Duration,
     pub election_max: Duration,
-    /// The longest a vote or a heartbeat may take; below `election_min`.
-    pub rpc_limit: Duration,
-    /// The longest an append of entries may take. It says nothing about who is alive, so it may be
-    /// long: a slow link needs its time for a full batch, and giving up only to send the same
-    /// again would fill the link with copies of it.
-    pub append_limit: Duration,
-    /// The longest one chunk of a snapshot may take.
-    pub snapshot_step_limit: Duration,
-    /// The longest installing a received snapshot may take.
-    pub snapshot_install_limit: Duration,
-    /// The longest a proposal waits for its commit.
-    pub propose_limit: Duration,
-    /// How long a lane must have been caught up and heard from to become a voter.
+    /// The timeout for a vote or heartbeat. Must be less than `election_min`.
+    pub rpc_timeout: Duration,
+    /// The timeout for an append. It is not used for failure detection, so it can be long. A slow link needs
+    /// time for a full batch, and timing out only to resend the batch would flood the link with duplicates.
+    pub append_timeout: Duration,
+    /// The timeout for sending one chunk of a snapshot.
+    pub snapshot_chunk_timeout: Duration,
+    /// The timeout for installing a received snapshot.
+    pub snapshot_install_timeout: Duration,
+    /// How long a proposal waits to be committed.
+    pub propose_timeout: Duration,
+    /// How long a lane must be caught up and responsive before it becomes a voter.
     pub stable_for: Duration,
-    /// How long a voter must have been silent to be replaced.
+    /// How long a voter must be silent before it is replaced.
     pub dead_after: Duration,
-    /// How often the leader looks whether the group should change.
-    pub autopilot_every: Duration,
+    /// How often the leader checks whether the membership should change.
+    pub autopilot_interval: Duration,
 }
 
 impl Default for Timing {
-    /// A new leader is elected within 0.7 s of the last sign of the old one, and nobody stands before
-    /// three heartbeats in a row have come to nothing. More of them on the same stream would not be
-    /// any safer, since what is late holds up all behind it; and they, with openraft's ticks, which are
-    /// a fifth of their interval apart, are most of what a lane at rest does.
+    /// A new leader is elected within 0.7 s of the old leader's last message, and no node starts an election
+    /// until three consecutive heartbeats have been missed. More frequent heartbeats on the same stream would
+    /// not be safer, because a late one delays all that follow. They would also cost CPU time: heartbeats and
+    /// openraft's ticks (five per heartbeat interval) are most of an idle lane's work.
     fn default() -> Timing {
         Timing {
             heartbeat: Duration::from_millis(150),
             election_min: Duration::from_millis(180),
             election_max: Duration::from_millis(330),
-            rpc_limit: Duration::from_millis(170),
-            append_limit: Duration::from_secs(10),
-            snapshot_step_limit: Duration::from_secs(5),
-            snapshot_install_limit: Duration::from_secs(60),
-            propose_limit: Duration::from_secs(5),
+            rpc_timeout: Duration::from_millis(170),
+            append_timeout: Duration::from_secs(10),
+            snapshot_chunk_timeout: Duration::from_secs(5),
+            snapshot_install_timeout: Duration::from_secs(60),
+            propose_timeout: Duration::from_secs(5),
             stable_for: Duration::from_secs(2),
             dead_after: Duration::from_secs(30),
-            autopilot_every: Duration::from_millis(500),
+            autopilot_interval: Duration::from_millis(500),
         }
     }
 }
@@ -147,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_settings_of_a_store_are_valid_and_wrong_ones_are_refused() {
+    fn accepts_the_defaults_and_rejects_invalid_timing() {
         ConsensusConfig::new("store".into(), 1)
             .to_openraft()
             .unwrap();
@@ -159,7 +160,7 @@ mod tests {
                 Err(ConsensusError::Config { .. })
             ));
         };
-        check(|timing| timing.rpc_limit = timing.election_min);
+        check(|timing| timing.rpc_timeout = timing.election_min);
         check(|timing| timing.election_min = timing.election_max);
         check(|timing| timing.heartbeat = timing.election_max);
     }

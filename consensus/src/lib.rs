@@ -1,15 +1,14 @@
-//! The store's lanes agree on one log: Raft, on openraft, which no other crate names.
+//! Replicates one log across the store's lanes with Raft. This is the only crate that uses openraft.
 //!
-//! A node keeps its vote and log with [`storage::RaftLogDb`], hands committed proposals to an
-//! [`Applier`] that works on the store's tables, and talks to the others over a [`Transport`]. The
-//! leader's autopilot decides which lanes vote.
+//! A node persists its vote and log in [`storage::RaftLogDb`], passes committed proposals to an [`Applier`]
+//! that updates the store's tables, and talks to other nodes over a [`Transport`]. The leader's autopilot
+//! decides which lanes are voters.
 //!
-//! Invariants: a vote is durable before it is answered; an entry is acknowledged after its fsync;
-//! the log is purged only up to a snapshot that is durable; a node that lost its log never takes
-//! part again. Our own timers run on the provider clock; openraft's run on its runtime, which
-//! `types` names.
+//! Invariants: a vote is durable before the response is sent; an entry is acknowledged only after its fsync;
+//! the log is purged only up to a durable snapshot; a node that lost its log never participates again. This
+//! crate's timers use the provider clock, while openraft's timers use the runtime declared in `types`.
 //!
-//! Nothing here knows what a proposal means, prices anything or opens a connection.
+//! This crate does not interpret proposals or open connections.
 
 mod autopilot;
 mod autopilot_task;

@@ -1,4 +1,4 @@
-//! Who has been heard from lately.
+//! Tracks whether this node is in contact with a leader or a quorum.
 
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -6,29 +6,29 @@ use std::time::Duration;
 
 use providers::SharedClock;
 
-/// How long a node may be told by its leader's heartbeats that the store has committed what it has
-/// not applied before it counts as behind: longer than a lost append takes to come again.
+/// How long a node may trail the commit index in the leader's heartbeats before it counts as behind. This is
+/// longer than it takes to resend a lost append.
 const BEHIND_AFTER: Duration = Duration::from_secs(3);
 
-/// What the store had committed at a moment, as a leader said.
+/// A commit index reported by the leader, and when it was received.
 #[derive(Default)]
-struct Told {
+struct ReportedCommit {
     committed: u64,
     at_ms: u64,
 }
 
-/// Shared by the connections, the incoming requests and the status. Moments are in milliseconds of
-/// the lane's monotonic clock.
+/// Liveness state shared by the outgoing connections, the request handler and the status task. Times are
+/// milliseconds on the lane's monotonic clock.
 pub struct Liveness {
     clock: SharedClock,
-    /// This node leads, and has heard from a quorum lately.
+    /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
-    /// When a leader that has a quorum was last heard, plus one; 0 for never.
+    /// The time a leader with a quorum was last heard from, plus one. Zero means never.
     leader_heard_ms: AtomicU64,
-    /// What this node has applied.
+    /// The last index this node has applied.
     applied: AtomicU64,
-    /// The first that a leader told since this node had applied all it was told before.
-    told: Mutex<Told>,
+    /// The first commit index the leader reported after this node caught up with the previous report.
+    reported: Mutex<ReportedCommit>,
 }
 
 impl Liveness {
@@ -38,7 +38,7 @@ impl Liveness {
             leads_quorum: AtomicBool::new(false),
             leader_heard_ms: AtomicU64::new(0),
             applied: AtomicU64::new(0),
-            told: Mutex::default(),
+            reported: Mutex::default(),
         }
     }
 
@@ -50,36 +50,36 @@ impl Liveness {
         self.leads_quorum.store(leads_quorum, Ordering::Relaxed);
     }
 
-    /// Notes that a leader was heard whose append was accepted, and up to where it has committed.
-    pub fn heard_leader(&self, has_quorum: bool, committed: u64) {
+    /// Records an accepted append from the leader, along with the leader's commit index.
+    pub fn record_leader_contact(&self, has_quorum: bool, committed: u64) {
         let at_ms = self.now_ms();
         let heard = if has_quorum { at_ms + 1 } else { 0 };
         self.leader_heard_ms.store(heard, Ordering::Relaxed);
-        let mut told = self
-            .told
+        let mut reported = self
+            .reported
             .lock()
             .unwrap_or_else(|poison| poison.into_inner());
-        if self.applied.load(Ordering::Relaxed) >= told.committed {
-            *told = Told { committed, at_ms };
+        if self.applied.load(Ordering::Relaxed) >= reported.committed {
+            *reported = ReportedCommit { committed, at_ms };
         }
     }
 
-    /// Whether a leader with a quorum was heard within `span`.
-    pub fn hears_leader(&self, span: Duration) -> bool {
+    /// Whether a leader with a quorum was heard from within `span`.
+    pub fn has_recent_leader_contact(&self, span: Duration) -> bool {
         let heard_ms = self.leader_heard_ms.load(Ordering::Relaxed);
         heard_ms > 0 && self.now_ms().saturating_sub(heard_ms - 1) <= span.as_millis() as u64
     }
 
-    /// Notes what this node has applied, and says whether it has known for [`BEHIND_AFTER`] of more:
-    /// a bad line may let the small heartbeats through and nothing else.
+    /// Records the applied index and returns whether it has trailed the reported commit index for longer than
+    /// [`BEHIND_AFTER`]. This can happen on a bad link that passes small heartbeats but nothing larger.
     pub fn is_behind(&self, applied: u64) -> bool {
         self.applied.store(applied, Ordering::Relaxed);
-        let told = self
-            .told
+        let reported = self
+            .reported
             .lock()
             .unwrap_or_else(|poison| poison.into_inner());
-        let since_ms = self.now_ms().saturating_sub(told.at_ms);
-        applied < told.committed && since_ms > BEHIND_AFTER.as_millis() as u64
+        let since_ms = self.now_ms().saturating_sub(reported.at_ms);
+        applied < reported.committed && since_ms > BEHIND_AFTER.as_millis() as u64
     }
 
     fn now_ms(&self) -> u64 {
@@ -96,11 +96,11 @@ mod tests {
 
     use super::*;
 
-    /// A clock that a test moves, in milliseconds.
+    /// A clock that the test advances manually, in milliseconds.
     #[derive(Default)]
-    struct Hand(AtomicU64);
+    struct ManualClock(AtomicU64);
 
-    impl Clock for Hand {
+    impl Clock for ManualClock {
         fn wall_ms(&self) -> u64 {
             self.0.load(Ordering::Relaxed)
         }
@@ -115,16 +115,16 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_is_told_of_what_it_does_not_get_is_behind() {
-        // When; what a leader tells then, if anything; what is applied; whether that is behind.
+    fn a_node_that_trails_the_reported_commit_index_is_behind() {
+        // Columns: time, reported commit index (if any), applied index, whether the node is behind.
         let steps: &[(u64, Option<u64>, u64, bool)] = &[
             (0, None, 0, false),
             (100, Some(5), 0, false),
-            // Told of more and more, it is behind by the first.
+            // The reported index keeps growing, but lag is measured against the first report.
             (2_000, Some(7), 4, false),
             (3_100, Some(9), 4, false),
             (3_101, None, 4, true),
-            // It has what it was told first; what it is told now counts from now on.
+            // The node has caught up with the first report, so the timer restarts with the next one.
             (3_200, None, 5, false),
             (9_000, Some(12), 5, false),
             (12_000, None, 6, false),
@@ -132,12 +132,12 @@ mod tests {
             (12_002, Some(12), 12, false),
             (99_000, None, 12, false),
         ];
-        let clock = Arc::new(Hand::default());
+        let clock = Arc::new(ManualClock::default());
         let liveness = Liveness::new(clock.clone());
-        for &(at_ms, told, applied, expected) in steps {
+        for &(at_ms, reported, applied, expected) in steps {
             clock.0.store(at_ms, Ordering::Relaxed);
-            if let Some(committed) = told {
-                liveness.heard_leader(true, committed);
+            if let Some(committed) = reported {
+                liveness.record_leader_contact(true, committed);
             }
             assert_eq!(liveness.is_behind(applied), expected, "at {at_ms} ms");
         }

@@ -1,8 +1,8 @@
-//! The Raft log and vote for openraft, on [`storage::RaftLogDb`].
+//! openraft's log and vote storage, implemented on [`storage::RaftLogDb`].
 //!
-//! Invariant: an entry can be read from the moment `append` returns, though it is durable only when
-//! its callback says so. The newest entries are kept in memory, always all that are not durable yet,
-//! so replication and apply rarely touch the disk.
+//! Invariant: an entry is readable as soon as `append` returns, but durable only once its callback fires. The
+//! newest entries, including all that are not yet durable, are cached in memory, so replication and apply
+//! rarely read from disk.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
@@ -15,18 +15,18 @@ use openraft::entry::RaftEntry;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::{LogState, OptionalSend};
 use providers::SharedDisk;
-use storage::{DamageMet, RaftLogDb, RaftWrite, Room, SetAside, StorageError};
+use storage::{DamageRecord, QuarantinedFile, RaftLogDb, RaftWrite, StorageError, WriteRetry};
 use tokio::sync::oneshot;
 
 use crate::codec::{decode, encode};
 use crate::types::{LogEntry, LogId, Types, Vote};
 
-/// Durable entries beyond this many bytes are not kept in memory.
+/// The cache size above which durable entries are evicted.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
-/// Entries read from disk in one go, in bytes; a single one may exceed it. An append carries no
-/// more than this, so that a slow link gets one through in its time.
+/// The maximum number of bytes per disk read, although a single entry may exceed it. It also caps the size of
+/// an append, so that a slow link can deliver one before the timeout.
 const READ_BYTES_MAX: usize = 256 * 1024;
-/// Entries read from disk in one go.
+/// The maximum number of entries per disk read.
 const READ_ENTRIES_MAX: u64 = 512;
 
 const VOTE: &str = "vote";
@@ -40,35 +40,36 @@ pub struct LogStore {
     log: Arc<Mutex<Log>>,
 }
 
-/// What is known without the disk.
+/// The in-memory state of the log.
 #[derive(Default)]
 struct Log {
     vote: Option<Vote>,
     committed: Option<LogId>,
     purged: Option<LogId>,
-    /// The last entry, or the last one purged.
+    /// The last entry, or the last purged entry if the log is empty.
     last: Option<LogId>,
-    recent: Recent,
+    recent: TailCache,
 }
 
-/// The newest entries: an unbroken tail of the log, each with its encoded size.
+/// A cache of the newest entries: a contiguous tail of the log, with each entry's encoded size.
 #[derive(Default)]
-struct Recent {
+struct TailCache {
     entries: BTreeMap<u64, (LogEntry, usize)>,
     bytes: usize,
-    /// Entries up to this one are durable.
+    /// Entries up to this index are durable.
     durable: Option<u64>,
 }
 
-impl Recent {
+impl TailCache {
     fn push(&mut self, entry: LogEntry, bytes: usize) {
         self.bytes += bytes;
         self.entries.insert(entry.log_id.index(), (entry, bytes));
     }
 
-    /// Notes that everything up to `last` is durable, and forgets the oldest that exceed the cache.
+    /// Marks all entries up to `last` as durable and evicts the oldest ones while the cache is over its
+    /// limit.
     fn set_durable(&mut self, last: &LogId) {
-        // An entry that was replaced since says nothing about the one in its place.
+        // If the entry has since been overwritten, its replacement is not necessarily durable.
         let is_same = |(entry, _): &(LogEntry, usize)| entry.log_id == *last;
         if !self.entries.get(&last.index()).is_some_and(is_same) {
             return;
@@ -99,18 +100,18 @@ impl Recent {
 }
 
 impl LogStore {
-    /// Opens the log; also says whether a damaged one was set aside.
+    /// Opens the log, and reports whether a corrupt log file was quarantined.
     pub fn open(
         disk: SharedDisk,
-        room: Room,
-    ) -> Result<(LogStore, Option<SetAside>), StorageError> {
-        let (db, set_aside) = RaftLogDb::open(disk, room)?;
+        free_space: WriteRetry,
+    ) -> Result<(LogStore, Option<QuarantinedFile>), StorageError> {
+        let (db, quarantined) = RaftLogDb::open(disk, free_space)?;
         let log = Log {
             vote: value(&db, VOTE)?,
             committed: value(&db, COMMITTED)?,
             purged: value(&db, PURGED)?,
             last: None,
-            recent: Recent::default(),
+            recent: TailCache::default(),
         };
         let store = LogStore {
             db,
@@ -123,23 +124,23 @@ impl LogStore {
         let mut log = store.log();
         log.last = last_entry.map(|entry| entry.log_id).or(log.purged);
         drop(log);
-        Ok((store, set_aside))
+        Ok((store, quarantined))
     }
 
-    /// Whether nothing was ever written: no vote and no entry.
+    /// Whether neither a vote nor an entry has ever been written.
     pub fn is_pristine(&self) -> bool {
         let log = self.log();
         log.vote.is_none() && log.last.is_none()
     }
 
-    /// The index of the last entry, or of the last one purged; 0 before the first.
+    /// Returns the index of the last entry, including purged ones, or 0 if there has never been one.
     pub fn last_index(&self) -> u64 {
         self.log().last.map_or(0, |last| last.index())
     }
 
-    /// Where the first damage is noted that is met in the log.
-    pub fn damage_met(&self) -> DamageMet {
-        self.db.damage_met()
+    /// Returns the handle that records the first corruption found in the log.
+    pub fn damage_detector(&self) -> DamageRecord {
+        self.db.damage_record()
     }
 
     /// Whether entries were purged, so that the state cannot be rebuilt from the log alone.
@@ -148,7 +149,7 @@ impl LogStore {
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {
-        // Whoever panicked while holding it was only reading or had not begun to change it.
+        // A thread that panicked while holding the lock was only reading or had not yet changed anything.
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -166,7 +167,7 @@ impl LogStore {
             .collect()
     }
 
-    /// Entries from the start of `range`: all of them, or as many as fit into `bytes_max` of disk.
+    /// Reads entries from the start of `range`, stopping early if the disk read would exceed `bytes_max`.
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<LogEntry>> {
         let (recent, recent_from): (Vec<LogEntry>, u64) = {
             let log = self.log();
@@ -182,16 +183,16 @@ impl LogStore {
         }
         let older = self.read_disk(range.start..disk_end, bytes_max);
         let mut entries = older.map_err(io::Error::other)?;
-        let is_cut = entries
+        let is_partial = entries
             .last()
             .is_some_and(|entry| entry.log_id.index() + 1 < disk_end);
-        if !is_cut {
+        if !is_partial {
             entries.extend(recent);
         }
         Ok(entries)
     }
 
-    /// Some entries from the start of `range`, at least one if there is one.
+    /// Reads a bounded batch from the start of `range`. Returns at least one entry if any exists.
     fn read_some(&self, range: Range<u64>) -> io::Result<Vec<LogEntry>> {
         let end = range.end.min(range.start.saturating_add(READ_ENTRIES_MAX));
         let mut entries = self.read(range.start..end, READ_BYTES_MAX)?;
@@ -204,11 +205,11 @@ impl LogStore {
         Ok(entries)
     }
 
-    /// Writes, and waits until it is durable together with all before it.
+    /// Submits a write and waits until it and all earlier writes are durable.
     async fn write(&self, write: RaftWrite) -> io::Result<()> {
         let (done, outcome) = oneshot::channel();
         let report = |result| {
-            // Nobody waits any more when the node shuts down.
+            // The receiver is gone if the node is shutting down.
             let _ = done.send(result);
         };
         self.db.submit(write, report).await;
@@ -313,7 +314,7 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
-        if !planted::is("vote-not-kept") {
+        if !failpoints::is("vote-not-persisted") {
             self.write(RaftWrite::Set(VOTE, encode(vote))).await?;
         }
         self.log().vote = Some(*vote);
@@ -322,7 +323,7 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
         self.log().committed = committed;
-        // Lost with a power cut it is learnt again from the leader, so no commit of its own.
+        // The commit index needs no fsync of its own. If a power failure loses it, the leader sends it again.
         if let Some(committed) = committed {
             let write = RaftWrite::SetLazily(COMMITTED, encode(&committed));
             self.db.submit(write, |_| ()).await;
@@ -343,7 +344,7 @@ impl RaftLogStorage<Types> for LogStore {
         {
             let mut log = self.log();
             for entry in entries {
-                let bytes = match planted::every(7, "logged-empty") {
+                let bytes = match failpoints::every(7, "log-entry-without-payload") {
                     true => encode(&LogEntry::new_blank(entry.log_id())),
                     false => encode(&entry),
                 };
@@ -361,7 +362,7 @@ impl RaftLogStorage<Types> for LogStore {
             }
             callback.io_completed(result.map_err(io::Error::other));
         };
-        if planted::every(9, "append-not-kept") {
+        if failpoints::every(9, "append-not-persisted") {
             done(Ok(()));
             return Ok(());
         }
@@ -374,12 +375,12 @@ impl RaftLogStorage<Types> for LogStore {
         {
             let mut log = self.log();
             log.recent.truncate_from(from);
-            // One beyond the end removes nothing, and must not become the end.
+            // Truncating past the end removes nothing and must not move the end.
             if log.last.is_some_and(|end| end.index() >= from) {
                 log.last = last.or(log.purged);
             }
         }
-        let from = from + u64::from(planted::is("truncated-too-little"));
+        let from = from + u64::from(failpoints::is("truncated-too-little"));
         self.write(RaftWrite::TruncateFrom(from)).await
     }
 

@@ -1,7 +1,7 @@
-//! openraft's way to the other nodes, over [`Transport`].
+//! openraft's network layer, implemented on [`Transport`].
 //!
-//! Votes and heartbeats travel apart from appends, and snapshots apart from both, so that bulk never
-//! delays a sign of life.
+//! Votes and heartbeats, appends, and snapshots use three separate streams, so that bulk data never delays a
+//! heartbeat.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -25,26 +25,26 @@ use storage::SnapshotFile;
 use crate::codec::{decode, encode};
 use crate::liveness::Liveness;
 use crate::rpc::{RaftRequest, RaftResponse, Request};
-use crate::snapshots::{SnapshotDesk, TransferProgress};
+use crate::snapshots::{SnapshotActor, TransferProgress};
 use crate::types::{Types, Vote};
 use crate::{Member, NodeId, Timing, Transport, TransportError};
 
-/// How often one chunk of a snapshot is tried before the transfer is left to openraft's back-off.
-/// What was received is kept, so the next transfer goes on from there.
+/// The number of attempts per snapshot chunk before the transfer fails and openraft backs off. The receiver
+/// keeps the chunks it has, so the next transfer resumes from there.
 const CHUNK_TRIES_MAX: u32 = 3;
 
-/// Makes connections, one per node and use.
+/// Creates one connection per node and stream class.
 #[derive(Clone)]
-pub struct Connections {
+pub struct ConnectionFactory {
     pub group: String,
     pub me: NodeId,
     pub timing: Timing,
     pub transport: Arc<dyn Transport>,
     pub liveness: Arc<Liveness>,
-    pub desk: SnapshotDesk,
+    pub snapshots: SnapshotActor,
 }
 
-impl RaftNetworkFactory<Types> for Connections {
+impl RaftNetworkFactory<Types> for ConnectionFactory {
     type Network = Connection;
 
     async fn new_client(&mut self, target: NodeId, node: &Member) -> Connection {
@@ -63,9 +63,9 @@ impl RaftNetworkFactory<Types> for Connections {
     }
 }
 
-/// The way to one node.
+/// A connection to one node.
 pub struct Connection {
-    shared: Connections,
+    shared: ConnectionFactory,
     target: NodeId,
     member: Member,
     append_class: StreamClass,
@@ -74,12 +74,12 @@ pub struct Connection {
 type RpcResult<T> = Result<T, RPCError<Types>>;
 
 impl Connection {
-    async fn ask(
+    async fn call(
         &self,
         class: StreamClass,
         kind: RPCTypes,
         limit: Duration,
-        ask: RaftRequest,
+        body: RaftRequest,
     ) -> RpcResult<RaftResponse> {
         let shared = &self.shared;
         let request = Request {
@@ -87,7 +87,7 @@ impl Connection {
             from: shared.me,
             to: self.target,
             leads_quorum: shared.liveness.leads_quorum(),
-            ask,
+            ask: body,
         };
         let bytes = Bytes::from(encode(&request));
         let answer = shared.transport.call(&self.member, class, bytes, limit);
@@ -103,30 +103,35 @@ impl Connection {
                 target: self.target,
                 timeout: limit,
             })),
-            // Asking again at once would not help: openraft backs off from the unreachable.
+            // An immediate retry would not help. Reporting the node as unreachable makes openraft back off.
             Err(error) => Err(unreachable(error)),
         }
     }
 
-    async fn control(&self, kind: RPCTypes, ask: RaftRequest) -> RpcResult<RaftResponse> {
-        let limit = self.shared.timing.rpc_limit;
-        self.ask(StreamClass::Control, kind, limit, ask).await
+    async fn control(&self, kind: RPCTypes, body: RaftRequest) -> RpcResult<RaftResponse> {
+        let limit = self.shared.timing.rpc_timeout;
+        self.call(StreamClass::Control, kind, limit, body).await
     }
 
-    async fn snapshot_step(&self, limit: Duration, ask: RaftRequest) -> RpcResult<RaftResponse> {
-        self.ask(StreamClass::Snapshot, RPCTypes::InstallSnapshot, limit, ask)
-            .await
+    async fn snapshot_step(&self, limit: Duration, body: RaftRequest) -> RpcResult<RaftResponse> {
+        self.call(
+            StreamClass::Snapshot,
+            RPCTypes::InstallSnapshot,
+            limit,
+            body,
+        )
+        .await
     }
 
-    async fn progress(&self, ask: RaftRequest) -> RpcResult<TransferProgress> {
-        let limit = self.shared.timing.snapshot_step_limit;
-        match self.snapshot_step(limit, ask).await? {
+    async fn progress(&self, body: RaftRequest) -> RpcResult<TransferProgress> {
+        let limit = self.shared.timing.snapshot_chunk_timeout;
+        match self.snapshot_step(limit, body).await? {
             RaftResponse::SnapshotProgress(progress) => Ok(progress),
             other => Err(unexpected(&other)),
         }
     }
 
-    /// Sends the rows the other side does not have yet, and has it install them.
+    /// Sends the rows that the receiver is missing, then tells it to install the snapshot.
     async fn send_snapshot(
         &self,
         vote: Vote,
@@ -136,7 +141,10 @@ impl Connection {
         let mut progress = self.progress(RaftRequest::SnapshotBegin(seal)).await?;
         let mut failures = 0;
         while !progress.complete {
-            let chunk = self.shared.desk.chunk(file.clone(), progress.last.clone());
+            let chunk = self
+                .shared
+                .snapshots
+                .chunk(file.clone(), progress.last.clone());
             let chunk = chunk.await.map_err(|error| NetworkError::new(&error))?;
             if chunk.last.is_none() {
                 break;
@@ -155,7 +163,7 @@ impl Connection {
                 Err(_) => failures += 1,
             }
         }
-        let limit = self.shared.timing.snapshot_install_limit;
+        let limit = self.shared.timing.snapshot_install_timeout;
         let end = RaftRequest::SnapshotEnd { seal, vote };
         match self.snapshot_step(limit, end).await? {
             RaftResponse::SnapshotInstalled(response) => Ok(response),
@@ -169,7 +177,7 @@ fn unreachable(reason: impl ToString) -> RPCError<Types> {
 }
 
 fn unexpected(answer: &RaftResponse) -> RPCError<Types> {
-    unreachable(format!("it answered something else: {answer:?}"))
+    unreachable(format!("unexpected response: {answer:?}"))
 }
 
 impl RaftNetworkV2<Types> for Connection {
@@ -180,14 +188,14 @@ impl RaftNetworkV2<Types> for Connection {
         request: AppendEntriesRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<AppendEntriesResponse<Types>> {
-        // openraft's own limit is one heartbeat, which a slow disk may exceed: ours are longer.
+        // openraft's own timeout is one heartbeat interval, which a slow disk can exceed, so use longer ones.
         let timing = &self.shared.timing;
         let limit = match self.append_class {
-            StreamClass::Append => timing.append_limit,
-            _ => timing.rpc_limit,
+            StreamClass::Append => timing.append_timeout,
+            _ => timing.rpc_timeout,
         };
-        let ask = RaftRequest::Append(request);
-        let answer = self.ask(self.append_class, RPCTypes::AppendEntries, limit, ask);
+        let body = RaftRequest::Append(request);
+        let answer = self.call(self.append_class, RPCTypes::AppendEntries, limit, body);
         match answer.await? {
             RaftResponse::Append(response) => Ok(response),
             other => Err(unexpected(&other)),
@@ -227,8 +235,8 @@ impl RaftNetworkV2<Types> for Connection {
         request: TransferLeaderRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<TransferLeaderResponse<Types>> {
-        let ask = RaftRequest::TransferLeader(request);
-        match self.control(RPCTypes::TransferLeader, ask).await? {
+        let body = RaftRequest::TransferLeader(request);
+        match self.control(RPCTypes::TransferLeader, body).await? {
             RaftResponse::TransferLeader(response) => Ok(response),
             other => Err(unexpected(&other)),
         }

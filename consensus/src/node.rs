@@ -1,4 +1,4 @@
-//! A node of the group.
+//! A node in the Raft group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -10,16 +10,16 @@ use openraft::errors::{ClientWriteError, InitializeError, RaftError};
 use openraft::type_config::TypeConfigExt;
 use openraft::{ChangeMembers, Raft};
 use providers::{SharedClock, SharedDisk, StreamClass, timeout};
-use storage::{DamageMet, Room, Snapshots, StateDb, StorageError};
+use storage::{DamageRecord, Snapshots, StateDb, StorageError, WriteRetry};
 use tokio::sync::watch;
 
 use crate::autopilot_task::silent_for;
 use crate::codec::{decode, encode};
 use crate::liveness::Liveness;
 use crate::log_store::LogStore;
-use crate::network::Connections;
+use crate::network::ConnectionFactory;
 use crate::rpc::{RaftRequest, RaftResponse, Request};
-use crate::snapshots::{APPLIED, SnapshotDesk, to_openraft};
+use crate::snapshots::{APPLIED, SnapshotActor, to_openraft};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
 use crate::types::{Payload, Types};
@@ -27,37 +27,32 @@ use crate::{
     Applier, ConsensusConfig, Member, NodeId, Timing, Transport, autopilot_task, recovery,
 };
 
-/// Says, once the Raft log was lost, that this node must not take part again.
+/// A marker file recording that the Raft log was lost and this node must never participate again.
 const LOST_FILE: &str = "raft.lost";
-/// How often a membership change is tried again while another one is under way.
-const CHANGE_RETRY_AFTER: Duration = Duration::from_millis(50);
-/// How often a lane to hand leadership over to is looked for.
-const HEIR_LOOK_EVERY: Duration = Duration::from_millis(10);
+/// The delay before retrying a membership change while another is in progress.
+const CHANGE_RETRY_DELAY: Duration = Duration::from_millis(50);
+/// How often to poll for a successor when transferring leadership.
+const SUCCESSOR_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ConsensusError {
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// A node without its log and vote could vote twice in one term, so it never goes on: its lane
-    /// must join the store again as a new one.
-    #[error("what it had promised the other lanes was lost ({reason})")]
+    /// A node that lost its log and vote could vote twice in one term, so it never restarts. Its lane must
+    /// rejoin the store as a new lane.
+    #[error("its Raft log and vote were lost ({reason})")]
     LogLost { reason: String },
-    #[error(
-        "its copy of the store was lost, and neither its log nor a snapshot reaches back to the \
-         beginning"
-    )]
+    #[error("its replica of the store was lost and cannot be rebuilt from its log or a snapshot")]
     StateLost,
-    #[error("the settings of consensus are wrong: {reason}")]
+    #[error("invalid consensus configuration: {reason}")]
     Config { reason: String },
-    #[error("this lane belongs to a store already")]
+    #[error("this lane already belongs to a store")]
     AlreadyCreated,
     #[error("only the leader can do this{}", leader_hint(.leader.as_ref()))]
     NotLeader { leader: Option<Member> },
-    #[error("the lanes cannot agree now: too few of them can be reached")]
+    #[error("no quorum: too few lanes can be reached")]
     NoQuorum,
-    #[error(
-        "the last voting lane cannot be removed: no other lane can be reached to vote in its place"
-    )]
+    #[error("the last voting lane cannot be removed: no other lane is reachable to replace it")]
     LastVoter,
     #[error("consensus has stopped: {reason}")]
     Stopped { reason: String },
@@ -67,18 +62,18 @@ pub enum ConsensusError {
 
 fn leader_hint(leader: Option<&Member>) -> String {
     leader.map_or_else(String::new, |leader| {
-        format!("; that is {} now", leader.name)
+        format!("; the leader is {}", leader.name)
     })
 }
 
-/// Why a proposal was not answered. After `NoQuorum`, and when leadership changed on the way, it may
-/// be committed all the same: proposals must do no harm when they are made twice.
+/// The reason a proposal failed. After `NoQuorum` or a leader change, the proposal may still be committed, so
+/// proposals must be idempotent.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ProposeError {
-    /// Ask the leader; with `None` ask again soon, an election is under way.
-    #[error("this lane does not lead the store{}", leader_hint(.leader.as_ref()))]
+    /// Retry on the leader. If the leader is `None`, an election is in progress, so retry shortly.
+    #[error("this lane is not the leader{}", leader_hint(.leader.as_ref()))]
     NotLeader { leader: Option<Member> },
-    #[error("the lanes did not agree in time: too few of them can be reached")]
+    #[error("the proposal timed out: too few lanes can be reached")]
     NoQuorum,
     #[error("consensus has stopped: {reason}")]
     Stopped { reason: String },
@@ -86,8 +81,8 @@ pub enum ProposeError {
 
 pub type RaftNode = Raft<Types, StateMachine>;
 
-/// This lane's part in the group. Clones share it; it ends with [`Consensus::shutdown`] or the last
-/// clone.
+/// A handle to this lane's Raft node. Clones share the node, which stops on [`Consensus::shutdown`] or when
+/// the last clone is dropped.
 #[derive(Clone)]
 pub struct Consensus {
     inner: Arc<Inner>,
@@ -100,14 +95,14 @@ struct Inner {
     timing: Timing,
     clock: SharedClock,
     liveness: Arc<Liveness>,
-    desk: SnapshotDesk,
+    snapshot_actor: SnapshotActor,
     closed: Arc<Mutex<BTreeSet<NodeId>>>,
-    /// Held while this node changes the group: one change at a time.
+    /// Held during a membership change, so that only one runs at a time.
     changing: Arc<tokio::sync::Mutex<()>>,
     status: watch::Receiver<RaftStatus>,
     applied: watch::Receiver<u64>,
-    room: Room,
-    damage_met: DamageMet,
+    free_space: WriteRetry,
+    damage_detector: DamageRecord,
     stop: watch::Sender<()>,
 }
 
@@ -123,8 +118,8 @@ impl Inner {
     }
 }
 
-/// Keeps the node's status current until `stopping` closes.
-fn follow_status(
+/// Spawns the task that keeps the node's status up to date until `stopping` closes.
+fn spawn_status_task(
     raft: &RaftNode,
     liveness: &Arc<Liveness>,
     timing: &Timing,
@@ -137,7 +132,7 @@ fn follow_status(
         log: raft.data_metrics(),
     };
     let (sender, status) = watch::channel(metrics.status(liveness, timing));
-    Types::spawn(status::follow(
+    Types::spawn(status::publish_updates(
         metrics,
         liveness.clone(),
         timing.clone(),
@@ -149,8 +144,8 @@ fn follow_status(
 }
 
 impl Consensus {
-    /// Starts this lane's node on what is on its disk. A node that was never in a group waits until
-    /// it creates one or a leader adds it.
+    /// Starts the node from the state on disk. A node that has never been in a group waits until it creates
+    /// one or a leader adds it.
     pub async fn start(
         config: ConsensusConfig,
         disk: SharedDisk,
@@ -161,40 +156,41 @@ impl Consensus {
     ) -> Result<Consensus, ConsensusError> {
         let openraft_config = config.to_openraft()?;
         let snapshots = Snapshots::open(disk.clone())?;
-        let room = Room::new(clock.clone());
-        let mut log = open_log(&disk, &room, &state, &snapshots)?;
-        let alone = config.alone.as_ref();
-        if let Some(member) = alone.filter(|_| !planted::is("recovery-keeps-the-voters")) {
-            recovery::go_on_alone(&mut log, config.me, member.clone()).await?;
+        let free_space = WriteRetry::new(clock.clone());
+        let mut log = open_log(&disk, &free_space, &state, &snapshots)?;
+        let alone = config.recover_as.as_ref();
+        if let Some(member) = alone.filter(|_| !failpoints::is("recovery-keeps-the-voters")) {
+            recovery::force_single_member(&mut log, config.me, member.clone()).await?;
         }
-        let damage_met = log.damage_met();
+        let damage_detector = log.damage_detector();
         let StateDb { writer, reader } = state;
-        let desk = SnapshotDesk::start(&disk, snapshots.clone(), reader, room.clone());
+        let snapshot_actor =
+            SnapshotActor::start(&disk, snapshots.clone(), reader, free_space.clone());
         let (machine, applied) = StateMachine::start(
             &disk,
             writer,
             applier,
             snapshots,
-            desk.clone(),
-            room.clone(),
+            snapshot_actor.clone(),
+            free_space.clone(),
         )?;
         let liveness = Arc::new(Liveness::new(clock.clone()));
         let ConsensusConfig {
             group, me, timing, ..
         } = config;
-        let connections = Connections {
+        let connections = ConnectionFactory {
             group: group.clone(),
             me,
             timing: timing.clone(),
             transport,
             liveness: liveness.clone(),
-            desk: desk.clone(),
+            snapshots: snapshot_actor.clone(),
         };
         let raft = RaftNode::new(me, Arc::new(openraft_config), connections, log, machine)
             .await
             .map_err(stopped)?;
         let (stop, stopping) = watch::channel(());
-        let status = follow_status(&raft, &liveness, &timing, &clock, stopping.clone());
+        let status = spawn_status_task(&raft, &liveness, &timing, &clock, stopping.clone());
         let inner = Inner {
             raft,
             group,
@@ -202,20 +198,20 @@ impl Consensus {
             timing,
             clock,
             liveness,
-            desk,
+            snapshot_actor,
             closed: Arc::default(),
             changing: Arc::default(),
             status,
             applied,
-            room,
-            damage_met,
+            free_space,
+            damage_detector,
             stop,
         };
         Types::spawn(inner.autopilot().run(stopping));
         let inner = Arc::new(inner);
-        Types::spawn(stand_back_while_full(
+        Types::spawn(step_down_while_disk_is_full(
             Arc::downgrade(&inner),
-            inner.room.waiting(),
+            inner.free_space.waiting(),
         ));
         Ok(Consensus { inner })
     }
@@ -232,17 +228,17 @@ impl Consensus {
         }
     }
 
-    /// The first damage that was met in the log since the start.
+    /// Returns the first corruption found in the log since startup.
     pub fn damage(&self) -> Option<StorageError> {
-        self.inner.damage_met.first()
+        self.inner.damage_detector.first()
     }
 
-    /// Stands for election from now on, for a node that was started with `waits_to_stand`.
-    pub fn stand_for_election(&self) {
+    /// Allows a node that was started with `defer_elections` to start elections.
+    pub fn enable_elections(&self) {
         self.inner.raft.runtime_config().elect(true);
     }
 
-    /// Adds a lane, which does not vote before it is caught up. Adding it again changes nothing.
+    /// Adds a lane as a learner. It can become a voter only after it has caught up. This is idempotent.
     pub async fn add_lane(&self, node: NodeId, member: Member) -> Result<(), ConsensusError> {
         if self.status().borrow().members.get(&node) == Some(&member) {
             return Ok(());
@@ -251,9 +247,9 @@ impl Consensus {
             .await
     }
 
-    /// Removes a lane for good; its number is never used again. Removing it again changes nothing.
-    /// Where it is the only voter, the lane that follows it most closely votes in its place first;
-    /// a leader that removes itself is done once another one leads.
+    /// Permanently removes a lane, whose node id is never reused. This is idempotent. If the lane is the only
+    /// voter, the most up-to-date learner replaces it first. A leader that removes itself is finished once
+    /// another node is the leader.
     pub async fn remove_lane(&self, node: NodeId) -> Result<(), ConsensusError> {
         let status = self.status().borrow().clone();
         if !status.members.contains_key(&node) {
@@ -261,10 +257,10 @@ impl Consensus {
         }
         let nodes = BTreeSet::from([node]);
         if status.voters == nodes {
-            let heir = self.inner.heir_in_time(&status.learners).await;
-            let heir = BTreeSet::from([heir.ok_or(ConsensusError::LastVoter)?]);
+            let successor = self.inner.wait_for_successor(&status.learners).await;
+            let successor = BTreeSet::from([successor.ok_or(ConsensusError::LastVoter)?]);
             let changes = [
-                ChangeMembers::ReplaceAllVoters(heir),
+                ChangeMembers::ReplaceAllVoters(successor),
                 ChangeMembers::RemoveNodes(nodes),
             ];
             return self.change(changes).await;
@@ -277,9 +273,9 @@ impl Consensus {
         self.change([demoted, removed]).await
     }
 
-    /// Carries out changes one after the other, with none of the autopilot's in between: it would
-    /// promote a lane again that was demoted to be removed. Each leaves lanes which no longer vote
-    /// in the group, so that a change which another one interrupted never removes a lane.
+    /// Applies the changes in order while holding off the autopilot, which would otherwise promote a lane
+    /// that was just demoted for removal. Each change keeps demoted lanes as learners, so a change that is
+    /// interrupted by another never removes a lane.
     async fn change(
         &self,
         changes: impl IntoIterator<Item = ChangeMembers<NodeId, Member>>,
@@ -292,7 +288,7 @@ impl Consensus {
             }
             Ok(())
         };
-        let outcome = timeout(clock.as_ref(), timing.propose_limit, carried_out).await;
+        let outcome = timeout(clock.as_ref(), timing.propose_timeout, carried_out).await;
         outcome.unwrap_or(Err(ConsensusError::NoQuorum))
     }
 
@@ -304,16 +300,17 @@ impl Consensus {
             let changed = self.inner.raft.change_membership(change.clone(), true);
             match changed.await {
                 Ok(_) => return Ok(()),
-                // One change at a time: the one under way ends soon, or there is no quorum.
+                // Only one change can run at a time. The one in progress will finish soon unless there is no
+                // quorum.
                 Err(RaftError::APIError(ClientWriteError::ChangeMembershipError(_))) => {
-                    self.inner.clock.sleep(CHANGE_RETRY_AFTER).await;
+                    self.inner.clock.sleep(CHANGE_RETRY_DELAY).await;
                 }
                 Err(error) => return Err(change_error(error)),
             }
         }
     }
 
-    /// Tells the autopilot which lanes are shut down on purpose: they are silent, but not dead.
+    /// Tells the autopilot which lanes were shut down on purpose, so that it does not treat them as dead.
     pub fn set_closed(&self, closed: BTreeSet<NodeId>) {
         *self
             .inner
@@ -322,8 +319,8 @@ impl Consensus {
             .unwrap_or_else(PoisonError::into_inner) = closed;
     }
 
-    /// Proposes `payload` and answers what the applier did once it is committed and applied here.
-    /// Many proposals at once share their commits.
+    /// Proposes `payload` and returns the applier's result once the entry is committed and applied on this
+    /// node. Concurrent proposals are committed in batches.
     pub async fn propose(&self, payload: Vec<u8>) -> Result<Vec<u8>, ProposeError> {
         let Inner {
             raft,
@@ -332,7 +329,7 @@ impl Consensus {
             ..
         } = self.inner.as_ref();
         let write = Box::pin(raft.client_write(Payload(Bytes::from(payload))));
-        let written = timeout(clock.as_ref(), timing.propose_limit, write).await;
+        let written = timeout(clock.as_ref(), timing.propose_timeout, write).await;
         match written {
             Some(Ok(response)) => Ok(response.data.0),
             Some(Err(RaftError::APIError(
@@ -348,20 +345,20 @@ impl Consensus {
         }
     }
 
-    /// Answers what another node's [`Transport::call`] asked. Requests of one stream are to be
-    /// handled one after the other.
+    /// Handles a request from another node's [`Transport::call`]. Requests from the same stream must be
+    /// handled sequentially.
     pub async fn handle(&self, _class: StreamClass, request: Bytes) -> Bytes {
         let answer = match decode::<Request>(&request) {
-            Ok(request) => self.answer(request).await,
+            Ok(request) => self.dispatch(request).await,
             Err(error) => RaftResponse::Refused(error.to_string()),
         };
         Bytes::from(encode(&answer))
     }
 
-    async fn answer(&self, request: Request) -> RaftResponse {
+    async fn dispatch(&self, request: Request) -> RaftResponse {
         let inner = self.inner.as_ref();
         if request.group != inner.group {
-            return RaftResponse::Refused("this is another store".to_owned());
+            return RaftResponse::Refused("this node belongs to a different store".to_owned());
         }
         if request.to != inner.me {
             return RaftResponse::Refused(format!("this is node {}", inner.me));
@@ -388,14 +385,14 @@ impl Consensus {
                 .map(RaftResponse::TransferLeader)
                 .map_err(refused),
             RaftRequest::SnapshotBegin(seal) => inner
-                .desk
+                .snapshot_actor
                 .begin(seal)
                 .await
                 .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
             RaftRequest::SnapshotRows { seal, after, rows } => inner
-                .desk
-                .take(seal, after, rows.into())
+                .snapshot_actor
+                .receive(seal, after, rows.into())
                 .await
                 .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
@@ -406,19 +403,19 @@ impl Consensus {
         answered.unwrap_or_else(|refusal| refusal)
     }
 
-    /// What this node sees of the group, whenever it changes.
+    /// Subscribes to this node's view of the group.
     pub fn status(&self) -> watch::Receiver<RaftStatus> {
         self.inner.status.clone()
     }
 
-    /// The index up to which this lane's state is applied, whenever it grows.
+    /// Subscribes to the last log index applied on this lane.
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.inner.applied.clone()
     }
 
-    /// If this node leads, has another voter lead. Returns whether another one does, or none need.
-    /// A change of voters that is under way is finished first: half-way through it, the store may
-    /// need this node for every commit.
+    /// If this node is the leader, transfers leadership to another voter. Returns `true` if this node is not
+    /// the leader afterwards. Any voter change in progress is finished first, because in the middle of one
+    /// every commit may depend on this node.
     pub async fn hand_over_leadership(&self) -> bool {
         let Inner {
             raft,
@@ -431,15 +428,15 @@ impl Consensus {
         if !status.borrow().is_leader {
             return true;
         }
-        let change_limit = timing.propose_limit;
+        let change_limit = timing.propose_timeout;
         let no_change = timeout(clock.as_ref(), change_limit, self.inner.changing.lock()).await;
         let settled = status.wait_for(|status| !status.is_changing || !status.is_leader);
         drop(timeout(clock.as_ref(), change_limit, settled).await);
         let voters = status.borrow().voters.clone();
-        let Some(heir) = self.inner.heir_in_time(&voters).await else {
+        let Some(successor) = self.inner.wait_for_successor(&voters).await else {
             return !status.borrow().is_leader;
         };
-        if raft.trigger().transfer_leader(heir).await.is_err() {
+        if raft.trigger().transfer_leader(successor).await.is_err() {
             return false;
         }
         let handed_over = status.wait_for(|status| !status.is_leader);
@@ -448,12 +445,12 @@ impl Consensus {
         matches!(handed_over, Some(Ok(_)))
     }
 
-    /// Takes no part any more. What is on disk stays for the next start.
+    /// Stops the node. Its state on disk is kept for the next start.
     pub async fn shutdown(&self) {
         self.inner.stop.send_replace(());
-        self.inner.room.give_up();
+        self.inner.free_space.give_up();
         if let Err(error) = self.inner.raft.shutdown().await {
-            tracing::warn!("consensus did not end in good order: {error}");
+            tracing::warn!("consensus did not shut down cleanly: {error}");
         }
     }
 }
@@ -471,7 +468,7 @@ impl Inner {
             openraft::raft::AppendEntriesResponse::HigherVote(_)
         );
         if is_from_leader {
-            self.liveness.heard_leader(leads_quorum, committed);
+            self.liveness.record_leader_contact(leads_quorum, committed);
         }
         Ok(RaftResponse::Append(response))
     }
@@ -481,7 +478,11 @@ impl Inner {
         seal: storage::SnapshotSeal,
         vote: crate::types::Vote,
     ) -> Result<RaftResponse, String> {
-        let file = self.desk.finish(seal).await.map_err(|e| e.to_string())?;
+        let file = self
+            .snapshot_actor
+            .finish(seal)
+            .await
+            .map_err(|e| e.to_string())?;
         let snapshot = to_openraft(file).map_err(|error| error.to_string())?;
         let installed = self.raft.install_full_snapshot(vote, snapshot).await;
         installed
@@ -489,31 +490,31 @@ impl Inner {
             .map_err(|error| error.to_string())
     }
 
-    /// [`Inner::heir`], waiting a little: right after the group changed, its leader has heard from
-    /// nobody.
-    async fn heir_in_time(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
+    /// Like [`Inner::best_successor`], but waits briefly, because right after a membership change the leader
+    /// has not heard from any node yet.
+    async fn wait_for_successor(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
         if nodes.iter().all(|node| *node == self.me) {
             return None;
         }
         let found = async {
             loop {
-                match self.heir(nodes) {
-                    Some(heir) => return heir,
-                    None => self.clock.sleep(HEIR_LOOK_EVERY).await,
+                match self.best_successor(nodes) {
+                    Some(successor) => return successor,
+                    None => self.clock.sleep(SUCCESSOR_POLL_INTERVAL).await,
                 }
             }
         };
         timeout(self.clock.as_ref(), self.timing.election_max, found).await
     }
 
-    /// Of `nodes`, the one that follows this leader's log most closely and was heard from lately.
-    fn heir(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
+    /// Returns the node in `nodes` with the most up-to-date log, among those that responded recently.
+    fn best_successor(&self, nodes: &BTreeSet<NodeId>) -> Option<NodeId> {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let replication = metrics.replication.as_ref()?;
         let closed = self.closed.lock().unwrap_or_else(PoisonError::into_inner);
-        let lately = 2 * self.timing.election_max;
+        let max_silence = 2 * self.timing.election_max;
         let is_heard =
-            |node: &NodeId| silent_for(&metrics, *node).is_some_and(|silent| silent <= lately);
+            |node: &NodeId| silent_for(&metrics, *node).is_some_and(|silent| silent <= max_silence);
         nodes
             .iter()
             .copied()
@@ -545,15 +546,15 @@ pub fn change_error(error: RaftError<Types, ClientWriteError<Types>>) -> Consens
     }
 }
 
-/// Opens the log, and makes sure that this node still knows what it promised and applied.
+/// Opens the log and verifies that this node has not lost its vote, its log or its applied state.
 fn open_log(
     disk: &SharedDisk,
-    room: &Room,
+    free_space: &WriteRetry,
     state: &StateDb,
     snapshots: &Snapshots,
 ) -> Result<LogStore, ConsensusError> {
     let lost = |reason: String| {
-        // Remembered, because the next start finds a log that looks like a new one.
+        // Record the loss, because on the next start the log would look like a new one.
         disk.write(LOST_FILE, reason.as_bytes())
             .map_err(StorageError::from)?;
         Err(ConsensusError::LogLost { reason })
@@ -562,9 +563,9 @@ fn open_log(
         let reason = String::from_utf8_lossy(&reason).into_owned();
         return Err(ConsensusError::LogLost { reason });
     }
-    let (log, set_aside) = LogStore::open(disk.clone(), room.clone())?;
-    if let Some(set_aside) = set_aside {
-        return lost(set_aside.to_string());
+    let (log, quarantined) = LogStore::open(disk.clone(), free_space.clone())?;
+    if let Some(quarantined) = quarantined {
+        return lost(quarantined.to_string());
     }
     let has_applied = state.writer.private(APPLIED)?.is_some();
     if log.is_pristine() && has_applied {
@@ -573,26 +574,30 @@ fn open_log(
     if log.is_purged() && !has_applied && snapshots.current().is_none() {
         return Err(ConsensusError::StateLost);
     }
-    // After a sync that failed the log may lack what was applied. openraft then forgets all of it up to
-    // there, so that the state is the only one that has it, and must not be taken back by a power cut.
+    // After a failed fsync, the log may be missing entries that were already applied. openraft then purges
+    // the log up to the applied index. That leaves the state as the only record of those entries, so it must
+    // survive a power failure.
     if state.writer.applied_index()? > log.last_index() {
         state.writer.make_durable()?;
     }
     Ok(log)
 }
 
-/// A leader whose disk takes no writes hands over, since it would commit and answer little or nothing.
-async fn stand_back_while_full(node: Weak<Inner>, mut waiting: watch::Receiver<usize>) {
+/// Transfers leadership away while the disk rejects writes, because this node could commit little or nothing.
+async fn step_down_while_disk_is_full(node: Weak<Inner>, mut waiting: watch::Receiver<usize>) {
     while waiting.wait_for(|writes| *writes > 0).await.is_ok() {
         let Some(inner) = node.upgrade() else { return };
         let status = inner.status.borrow().clone();
         if status.is_leader
-            && !planted::is("full-leader-stays")
-            && let Some(heir) = inner.heir(&status.voters)
+            && !failpoints::is("full-leader-stays")
+            && let Some(heir) = inner.best_successor(&status.voters)
         {
-            planted::sometimes!("a leader that cannot write hands over");
-            tracing::warn!(heir, "this lane cannot write, and hands the lead over");
-            // It fails only when the node has stopped.
+            failpoints::sometimes!("a leader that cannot write hands over");
+            tracing::warn!(
+                heir,
+                "this lane cannot write to its disk and is transferring leadership"
+            );
+            // This fails only if the node has stopped.
             drop(inner.raft.trigger().transfer_leader(heir).await);
         }
         let pause = inner.clock.sleep(inner.timing.election_max);

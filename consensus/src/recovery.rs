@@ -1,8 +1,8 @@
-//! A group that lost its majority for good goes on with one of its nodes.
+//! Recovers a group that has permanently lost its majority, by continuing with a single node.
 //!
-//! Nothing of the node's log is given up: entries that the old group may or may not have agreed on
-//! are agreed on now. The log goes on at the next index, so no index and no node id is used twice.
-//! That the two groups never talk is the business of their names.
+//! The node's entire log is kept, and entries that the old group may or may not have committed become
+//! committed. The log continues at the next index, so no index or node id is reused. The old and new groups
+//! have different names, which keeps them from talking to each other.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,8 +19,8 @@ use crate::snapshots::MEMBERSHIP;
 use crate::types::{LogEntry, LogId, StoredMembership, Types, Vote};
 use crate::{ConsensusError, Member, NodeId};
 
-/// The nodes that voted, as far as this lane has applied the log; empty for a lane that was never
-/// in a group.
+/// Returns the voters as of the last entry this lane applied. The set is empty if the lane has never been in
+/// a group.
 pub fn voters(state: &StateDb) -> Result<BTreeSet<NodeId>, ConsensusError> {
     let Some(bytes) = state.writer.private(MEMBERSHIP)? else {
         return Ok(BTreeSet::new());
@@ -30,9 +30,9 @@ pub fn voters(state: &StateDb) -> Result<BTreeSet<NodeId>, ConsensusError> {
     Ok(membership.voter_ids().collect())
 }
 
-/// Makes this node the only member, by a last entry of its log. To be called before the node is
-/// started; once more does no harm as long as no other node has been added.
-pub async fn go_on_alone(
+/// Appends a membership entry that makes this node the only member. Call this before starting the node.
+/// Calling it again is harmless as long as no other node has been added.
+pub async fn force_single_member(
     log: &mut LogStore,
     me: NodeId,
     member: Member,
@@ -47,7 +47,7 @@ pub async fn go_on_alone(
     let id = LogId::new(leader, last.map_or(0, |last| last.index() + 1));
     let membership = Membership::new(vec![BTreeSet::from([me])], BTreeMap::from([(me, member)]))
         .map_err(|error| ConsensusError::Other(error.to_string()))?;
-    // Vote first: no log is ever ahead of what its node has promised.
+    // Save the vote first, because the log's term must never be ahead of the vote.
     log.save_vote(&Vote::new(term, me)).await.map_err(failed)?;
     let (done, flushed) = Types::oneshot();
     let entry = LogEntry::new_membership(id, membership);

@@ -1,4 +1,4 @@
-//! The questions nodes ask each other, and their answers.
+//! The requests and responses that Raft nodes exchange.
 
 use bytes::Bytes;
 use openraft::raft::{
@@ -17,7 +17,7 @@ pub struct Request {
     pub group: String,
     pub from: NodeId,
     pub to: NodeId,
-    /// Whether the asker leads and has heard from a quorum lately.
+    /// Whether the sender is the leader and has recently heard from a quorum.
     pub leads_quorum: bool,
     pub ask: RaftRequest,
 }
@@ -47,6 +47,6 @@ pub enum RaftResponse {
     TransferLeader(TransferLeaderResponse<Types>),
     SnapshotProgress(TransferProgress),
     SnapshotInstalled(SnapshotResponse<Types>),
-    /// The asker is not one of us, or this node cannot do it now.
+    /// The sender is not in this group, or this node cannot handle the request right now.
     Refused(String),
 }

@@ -1,7 +1,7 @@
-//! openraft's runtime: tokio's timers and channels, tasks and randomness from the providers.
+//! The runtime for openraft. It uses tokio's timers and channels, and the providers' tasks and randomness.
 //!
-//! Invariant: what openraft spawns belongs to the lane's process as all its tasks do, and in the
-//! simulator what it draws (election timeouts) comes from the seed.
+//! Invariant: tasks that openraft spawns belong to the lane's process like any other task, and in the
+//! simulator its random numbers (election timeouts) come from the seed.
 
 use std::convert::Infallible;
 use std::future::Future;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
 use rand_core::TryRng;
 
-/// See the module.
+/// openraft's [`AsyncRuntime`], built on tokio and the providers.
 #[derive(Debug)]
 pub struct LaneRuntime(TokioRuntime);
 
@@ -23,7 +23,7 @@ impl AsyncRuntime for LaneRuntime {
     type Instant = <Tokio as AsyncRuntime>::Instant;
     type TimeoutError = <Tokio as AsyncRuntime>::TimeoutError;
     type Timeout<R, T: Future<Output = R> + OptionalSend> = <Tokio as AsyncRuntime>::Timeout<R, T>;
-    type ThreadLocalRng = Draw;
+    type ThreadLocalRng = RaftRng;
 
     #[track_caller]
     fn spawn<T>(future: T) -> Self::JoinHandle<T::Output>
@@ -61,7 +61,7 @@ impl AsyncRuntime for LaneRuntime {
     }
 
     fn thread_rng() -> Self::ThreadLocalRng {
-        Draw(())
+        RaftRng(())
     }
 
     type Mpsc = <Tokio as AsyncRuntime>::Mpsc;
@@ -81,11 +81,11 @@ impl AsyncRuntime for LaneRuntime {
     }
 }
 
-/// Randomness for openraft: the thread's own in a shop, the seed's in the simulator.
+/// The RNG for openraft: thread-local in production and seeded in the simulator.
 #[derive(Debug)]
-pub struct Draw(());
+pub struct RaftRng(());
 
-impl TryRng for Draw {
+impl TryRng for RaftRng {
     type Error = Infallible;
 
     fn try_next_u32(&mut self) -> Result<u32, Infallible> {

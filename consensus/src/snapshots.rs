@@ -1,7 +1,7 @@
-//! Snapshots on a worker of their own: built, sent and received without holding up apply.
+//! Builds, sends and receives snapshots on a dedicated worker, so that apply is never blocked.
 //!
-//! A transfer is one seal (what the whole must be) and chunks of rows. The receiver says after which
-//! row it stands, so a broken transfer goes on instead of starting over.
+//! A transfer consists of a seal, which describes the complete snapshot, and chunks of rows. The receiver
+//! reports the last row it has, so an interrupted transfer resumes instead of starting over.
 
 use std::io;
 
@@ -9,29 +9,29 @@ use openraft::storage::{RaftSnapshotBuilder, Snapshot};
 use providers::SharedDisk;
 use serde::{Deserialize, Serialize};
 use storage::{
-    Room, RowKey, SnapshotFile, SnapshotIncoming, SnapshotRows, SnapshotSeal, Snapshots,
-    StateReader, StorageError,
+    RowKey, SnapshotFile, SnapshotIncoming, SnapshotRows, SnapshotSeal, Snapshots, StateReader,
+    StorageError, WriteRetry,
 };
 use tokio::sync::{mpsc, oneshot};
 
 use crate::codec::decode;
 use crate::types::{LogId, SnapshotMeta, Types};
 
-/// Requests that may wait for the worker; more wait at the caller.
+/// The capacity of the worker's queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 64;
 
-/// The private values of the state that openraft needs: the last applied log id and membership.
+/// The keys under which the state stores openraft's metadata: the last applied log id and the membership.
 pub const APPLIED: &str = "applied";
 pub const MEMBERSHIP: &str = "membership";
 
 type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
 
-/// How far a transfer has come.
+/// The progress of a snapshot transfer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TransferProgress {
     /// The last row received.
     pub last: Option<RowKey>,
-    /// Nothing is missing: the snapshot was received, and adopted, before.
+    /// Whether the receiver already has this snapshot as its current one.
     pub complete: bool,
 }
 
@@ -39,7 +39,7 @@ enum Job {
     Build(Reply<SnapshotFile>),
     Chunk(SnapshotFile, Option<RowKey>, Reply<storage::SnapshotChunk>),
     Begin(SnapshotSeal, Reply<TransferProgress>),
-    Take(
+    Receive(
         SnapshotSeal,
         Option<RowKey>,
         Vec<u8>,
@@ -50,19 +50,19 @@ enum Job {
 
 /// A handle to the worker; clones share it.
 #[derive(Clone)]
-pub struct SnapshotDesk {
+pub struct SnapshotActor {
     jobs: mpsc::Sender<Job>,
     snapshots: Snapshots,
-    room: Room,
+    free_space: WriteRetry,
 }
 
-impl SnapshotDesk {
+impl SnapshotActor {
     pub fn start(
         disk: &SharedDisk,
         snapshots: Snapshots,
         state: StateReader,
-        room: Room,
-    ) -> SnapshotDesk {
+        free_space: WriteRetry,
+    ) -> SnapshotActor {
         let (jobs, mut queue) = mpsc::channel(QUEUE_MAX);
         let mut worker = Worker {
             snapshots: snapshots.clone(),
@@ -78,10 +78,10 @@ impl SnapshotDesk {
                 }
             }),
         );
-        SnapshotDesk {
+        SnapshotActor {
             jobs,
             snapshots,
-            room,
+            free_space,
         }
     }
 
@@ -89,36 +89,37 @@ impl SnapshotDesk {
         self.snapshots.current()
     }
 
-    /// The rows of `file` that follow the row `after`.
+    /// Reads the next chunk of `file`, starting after the row `after`.
     pub async fn chunk(
         &self,
         file: SnapshotFile,
         after: Option<RowKey>,
     ) -> Result<storage::SnapshotChunk, StorageError> {
-        self.ask(|reply| Job::Chunk(file, after, reply)).await
+        self.request(|reply| Job::Chunk(file, after, reply)).await
     }
 
-    /// Begins to receive what `seal` describes, or goes on with it.
+    /// Starts or resumes receiving the snapshot that `seal` describes.
     pub async fn begin(&self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
-        self.ask(|reply| Job::Begin(seal, reply)).await
+        self.request(|reply| Job::Begin(seal, reply)).await
     }
 
-    /// Takes the rows that follow the row `after`.
-    pub async fn take(
+    /// Stores a chunk of rows that follows the row `after`.
+    pub async fn receive(
         &self,
         seal: SnapshotSeal,
         after: Option<RowKey>,
         rows: Vec<u8>,
     ) -> Result<TransferProgress, StorageError> {
-        self.ask(|reply| Job::Take(seal, after, rows, reply)).await
+        self.request(|reply| Job::Receive(seal, after, rows, reply))
+            .await
     }
 
-    /// The whole snapshot, checked and durable, when all rows are there.
+    /// Verifies the fully received snapshot, makes it durable and returns it.
     pub async fn finish(&self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
-        self.ask(|reply| Job::Finish(seal, reply)).await
+        self.request(|reply| Job::Finish(seal, reply)).await
     }
 
-    async fn ask<T>(&self, job: impl FnOnce(Reply<T>) -> Job) -> Result<T, StorageError> {
+    async fn request<T>(&self, job: impl FnOnce(Reply<T>) -> Job) -> Result<T, StorageError> {
         let closed = || StorageError::Closed {
             file: "the snapshots".to_owned(),
         };
@@ -131,22 +132,22 @@ impl SnapshotDesk {
 struct Worker {
     snapshots: Snapshots,
     state: StateReader,
-    /// The snapshot that was read from last, kept open for the next chunk.
+    /// The most recently read snapshot, kept open for the next chunk.
     sending: Option<(SnapshotSeal, SnapshotRows)>,
     receiving: Option<(SnapshotSeal, SnapshotIncoming)>,
 }
 
 impl Worker {
     fn run(&mut self, job: Job) {
-        // Whoever asked may have gone away; the work is kept for whoever asks again.
+        // The caller may be gone. The work is kept in case the request is repeated.
         match job {
             Job::Build(reply) => drop(reply.send(self.snapshots.build(&self.state))),
             Job::Chunk(file, after, reply) => {
                 drop(reply.send(self.chunk(&file, after.as_ref())));
             }
             Job::Begin(seal, reply) => drop(reply.send(self.begin(seal))),
-            Job::Take(seal, after, rows, reply) => {
-                drop(reply.send(self.take(seal, after.as_ref(), &rows)));
+            Job::Receive(seal, after, rows, reply) => {
+                drop(reply.send(self.receive(seal, after.as_ref(), &rows)));
             }
             Job::Finish(seal, reply) => drop(reply.send(self.finish(seal))),
         }
@@ -162,7 +163,7 @@ impl Worker {
             _ => file.rows()?,
         };
         let chunk = rows.chunk(after)?;
-        // The last chunk is empty: then nothing is kept open.
+        // An empty chunk marks the end, so the file no longer needs to stay open.
         if chunk.last.is_some() {
             self.sending = Some((file.seal(), rows));
         }
@@ -182,21 +183,21 @@ impl Worker {
             .as_ref()
             .is_none_or(|(begun, _)| *begun != seal)
         {
-            // The one given up is let go of first, so that its place is free.
+            // Drop the abandoned transfer first to free its slot.
             self.receiving = None;
             self.receiving = Some((seal, self.snapshots.receive()?));
         }
         Ok(self.progress())
     }
 
-    fn take(
+    fn receive(
         &mut self,
         seal: SnapshotSeal,
         after: Option<&RowKey>,
         rows: &[u8],
     ) -> Result<TransferProgress, StorageError> {
         match &mut self.receiving {
-            // A chunk that came twice or out of turn is answered with where we stand.
+            // A duplicate or out-of-order chunk is ignored, and the response reports the current progress.
             Some((begun, incoming)) if *begun == seal && incoming.last() == after => {
                 let taken = incoming.append(rows);
                 if taken.is_err() {
@@ -232,12 +233,12 @@ impl Worker {
     }
 }
 
-/// What openraft knows a snapshot by, from the snapshot itself.
-pub fn meta_of(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
+/// Reads openraft's snapshot metadata from the snapshot file.
+pub fn read_meta(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
     let private = |name| file.private(name).map_err(io::Error::other);
     let applied: Option<LogId> = private(APPLIED)?.map(|bytes| decode(&bytes)).transpose()?;
     Ok(SnapshotMeta {
-        last_log_id: planted::instead(
+        last_log_id: failpoints::instead(
             "snapshot-lacks-its-last-entries",
             applied.map(|id| LogId::new(*id.committed_leader_id(), id.index() + 2)),
             applied,
@@ -253,20 +254,20 @@ pub fn to_openraft(
     file: SnapshotFile,
 ) -> io::Result<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>> {
     Ok(Snapshot {
-        meta: meta_of(&file)?,
+        meta: read_meta(&file)?,
         snapshot: file,
     })
 }
 
-impl RaftSnapshotBuilder<Types> for SnapshotDesk {
+impl RaftSnapshotBuilder<Types> for SnapshotActor {
     type SnapshotData = SnapshotFile;
 
     async fn build_snapshot(
         &mut self,
     ) -> Result<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>, io::Error> {
         loop {
-            match self.ask(Job::Build).await {
-                Err(error) if self.room.wait_after(&error).await => {}
+            match self.request(Job::Build).await {
+                Err(error) if self.free_space.wait_to_retry(&error).await => {}
                 built => return to_openraft(built.map_err(io::Error::other)?),
             }
         }

@@ -1,8 +1,8 @@
-//! The replicated state for openraft: committed entries are handed to the applier on a worker that
-//! owns the state, a batch of them in one transaction.
+//! openraft's state machine. A worker owns the state and passes committed entries to the applier, one batch
+//! per transaction.
 //!
-//! Invariant: the last applied log id, the membership and the rows an entry wrote are in the same
-//! transaction. An answer is given only after that transaction.
+//! Invariant: the last applied log id, the membership and the rows an entry wrote are committed in the same
+//! transaction. Responses are sent only after that transaction commits.
 
 use std::io;
 
@@ -11,23 +11,23 @@ use ledger::{TableError, Tables};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, StoredMembership as OpenraftStoredMembership};
 use providers::SharedDisk;
-use storage::{Room, SnapshotFile, Snapshots, StateTransaction, StateWriter, StorageError};
+use storage::{SnapshotFile, Snapshots, StateTransaction, StateWriter, StorageError, WriteRetry};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::codec::{decode, encode};
-use crate::snapshots::{APPLIED, MEMBERSHIP, SnapshotDesk, to_openraft};
+use crate::snapshots::{APPLIED, MEMBERSHIP, SnapshotActor, to_openraft};
 use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
 
-/// Entries applied in one transaction.
+/// The maximum number of entries applied in one transaction.
 const BATCH_ENTRIES_MAX: usize = 512;
-/// Batches that may wait for the worker; more wait at openraft.
+/// The capacity of the worker's queue, in batches. openraft waits when it is full.
 const QUEUE_MAX: usize = 4;
 
-/// The rules by which a committed proposal changes the store's state.
+/// Applies committed proposals to the store's state.
 pub trait Applier: Send + 'static {
-    /// Applies the proposal at `index` and answers its proposer. Must be deterministic: the same
-    /// proposals in the same order give the same state and the same answers on every lane. An error
-    /// means that the tables could not be read or written; it stops this lane's consensus.
+    /// Applies the proposal at `index` and returns the response for its proposer. This must be deterministic:
+    /// the same proposals in the same order must produce the same state and responses on every lane. An error
+    /// means that the tables could not be read or written, and stops consensus on this lane.
     fn apply(
         &mut self,
         tables: &mut dyn Tables,
@@ -44,10 +44,10 @@ enum Job {
     Install(SnapshotFile, Reply<()>),
 }
 
-/// openraft's side: hands work to the worker.
+/// The handle that openraft calls. It forwards work to the worker.
 pub struct StateMachine {
     jobs: mpsc::Sender<Job>,
-    desk: SnapshotDesk,
+    snapshot_actor: SnapshotActor,
 }
 
 impl StateMachine {
@@ -56,8 +56,8 @@ impl StateMachine {
         writer: StateWriter,
         applier: Box<dyn Applier>,
         snapshots: Snapshots,
-        desk: SnapshotDesk,
-        room: Room,
+        snapshot_actor: SnapshotActor,
+        free_space: WriteRetry,
     ) -> Result<(StateMachine, watch::Receiver<u64>), StorageError> {
         let (jobs, mut queue) = mpsc::channel(QUEUE_MAX);
         let (applied, applied_seen) = watch::channel(writer.applied_index()?);
@@ -66,7 +66,7 @@ impl StateMachine {
             applier,
             snapshots,
             applied,
-            room,
+            free_space,
         };
         disk.spawn_worker(
             "apply",
@@ -76,10 +76,16 @@ impl StateMachine {
                 }
             }),
         );
-        Ok((StateMachine { jobs, desk }, applied_seen))
+        Ok((
+            StateMachine {
+                jobs,
+                snapshot_actor,
+            },
+            applied_seen,
+        ))
     }
 
-    async fn ask<T>(&self, job: impl FnOnce(Reply<T>) -> Job) -> io::Result<T> {
+    async fn request<T>(&self, job: impl FnOnce(Reply<T>) -> Job) -> io::Result<T> {
         let closed = || io::Error::other("the state is closed");
         let (reply, answer) = oneshot::channel();
         self.jobs.send(job(reply)).await.map_err(|_| closed())?;
@@ -87,13 +93,13 @@ impl StateMachine {
     }
 }
 
-/// The only one that writes the state.
+/// The sole writer of the state.
 struct Worker {
     writer: StateWriter,
     applier: Box<dyn Applier>,
     snapshots: Snapshots,
     applied: watch::Sender<u64>,
-    room: Room,
+    free_space: WriteRetry,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -106,7 +112,7 @@ enum ApplyError {
 
 impl Worker {
     async fn run(&mut self, job: Job) {
-        // openraft is the one that asks; when it is gone, so is the need for an answer.
+        // The caller is openraft. If it has stopped, the reply is no longer needed.
         match job {
             Job::State(reply) => drop(reply.send(self.state())),
             Job::Apply(batch, reply) => drop(reply.send(self.apply(batch).await)),
@@ -127,7 +133,7 @@ impl Worker {
     async fn apply(&mut self, batch: Vec<EntryResponder<Types>>) -> io::Result<()> {
         let answers = loop {
             match self.apply_all(&batch) {
-                Err(ApplyError::Storage(error)) if self.room.wait_after(&error).await => {}
+                Err(ApplyError::Storage(error)) if self.free_space.wait_to_retry(&error).await => {}
                 applied => break applied.map_err(io::Error::other)?,
             }
         };
@@ -143,7 +149,7 @@ impl Worker {
         Ok(())
     }
 
-    /// Applies a batch in one transaction: all of it or nothing.
+    /// Applies a batch atomically in one transaction.
     fn apply_all(
         &mut self,
         batch: &[EntryResponder<Types>],
@@ -155,7 +161,7 @@ impl Worker {
                 .map(|(entry, _)| apply(state, applier.as_mut(), entry));
             let answers = answers.collect::<Result<Vec<ApplyResult>, ApplyError>>()?;
             if let Some((last, _)) = batch.last()
-                && !planted::is("applied-index-not-kept")
+                && !failpoints::is("applied-index-not-persisted")
             {
                 state.set_private(APPLIED, &encode(&last.log_id))?;
                 state.set_applied_index(last.log_id.index())?;
@@ -166,10 +172,11 @@ impl Worker {
 
     async fn install(&mut self, file: &SnapshotFile) -> io::Result<()> {
         loop {
-            // Adopted first: after a crash in between, the next start installs it again.
+            // Adopt the snapshot first, so that after a crash between the two steps the next start installs
+            // it again.
             let adopted = self.snapshots.adopt(file);
             match adopted.and_then(|()| self.writer.replace_with(file)) {
-                Err(error) if self.room.wait_after(&error).await => {}
+                Err(error) if self.free_space.wait_to_retry(&error).await => {}
                 installed => break installed.map_err(io::Error::other)?,
             }
         }
@@ -185,7 +192,7 @@ fn apply(
 ) -> Result<ApplyResult, ApplyError> {
     let answer = match &entry.payload {
         EntryPayload::Blank => Vec::new(),
-        EntryPayload::Normal(_) if planted::every(40, "apply-skips-an-entry") => Vec::new(),
+        EntryPayload::Normal(_) if failpoints::every(40, "apply-skips-an-entry") => Vec::new(),
         EntryPayload::Normal(payload) => applier.apply(state, entry.log_id.index(), &payload.0)?,
         EntryPayload::Membership(membership) => {
             let stored = OpenraftStoredMembership::new(Some(entry.log_id), membership.clone());
@@ -198,10 +205,10 @@ fn apply(
 
 impl RaftStateMachine<Types> for StateMachine {
     type SnapshotData = SnapshotFile;
-    type SnapshotBuilder = SnapshotDesk;
+    type SnapshotBuilder = SnapshotActor;
 
     async fn applied_state(&mut self) -> Result<(Option<LogId>, StoredMembership), io::Error> {
-        self.ask(Job::State).await
+        self.request(Job::State).await
     }
 
     async fn apply<Strm>(&mut self, entries: Strm) -> Result<(), io::Error>
@@ -211,13 +218,13 @@ impl RaftStateMachine<Types> for StateMachine {
         let mut batches = entries.ready_chunks(BATCH_ENTRIES_MAX);
         while let Some(batch) = batches.next().await {
             let batch = batch.into_iter().collect::<io::Result<Vec<_>>>()?;
-            self.ask(|reply| Job::Apply(batch, reply)).await?;
+            self.request(|reply| Job::Apply(batch, reply)).await?;
         }
         Ok(())
     }
 
-    async fn get_snapshot_builder(&mut self) -> SnapshotDesk {
-        self.desk.clone()
+    async fn get_snapshot_builder(&mut self) -> SnapshotActor {
+        self.snapshot_actor.clone()
     }
 
     async fn install_snapshot(
@@ -225,13 +232,13 @@ impl RaftStateMachine<Types> for StateMachine {
         _meta: &SnapshotMeta,
         snapshot: SnapshotFile,
     ) -> Result<(), io::Error> {
-        self.ask(|reply| Job::Install(snapshot, reply)).await
+        self.request(|reply| Job::Install(snapshot, reply)).await
     }
 
     async fn get_current_snapshot(
         &mut self,
     ) -> Result<Option<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>>, io::Error>
     {
-        self.desk.current().map(to_openraft).transpose()
+        self.snapshot_actor.current().map(to_openraft).transpose()
     }
 }

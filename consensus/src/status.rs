@@ -1,4 +1,4 @@
-//! What the rest of the lane sees of the group.
+//! The status of the Raft group, as exposed to the rest of the lane.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,41 +15,41 @@ use crate::liveness::Liveness;
 use crate::types::{LogId, StoredMembership, Types};
 use crate::{Member, NodeId, Timing};
 
-/// How often the status is looked at when nothing happens, to notice silence.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// How often the status is recomputed when nothing happens, so that timeouts are noticed.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// The group as this node sees it. Indexes are 0 while there is nothing.
+/// The group as this node sees it. An index is 0 until there is an entry for it to refer to.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RaftStatus {
     pub me: NodeId,
     pub term: u64,
-    /// The leader this node knows of.
+    /// The current leader, if known.
     pub leader: Option<Member>,
     pub is_leader: bool,
-    /// Applied to this lane's state.
+    /// The last index applied to this lane's state.
     pub applied: u64,
-    /// Known to be committed.
+    /// The last index known to be committed.
     pub committed: u64,
-    /// In this lane's log.
+    /// The last index in this lane's log.
     pub last_log: u64,
-    /// Entries up to this one are gone from this lane's log; a snapshot holds them.
+    /// Entries up to this index have been purged from this lane's log and exist only in a snapshot.
     pub purged: u64,
     pub voters: BTreeSet<NodeId>,
     pub learners: BTreeSet<NodeId>,
-    /// Whether a change of members or voters is under way, as far as this node knows.
+    /// Whether a membership change is in progress, as far as this node knows.
     pub is_changing: bool,
     pub members: BTreeMap<NodeId, Member>,
-    /// Whether the store can agree now, as far as this node knows: a leader that has heard from a
-    /// quorum lately, or a node that has heard from such a leader.
+    /// Whether the group can currently commit, as far as this node knows. This is true for a leader that has
+    /// recently heard from a quorum, and for a node that has recently heard from such a leader.
     pub has_quorum: bool,
-    /// Whether a leader has told this node for some seconds of what it has not applied yet.
+    /// Whether this node has trailed the leader's commit index for several seconds.
     pub is_behind: bool,
-    /// Why this node takes no part any more; it has to be started again.
+    /// The reason this node stopped, if it has. A stopped node must be restarted.
     pub failed: Option<String>,
 }
 
-/// Where openraft publishes its metrics: some forty times a second, most of them the same. Of the
-/// group and of the log it does where they have changed, which on a follower is seldom.
+/// openraft's metrics channels. `all` is updated about 40 times per second, usually with no change. `group`
+/// and `log` are updated only when they change, which is rare on a follower.
 pub struct Metrics {
     pub all: WatchReceiverOf<Types, RaftMetrics<Types>>,
     pub group: WatchReceiverOf<Types, RaftServerMetrics<Types>>,
@@ -60,9 +60,9 @@ pub fn index(id: Option<&LogId>) -> u64 {
     id.map_or(0, |id| id.index())
 }
 
-/// What the status is made of, kept to see cheaply whether any of it has changed: a leader's metrics do
-/// with each answer to a heartbeat.
-struct Source {
+/// The inputs that the status is derived from. They are cached for cheap change detection, because a leader's
+/// metrics change with every heartbeat response.
+struct StatusInputs {
     term: u64,
     state: ServerState,
     leader: Option<NodeId>,
@@ -73,14 +73,14 @@ struct Source {
     membership: Arc<StoredMembership>,
     committed_membership: Arc<StoredMembership>,
     /// Whether this node is the only voter.
-    is_alone: bool,
+    is_only_voter: bool,
 }
 
-impl Source {
-    fn of(group: &RaftServerMetrics<Types>, log: &RaftDataMetrics<Types>) -> Source {
+impl StatusInputs {
+    fn new(group: &RaftServerMetrics<Types>, log: &RaftDataMetrics<Types>) -> StatusInputs {
         let mut voters = group.membership_config.voter_ids();
-        let is_alone = voters.next() == Some(group.id) && voters.next().is_none();
-        Source {
+        let is_only_voter = voters.next() == Some(group.id) && voters.next().is_none();
+        StatusInputs {
             term: group.vote.leader_id().term,
             state: group.state,
             leader: group.current_leader,
@@ -90,11 +90,11 @@ impl Source {
             purged: log.purged,
             membership: group.membership_config.clone(),
             committed_membership: group.committed_membership_config.clone(),
-            is_alone,
+            is_only_voter,
         }
     }
 
-    fn is_still(&self, group: &RaftServerMetrics<Types>, log: &RaftDataMetrics<Types>) -> bool {
+    fn is_unchanged(&self, group: &RaftServerMetrics<Types>, log: &RaftDataMetrics<Types>) -> bool {
         self.term == group.vote.leader_id().term
             && self.state == group.state
             && self.leader == group.current_leader
@@ -109,43 +109,44 @@ impl Source {
             )
     }
 
-    /// Whether the store can agree now, as far as this node knows. Passes with time alone.
+    /// Whether the group can currently commit, as far as this node knows. The result can change merely
+    /// because time passes.
     fn has_quorum(
         &self,
         log: &RaftDataMetrics<Types>,
         liveness: &Liveness,
         timing: &Timing,
     ) -> bool {
-        // Long enough that one lost heartbeat changes nothing, shorter than an election.
+        // This is long enough to tolerate one lost heartbeat, but shorter than an election.
         let span = timing.election_max + timing.heartbeat;
         let is_leader = self.state == ServerState::Leader;
         let has_heard = || {
-            if planted::is("stale-leader-read") {
+            if failpoints::is("stale-leader-read") {
                 return true;
             }
             let acked = log.last_quorum_acked;
             acked.is_some_and(|at| at.into_inner().elapsed() <= span)
         };
-        let leads_quorum = is_leader && (self.is_alone || has_heard());
+        let leads_quorum = is_leader && (self.is_only_voter || has_heard());
         liveness.set_leads_quorum(leads_quorum);
-        leads_quorum || (!is_leader && liveness.hears_leader(span))
+        leads_quorum || (!is_leader && liveness.has_recent_leader_contact(span))
     }
 
-    /// Whether this node lags behind what its leader tells it. Passes with time alone.
+    /// Whether this node trails the leader's commit index. The result can change merely because time passes.
     fn is_behind(&self, liveness: &Liveness) -> bool {
         let lags = liveness.is_behind(index(self.applied.as_ref()));
         lags && self.state != ServerState::Leader
     }
 }
 
-/// The status from openraft's metrics and what was heard on the network.
+/// Builds the status from openraft's metrics and the liveness state.
 fn status_of(
     group: &RaftServerMetrics<Types>,
     log: &RaftDataMetrics<Types>,
     liveness: &Liveness,
     timing: &Timing,
 ) -> RaftStatus {
-    let source = Source::of(group, log);
+    let source = StatusInputs::new(group, log);
     let has_quorum = source.has_quorum(log, liveness, timing);
     let membership = &group.membership_config;
     let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
@@ -185,10 +186,10 @@ impl Metrics {
         status_of(&group, &log, liveness, timing)
     }
 
-    /// Brings what is shown up to date.
-    fn show(
+    /// Updates the published status.
+    fn publish(
         &self,
-        source: &mut Option<Source>,
+        source: &mut Option<StatusInputs>,
         liveness: &Liveness,
         timing: &Timing,
         status: &watch::Sender<RaftStatus>,
@@ -196,35 +197,35 @@ impl Metrics {
         let (group, log) = (self.group.borrow_watched(), self.log.borrow_watched());
         if let Some(source) = source
             .as_ref()
-            .filter(|source| source.is_still(&group, &log))
+            .filter(|source| source.is_unchanged(&group, &log))
         {
             let has_quorum = source.has_quorum(&log, liveness, timing);
             let is_behind = source.is_behind(liveness);
-            status.send_if_modified(|shown| {
-                let before = (shown.has_quorum, shown.is_behind);
-                (shown.has_quorum, shown.is_behind) = (has_quorum, is_behind);
+            status.send_if_modified(|published| {
+                let before = (published.has_quorum, published.is_behind);
+                (published.has_quorum, published.is_behind) = (has_quorum, is_behind);
                 before != (has_quorum, is_behind)
             });
             return;
         }
-        *source = Some(Source::of(&group, &log));
+        *source = Some(StatusInputs::new(&group, &log));
         let now = status_of(&group, &log, liveness, timing);
-        status.send_if_modified(|shown| {
-            let is_new = *shown != now;
-            *shown = now;
+        status.send_if_modified(|published| {
+            let is_new = *published != now;
+            *published = now;
             is_new
         });
     }
 
-    /// Why openraft has stopped, once it has.
+    /// Returns the reason openraft stopped, if it has.
     fn failure(&self) -> Option<String> {
         let all = self.all.borrow_watched();
         all.running_state.as_ref().err().map(ToString::to_string)
     }
 }
 
-/// Keeps the status up to date until openraft or all who look have gone.
-pub async fn follow(
+/// Keeps the status up to date until openraft stops or the node is shut down.
+pub async fn publish_updates(
     mut metrics: Metrics,
     liveness: Arc<Liveness>,
     timing: Timing,
@@ -233,10 +234,10 @@ pub async fn follow(
     mut stop: watch::Receiver<()>,
 ) {
     let mut source = None;
-    // One timer for many looks.
-    let mut look = clock.sleep(LOOK_EVERY);
+    // Reuse the timer across iterations.
+    let mut tick = clock.sleep(POLL_INTERVAL);
     while metrics.failure().is_none() {
-        metrics.show(&mut source, &liveness, &timing, &status);
+        metrics.publish(&mut source, &liveness, &timing, &status);
         tokio::select! {
             biased;
             _ = stop.changed() => break,
@@ -250,7 +251,7 @@ pub async fn follow(
                     break;
                 }
             }
-            () = &mut look => look = clock.sleep(LOOK_EVERY),
+            () = &mut tick => tick = clock.sleep(POLL_INTERVAL),
         }
     }
     status.send_modify(|status| {

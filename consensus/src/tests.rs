@@ -1,5 +1,5 @@
-//! openraft's own checks of a log store and a state machine, and what they leave out: reading past
-//! the memory, and what is on disk after a restart.
+//! Runs openraft's storage test suite, plus two cases it does not cover: reading beyond the in-memory cache,
+//! and reading after a restart.
 
 use std::sync::Arc;
 
@@ -10,15 +10,15 @@ use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::type_config::TypeConfigExt;
 use openraft::vote::RaftLeaderIdExt;
 use providers::SharedDisk;
-use storage::{FileDisk, Room, Snapshots, StateDb};
+use storage::{FileDisk, Snapshots, StateDb, WriteRetry};
 
 use crate::log_store::LogStore;
-use crate::snapshots::SnapshotDesk;
+use crate::snapshots::SnapshotActor;
 use crate::state_machine::StateMachine;
 use crate::types::{LogEntry, LogId, Payload, Types, Vote};
 use crate::{Applier, Member};
 
-/// openraft's checks need a member that stands for any.
+/// openraft's test suite requires a default member.
 impl Default for Member {
     fn default() -> Member {
         Member {
@@ -29,9 +29,9 @@ impl Default for Member {
     }
 }
 
-struct Silent;
+struct NoopApplier;
 
-impl Applier for Silent {
+impl Applier for NoopApplier {
     fn apply(
         &mut self,
         _tables: &mut dyn Tables,
@@ -50,17 +50,18 @@ impl StoreBuilder<Types, LogStore, StateMachine, tempfile::TempDir> for Stores {
     ) -> Result<(tempfile::TempDir, LogStore, StateMachine), openraft::StorageError<Types>> {
         let folder = tempfile::tempdir().unwrap();
         let disk: SharedDisk = Arc::new(FileDisk::new(folder.path()).unwrap());
-        let (log, _) = LogStore::open(disk.clone(), Room::never_waited_for()).unwrap();
+        let (log, _) = LogStore::open(disk.clone(), WriteRetry::disabled()).unwrap();
         let (StateDb { writer, reader }, _) = StateDb::open(disk.clone()).unwrap();
         let snapshots = Snapshots::open(disk.clone()).unwrap();
-        let desk = SnapshotDesk::start(&disk, snapshots.clone(), reader, Room::never_waited_for());
+        let snapshot_actor =
+            SnapshotActor::start(&disk, snapshots.clone(), reader, WriteRetry::disabled());
         let (machine, _) = StateMachine::start(
             &disk,
             writer,
-            Box::new(Silent),
+            Box::new(NoopApplier),
             snapshots,
-            desk,
-            Room::never_waited_for(),
+            snapshot_actor,
+            WriteRetry::disabled(),
         )
         .unwrap();
         Ok((folder, log, machine))
@@ -68,7 +69,7 @@ impl StoreBuilder<Types, LogStore, StateMachine, tempfile::TempDir> for Stores {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_stores_are_what_openraft_expects() {
+async fn passes_the_openraft_storage_suite() {
     Suite::test_all(Stores).await.unwrap();
 }
 
@@ -102,11 +103,11 @@ fn disk(folder: &std::path::Path) -> SharedDisk {
 }
 
 #[tokio::test]
-async fn a_log_larger_than_the_memory_is_read_whole_and_in_portions() {
+async fn reads_a_log_larger_than_the_cache_whole_and_in_batches() {
     const ENTRIES: u64 = 40;
     const BYTES: usize = 512 * 1024;
     let folder = tempfile::tempdir().unwrap();
-    let (mut log, _) = LogStore::open(disk(folder.path()), Room::never_waited_for()).unwrap();
+    let (mut log, _) = LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
     for index in 0..ENTRIES {
         append(&mut log, vec![entry(index, BYTES)]).await;
     }
@@ -124,11 +125,11 @@ async fn a_log_larger_than_the_memory_is_read_whole_and_in_portions() {
 }
 
 #[tokio::test]
-async fn vote_and_log_are_there_after_a_restart() {
+async fn vote_and_log_survive_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let vote = Vote::new(7, 3);
     {
-        let (mut log, _) = LogStore::open(disk(folder.path()), Room::never_waited_for()).unwrap();
+        let (mut log, _) = LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
         assert!(log.is_pristine());
         log.save_vote(&vote).await.unwrap();
         append(&mut log, (0..10).map(|index| entry(index, 10)).collect()).await;
@@ -136,9 +137,9 @@ async fn vote_and_log_are_there_after_a_restart() {
         log.purge(log_id(2)).await.unwrap();
         log.save_committed(Some(log_id(5))).await.unwrap();
     }
-    let (mut log, set_aside) =
-        LogStore::open(disk(folder.path()), Room::never_waited_for()).unwrap();
-    assert_eq!(set_aside, None);
+    let (mut log, quarantined) =
+        LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
+    assert_eq!(quarantined, None);
     assert!(!log.is_pristine() && log.is_purged());
     assert_eq!(log.read_vote().await.unwrap(), Some(vote));
     assert_eq!(log.read_committed().await.unwrap(), Some(log_id(5)));

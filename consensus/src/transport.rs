@@ -1,4 +1,4 @@
-//! What consensus asks of the network: one question, one answer, within a limit.
+//! The network interface that consensus needs: a request and its response, with a timeout.
 
 use std::time::Duration;
 
@@ -8,24 +8,24 @@ use providers::StreamClass;
 
 use crate::Member;
 
-/// Why a question was not answered.
+/// The reason a request failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransportError {
-    /// There is no connection: asking again at once is of no use.
+    /// There is no connection, so an immediate retry will not help.
     #[error("cannot be reached: {0}")]
     Unreachable(String),
     #[error("did not answer in time")]
     Timeout,
-    /// The other side answers, but not this.
+    /// The other node is reachable but rejected the request.
     #[error("refused: {0}")]
     Refused(String),
 }
 
-/// Carries questions to other nodes' [`crate::Consensus::handle`].
+/// Delivers requests to [`crate::Consensus::handle`] on other nodes.
 #[async_trait]
 pub trait Transport: Send + Sync + 'static {
-    /// Asks `to` over its stream for `class` and returns the answer. Votes, heartbeats and appends
-    /// to one node are answered in the order in which they were asked.
+    /// Sends a request to `to` on the stream for `class` and returns the response. Votes, heartbeats and
+    /// appends to one node are handled in the order they were sent.
     async fn call(
         &self,
         to: &Member,

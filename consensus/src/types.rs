@@ -1,4 +1,4 @@
-//! The one place that fixes openraft's type parameters, the runtime among them.
+//! Declares openraft's type parameters, including the runtime.
 
 use bytes::Bytes;
 use ledger::LaneId;
@@ -7,20 +7,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::runtime::LaneRuntime;
 
-/// A lane's number in the group. The leader gives it out; it is never used again.
+/// A lane's id in the Raft group. The leader assigns it, and it is never reused.
 pub type NodeId = u64;
 
-/// Who a node is, kept in the group's membership.
+/// A node's identity, as stored in the group's membership.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
     pub lane: LaneId,
     /// The lane's identity on the network, as text.
     pub peer: String,
-    /// The lane's name, for people.
+    /// The lane's display name.
     pub name: String,
 }
 
-/// A proposal: opaque here, a ledger command to the applier.
+/// An encoded proposal. It is opaque to this crate, and the applier decodes it as a ledger command.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Payload(pub Bytes);
 
@@ -36,12 +36,12 @@ impl std::fmt::Debug for Payload {
     }
 }
 
-/// What the applier answered to a proposal; empty for entries it does not see.
+/// The applier's response to a proposal. It is empty for entries that are not passed to the applier.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ApplyResult(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 openraft::declare_raft_types!(
-    /// openraft with our types and runtime.
+    /// The type configuration for openraft.
     pub Types:
         D = Payload,
         R = ApplyResult,

@@ -1,6 +1,6 @@
-//! A group of nodes over its life: elections, deaths, cuts, catching up, and what survives.
+//! Lifecycle tests for a Raft group: elections, crashes, partitions, catching up and durability.
 //!
-//! Nothing here waits for luck: each step waits until a node's status says that it has come about.
+//! The tests do not depend on timing. Each step waits until a node's status reports the expected state.
 
 mod in_process;
 
@@ -14,38 +14,38 @@ use consensus::{Consensus, ConsensusConfig, ConsensusError, NodeId, ProposeError
 use in_process::{Node, Store, member};
 use providers::StreamClass;
 
-/// Far beyond what any step takes; reached only when it never comes about.
+/// Much longer than any step takes, so it expires only if the expected state is never reached.
 const DEADLINE: Duration = Duration::from_secs(60);
 
-fn brisk(config: &mut ConsensusConfig) {
-    config.timing.autopilot_every = Duration::from_millis(50);
+fn fast_timing(config: &mut ConsensusConfig) {
+    config.timing.autopilot_interval = Duration::from_millis(50);
     config.timing.stable_for = Duration::from_millis(200);
     config.timing.dead_after = Duration::from_secs(2);
-    config.timing.propose_limit = Duration::from_secs(2);
+    config.timing.propose_timeout = Duration::from_secs(2);
 }
 
-/// For tests in which the first leader must stay, however slow the disk is.
-fn steady(config: &mut ConsensusConfig) {
-    brisk(config);
+/// A configuration for tests in which the first leader must stay the leader, however slow the disk is.
+fn stable_leader(config: &mut ConsensusConfig) {
+    fast_timing(config);
     config.timing.election_min = Duration::from_secs(4);
     config.timing.election_max = Duration::from_secs(5);
     config.timing.dead_after = DEADLINE;
-    config.timing.propose_limit = DEADLINE;
+    config.timing.propose_timeout = DEADLINE;
 }
 
-/// With thresholds that a few entries reach.
-fn brisk_and_forgetful(config: &mut ConsensusConfig) {
-    brisk(config);
+/// A configuration that takes a snapshot and purges the log after only a few entries.
+fn frequent_snapshots(config: &mut ConsensusConfig) {
+    fast_timing(config);
     config.limits.snapshot_after_entries = 50;
-    config.limits.entries_kept = 5;
+    config.limits.entries_retained = 5;
 }
 
-async fn until(consensus: &Consensus, what: &str, is_so: impl Fn(&RaftStatus) -> bool) {
+async fn wait_until(consensus: &Consensus, what: &str, condition: impl Fn(&RaftStatus) -> bool) {
     let mut status = consensus.status();
-    let waited = tokio::time::timeout(DEADLINE, status.wait_for(&is_so)).await;
+    let waited = tokio::time::timeout(DEADLINE, status.wait_for(&condition)).await;
     if waited.is_err() {
         panic!(
-            "never came about: {what}; {:#?}",
+            "timed out waiting until {what}; {:#?}",
             *consensus.status().borrow()
         );
     }
@@ -56,7 +56,7 @@ fn set(nodes: &[NodeId]) -> BTreeSet<NodeId> {
     nodes.iter().copied().collect()
 }
 
-/// The node that leads, once there is one that can commit.
+/// Waits for a leader that has a quorum and returns it.
 async fn leader(nodes: &[Node]) -> &Node {
     let led = async {
         loop {
@@ -74,11 +74,11 @@ async fn leader(nodes: &[Node]) -> &Node {
         let statuses = nodes
             .iter()
             .map(|node| node.consensus.status().borrow().clone());
-        panic!("no node leads; {:#?}", statuses.collect::<Vec<_>>())
+        panic!("no leader was elected; {:#?}", statuses.collect::<Vec<_>>())
     })
 }
 
-/// Proposes until it is committed, wherever the leader is; the index.
+/// Retries the proposal on the current leader until it is committed, and returns its index.
 async fn commit(nodes: &[Node], proposal: &str) -> u64 {
     loop {
         let node = leader(nodes).await;
@@ -88,7 +88,7 @@ async fn commit(nodes: &[Node], proposal: &str) -> u64 {
     }
 }
 
-/// Adds a lane, wherever the leader is.
+/// Adds a lane through the current leader.
 async fn add(nodes: &[Node], id: NodeId) {
     let added = async {
         while leader(nodes)
@@ -106,20 +106,20 @@ async fn add(nodes: &[Node], id: NodeId) {
         .expect("never added");
 }
 
-async fn until_applied(node: &Node, index: u64) {
+async fn wait_until_applied(node: &Node, index: u64) {
     let mut applied = node.consensus.applied();
     let waited = tokio::time::timeout(DEADLINE, applied.wait_for(|applied| *applied >= index));
     waited.await.expect("never applied").unwrap();
 }
 
-/// A group of nodes 1 to `count`, created by node 1, with the voters its autopilot gave it.
+/// Starts a group of nodes 1 to `count`, created by node 1, and waits for the autopilot to choose the voters.
 async fn group(store: &Store, count: u64) -> Vec<Node> {
     let mut nodes = Vec::new();
     for id in 1..=count {
         nodes.push(store.start(id).await.unwrap());
     }
     nodes[0].consensus.create(member(1)).await.unwrap();
-    until(&nodes[0].consensus, "the first leads", |s| s.is_leader).await;
+    wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
     for id in 2..=count {
         add(&nodes, id).await;
         add(&nodes, id).await;
@@ -130,7 +130,7 @@ async fn group(store: &Store, count: u64) -> Vec<Node> {
         _ => 5,
     };
     for node in &nodes {
-        until(&node.consensus, "the voters are in place", |status| {
+        wait_until(&node.consensus, "the voters are in place", |status| {
             !status.is_changing
                 && status.voters.len() == voters
                 && status.members.len() == count as usize
@@ -147,12 +147,12 @@ fn take(nodes: &mut Vec<Node>, id: NodeId) -> Node {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_lanes_agree_and_a_follower_names_its_leader() {
+async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), steady), 3).await;
+    let nodes = group(&Store::new(folder.path(), stable_leader), 3).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
-        until_applied(node, index).await;
+        wait_until_applied(node, index).await;
         assert_eq!(node.value("milk").as_deref(), Some("129"));
         assert_eq!(node.consensus.status().borrow().voters, set(&[1, 2, 3]));
     }
@@ -166,9 +166,9 @@ async fn three_lanes_agree_and_a_follower_names_its_leader() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn many_proposals_at_once_are_each_answered_once() {
+async fn concurrent_proposals_each_get_one_response() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), steady), 3).await;
+    let nodes = group(&Store::new(folder.path(), stable_leader), 3).await;
     let leader = leader(&nodes).await;
     let proposals = (0..500).map(|i| leader.consensus.propose(format!("{i}={i}").into_bytes()));
     let answers = futures::future::join_all(proposals).await;
@@ -178,9 +178,9 @@ async fn many_proposals_at_once_are_each_answered_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn when_the_leader_is_killed_another_commits_and_the_killed_one_comes_back() {
+async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk);
+    let store = Store::new(folder.path(), fast_timing);
     let mut nodes = group(&store, 3).await;
     let before = commit(&nodes, "milk=129").await;
     let killed = leader(&nodes).await.id;
@@ -188,18 +188,18 @@ async fn when_the_leader_is_killed_another_commits_and_the_killed_one_comes_back
     let index = commit(&nodes, "milk=135").await;
     assert!(index > before);
     let back = store.start(killed).await.unwrap();
-    until_applied(&back, index).await;
+    wait_until_applied(&back, index).await;
     assert_eq!(back.value("milk").as_deref(), Some("135"));
-    until(&back.consensus, "it follows", |status| {
+    wait_until(&back.consensus, "it follows", |status| {
         status.has_quorum && status.leader.is_some()
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_was_committed_survives_the_restart_of_all() {
+async fn committed_entries_survive_a_restart_of_all_nodes() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk);
+    let store = Store::new(folder.path(), fast_timing);
     let nodes = group(&store, 3).await;
     let index = commit(&nodes, "milk=129").await;
     let term = nodes[0].consensus.status().borrow().term;
@@ -215,18 +215,18 @@ async fn what_was_committed_survives_the_restart_of_all() {
     assert!(next > index);
     assert!(leader(&nodes).await.consensus.status().borrow().term > term);
     for node in &nodes {
-        until_applied(node, next).await;
+        wait_until_applied(node, next).await;
         assert_eq!(node.value("milk").as_deref(), Some("129"));
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_is_cut_off_commits_nothing_and_follows_when_it_returns() {
+async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk);
+    let store = Store::new(folder.path(), fast_timing);
     let mut nodes = group(&store, 3).await;
     let cut = leader(&nodes).await.id;
-    store.links.cut_off(&[cut]);
+    store.links.isolate(&[cut]);
     let alone = take(&mut nodes, cut);
     let lost = alone.consensus.propose(b"milk=1".to_vec()).await;
     assert!(
@@ -236,24 +236,26 @@ async fn a_leader_that_is_cut_off_commits_nothing_and_follows_when_it_returns() 
         ),
         "{lost:?}"
     );
-    until(&alone.consensus, "it knows that it is alone", |status| {
-        !status.has_quorum
-    })
+    wait_until(
+        &alone.consensus,
+        "it notices that it has no quorum",
+        |status| !status.has_quorum,
+    )
     .await;
     let index = commit(&nodes, "milk=129").await;
-    store.links.cut_off(&[]);
-    until_applied(&alone, index).await;
+    store.links.isolate(&[]);
+    wait_until_applied(&alone, index).await;
     assert_eq!(alone.value("milk").as_deref(), Some("129"));
-    until(&alone.consensus, "it follows", |status| {
+    wait_until(&alone.consensus, "it follows", |status| {
         status.has_quorum && !status.is_leader
     })
     .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_lane_that_was_away_for_long_and_a_new_one_catch_up_by_snapshot() {
+async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk_and_forgetful);
+    let store = Store::new(folder.path(), frequent_snapshots);
     let mut nodes = group(&store, 3).await;
     let away = nodes
         .iter()
@@ -267,14 +269,17 @@ async fn a_lane_that_was_away_for_long_and_a_new_one_catch_up_by_snapshot() {
         index = commit(&nodes, &format!("{i}={value}")).await;
     }
     let leader = leader(&nodes).await;
-    until(&leader.consensus, "the log is cut", |s| s.purged > 100).await;
+    wait_until(&leader.consensus, "the log is purged", |s| s.purged > 100).await;
     let back = store.start(away).await.unwrap();
     let new = store.start(4).await.unwrap();
     add(&nodes, 4).await;
     for node in [&back, &new] {
-        until_applied(node, index).await;
+        wait_until_applied(node, index).await;
         let proposals = node.proposals.load(Ordering::Relaxed);
-        assert!(proposals < 150, "{proposals} came by the log");
+        assert!(
+            proposals < 150,
+            "{proposals} proposals were applied from the log"
+        );
         for key in ["0", "99", "199"] {
             assert_eq!(node.value(key).as_ref(), Some(&value));
         }
@@ -286,7 +291,7 @@ async fn a_lane_that_was_away_for_long_and_a_new_one_catch_up_by_snapshot() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk_and_forgetful);
+    let store = Store::new(folder.path(), frequent_snapshots);
     let mut nodes = group(&store, 1).await;
     for i in 0..170 {
         commit(&nodes, &format!("{i}=1")).await;
@@ -299,14 +304,14 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
         let _ = fs::remove_file(store.folder(1).join(file));
     }
     let node = store.start(1).await.unwrap();
-    until_applied(&node, index).await;
+    wait_until_applied(&node, index).await;
     for key in ["0", "169", "last"] {
         assert_eq!(node.value(key).as_deref(), Some("1"), "{key}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_lost_its_log_never_takes_part_again() {
+async fn a_node_that_lost_its_log_refuses_to_start() {
     for damage in [
         |folder: &std::path::Path| fs::remove_file(folder.join("raft.db")).unwrap(),
         |folder: &std::path::Path| fs::write(folder.join("raft.db"), [7; 9000]).unwrap(),
@@ -317,7 +322,7 @@ async fn a_node_that_lost_its_log_never_takes_part_again() {
         },
     ] {
         let folder = tempfile::tempdir().unwrap();
-        let store = Store::new(folder.path(), brisk);
+        let store = Store::new(folder.path(), fast_timing);
         let mut nodes = group(&store, 1).await;
         commit(&nodes, "milk=129").await;
         let node = take(&mut nodes, 1);
@@ -338,7 +343,7 @@ async fn a_node_that_lost_its_log_never_takes_part_again() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk);
+    let store = Store::new(folder.path(), fast_timing);
     let mut nodes = group(&store, 4).await;
     let status = leader(&nodes).await.consensus.status().borrow().clone();
     let spare = *status.learners.first().unwrap();
@@ -351,7 +356,7 @@ async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
     take(&mut nodes, dead).kill();
     let wanted = set(&[leads, closed, spare]);
     for node in &nodes {
-        until(&node.consensus, "the dead voter is replaced", |status| {
+        wait_until(&node.consensus, "the dead voter is replaced", |status| {
             status.voters == wanted && status.learners == set(&[dead])
         })
         .await;
@@ -361,29 +366,29 @@ async fn a_dead_voter_is_replaced_and_a_closed_one_is_not() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lanes_leave_until_one_is_left() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), brisk), 3).await;
+    let nodes = group(&Store::new(folder.path(), fast_timing), 3).await;
     let leads = leader(&nodes).await;
     let others: Vec<NodeId> = (1..=3).filter(|node| *node != leads.id).collect();
     leads.consensus.remove_lane(others[0]).await.unwrap();
     leads.consensus.remove_lane(others[0]).await.unwrap();
-    until(&leads.consensus, "two lanes have one voter", |status| {
+    wait_until(&leads.consensus, "two lanes have one voter", |status| {
         status.members.len() == 2 && status.voters.len() == 1 && !status.is_changing
     })
     .await;
     let left = nodes.iter().find(|node| node.id == others[1]).unwrap();
-    until(&left.consensus, "the other one follows", |status| {
+    wait_until(&left.consensus, "the other one follows", |status| {
         status.has_quorum
     })
     .await;
-    // The only voter leaves: the other lane votes and leads in its place.
+    // The only voter leaves, so the other lane becomes the voter and the leader.
     let itself = leads.consensus.remove_lane(leads.id).await;
     assert!(
         matches!(itself, Ok(()) | Err(ConsensusError::NotLeader { .. })),
         "{itself:?}"
     );
-    until(&left.consensus, "the other one leads", |s| s.is_leader).await;
+    wait_until(&left.consensus, "the other one leads", |s| s.is_leader).await;
     left.consensus.remove_lane(leads.id).await.unwrap();
-    until(&left.consensus, "one is left", |s| s.members.len() == 1).await;
+    wait_until(&left.consensus, "one is left", |s| s.members.len() == 1).await;
     let last = left.consensus.remove_lane(left.id).await;
     assert!(matches!(last, Err(ConsensusError::LastVoter)), "{last:?}");
     let proposed = left.consensus.propose(b"milk=129".to_vec()).await;
@@ -391,9 +396,9 @@ async fn lanes_leave_until_one_is_left() {
 }
 
 /// xorshift64*; source: Vigna, "An experimental exploration of Marsaglia's xorshift generators".
-struct Dice(u64);
+struct XorShift(u64);
 
-impl Dice {
+impl XorShift {
     fn below(&mut self, limit: u64) -> u64 {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
@@ -402,45 +407,46 @@ impl Dice {
     }
 }
 
-/// Three lanes of which the first leads, about to become voters.
-async fn growing(folder: &std::path::Path) -> (Store, Vec<Node>) {
+/// Starts three lanes led by the first, with the other two about to be promoted.
+async fn growing_group(folder: &std::path::Path) -> (Store, Vec<Node>) {
     let store = Store::new(folder, |config| {
-        brisk(config);
+        fast_timing(config);
         config.timing.stable_for = Duration::from_millis(1);
-        config.timing.autopilot_every = Duration::from_millis(5);
+        config.timing.autopilot_interval = Duration::from_millis(5);
     });
     let mut nodes = Vec::new();
     for id in 1..=3 {
         nodes.push(store.start(id).await.unwrap());
     }
     nodes[0].consensus.create(member(1)).await.unwrap();
-    until(&nodes[0].consensus, "the first leads", |s| s.is_leader).await;
+    wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
     for id in 2..=3 {
         add(&nodes, id).await;
     }
     (store, nodes)
 }
 
-/// Long enough to reach from before a growth to after it.
+/// Long enough to span the whole transition from one voter to three.
 const GROWN_WITHIN_US: u64 = 60_000;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_closes_while_its_group_grows_leaves_one_that_can_agree() {
+async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() {
     const TRIALS: u64 = 8;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut dice = Dice(seed);
+    let mut rng = XorShift(seed);
     for _ in 0..TRIALS {
         let folder = tempfile::tempdir().unwrap();
-        let (_store, mut nodes) = growing(folder.path()).await;
+        let (_store, mut nodes) = growing_group(folder.path()).await;
         commit(&nodes, "milk=129").await;
-        tokio::time::sleep(Duration::from_micros(dice.below(GROWN_WITHIN_US))).await;
+        tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
         let closing = take(&mut nodes, 1);
         closing.consensus.hand_over_leadership().await;
         let status = closing.consensus.status().borrow().clone();
         closing.consensus.shutdown().await;
         closing.kill();
-        // Unless nobody else had a vote yet, or the change took longer than a closing lane waits.
+        // The remaining lanes can commit, unless they were not voters yet or the change outlasted the closing
+        // lane's wait.
         if status.voters != set(&[1]) && !status.is_changing {
             commit(&nodes, "milk=135").await;
         }
@@ -448,20 +454,20 @@ async fn a_leader_that_closes_while_its_group_grows_leaves_one_that_can_agree() 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_growth_that_was_interrupted_anywhere_is_finished() {
+async fn a_promotion_interrupted_at_any_point_is_completed() {
     const TRIALS: u64 = 12;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut dice = Dice(seed);
+    let mut rng = XorShift(seed);
     for _ in 0..TRIALS {
         let folder = tempfile::tempdir().unwrap();
-        let (store, mut nodes) = growing(folder.path()).await;
+        let (store, mut nodes) = growing_group(folder.path()).await;
         let before = commit(&nodes, "milk=129").await;
-        tokio::time::sleep(Duration::from_micros(dice.below(GROWN_WITHIN_US))).await;
+        tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
         take(&mut nodes, 1).kill();
         nodes.push(store.start(1).await.unwrap());
         for node in &nodes {
-            until(&node.consensus, "all three vote", |status| {
+            wait_until(&node.consensus, "all three vote", |status| {
                 status.voters == set(&[1, 2, 3]) && !status.is_changing && status.has_quorum
             })
             .await;
@@ -471,14 +477,14 @@ async fn a_growth_that_was_interrupted_anywhere_is_finished() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replacement_that_its_leader_did_not_finish_is_finished_by_the_next() {
+async fn the_next_leader_completes_an_interrupted_voter_replacement() {
     const KILLED_WITHIN_US: u64 = 40_000;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut dice = Dice(seed);
+    let mut rng = XorShift(seed);
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), |config| {
-        brisk(config);
+        fast_timing(config);
         config.timing.dead_after = Duration::from_millis(400);
     });
     let mut nodes = group(&store, 6).await;
@@ -488,14 +494,14 @@ async fn a_replacement_that_its_leader_did_not_finish_is_finished_by_the_next() 
     let learner = *status.learners.first().unwrap();
     take(&mut nodes, dead).kill();
     let old = take(&mut nodes, leads);
-    until(&old.consensus, "the learner is promoted", |status| {
+    wait_until(&old.consensus, "the learner is promoted", |status| {
         status.voters.contains(&learner) || !status.is_leader
     })
     .await;
-    tokio::time::sleep(Duration::from_micros(dice.below(KILLED_WITHIN_US))).await;
+    tokio::time::sleep(Duration::from_micros(rng.below(KILLED_WITHIN_US))).await;
     old.kill();
     let next = leader(&nodes).await;
-    until(&next.consensus, "the change is over", |status| {
+    wait_until(&next.consensus, "the change is over", |status| {
         !status.is_changing && !status.voters.contains(&dead) && status.voters.contains(&learner)
     })
     .await;
@@ -505,9 +511,9 @@ async fn a_replacement_that_its_leader_did_not_finish_is_finished_by_the_next() 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_is_handed_over_before_a_lane_closes() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = group(&Store::new(folder.path(), steady), 3).await;
+    let mut nodes = group(&Store::new(folder.path(), stable_leader), 3).await;
     let closing = take(&mut nodes, 1);
-    until(&closing.consensus, "it leads", |status| status.is_leader).await;
+    wait_until(&closing.consensus, "it leads", |status| status.is_leader).await;
     assert!(closing.consensus.hand_over_leadership().await);
     assert!(closing.consensus.hand_over_leadership().await);
     closing.consensus.shutdown().await;
@@ -516,22 +522,24 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
         matches!(refused, Err(ProposeError::Stopped { .. })),
         "{refused:?}"
     );
-    until(&closing.consensus, "it says that it ended", |status| {
-        status.failed.is_some()
-    })
+    wait_until(
+        &closing.consensus,
+        "it reports that it has stopped",
+        |status| status.failed.is_some(),
+    )
     .await;
     closing.kill();
     commit(&nodes, "milk=129").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_node_goes_on_alone_and_never_mixes_with_the_group_it_left() {
+async fn a_recovered_node_stays_isolated_from_its_old_group() {
     let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), brisk);
+    let store = Store::new(folder.path(), fast_timing);
     let mut nodes = group(&store, 3).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
-        until_applied(node, index).await;
+        wait_until_applied(node, index).await;
     }
     let terms = nodes
         .iter()
@@ -540,13 +548,13 @@ async fn one_node_goes_on_alone_and_never_mixes_with_the_group_it_left() {
     take(&mut nodes, 1).kill();
     take(&mut nodes, 2).kill();
     let survivor = take(&mut nodes, 3);
-    // Whatever it may have been offered and nobody agreed on stays in its log.
+    // Any uncommitted entries that the survivor received stay in its log.
     let lost = survivor.consensus.propose(b"bread=249".to_vec()).await;
     lost.unwrap_err();
     survivor.consensus.shutdown().await;
     survivor.kill();
     store.recovered.lock().unwrap().insert(3);
-    *store.alone.lock().unwrap() = Some(member(3));
+    *store.recover_as.lock().unwrap() = Some(member(3));
     let nodes = vec![store.start(3).await.unwrap()];
     let next = commit(&nodes, "milk=135").await;
     assert!(next > index, "no index is used twice");
@@ -554,13 +562,13 @@ async fn one_node_goes_on_alone_and_never_mixes_with_the_group_it_left() {
     assert_eq!((status.voters, status.members.len()), (set(&[3]), 1));
     assert!(status.term > term);
     assert_eq!(nodes[0].value("milk").as_deref(), Some("135"));
-    // The others come back, agree with each other, and neither side hears the other.
+    // The other nodes restart and form a quorum, but the two groups ignore each other.
     let old = vec![store.start(1).await.unwrap(), store.start(2).await.unwrap()];
     commit(&old, "milk=1").await;
     commit(&nodes, "tea=499").await;
     assert_eq!(nodes[0].value("milk").as_deref(), Some("135"));
     assert_eq!(old[0].value("tea"), None);
-    // A lane joins the new group, under a number that was never used.
+    // A lane joins the new group with a previously unused id.
     store.recovered.lock().unwrap().insert(next);
     let joined = store.start(next).await.unwrap();
     nodes[0]
@@ -569,21 +577,21 @@ async fn one_node_goes_on_alone_and_never_mixes_with_the_group_it_left() {
         .await
         .unwrap();
     let index = commit(&nodes, "eggs=399").await;
-    until_applied(&joined, index).await;
+    wait_until_applied(&joined, index).await;
     assert_eq!(joined.value("tea").as_deref(), Some("499"));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_question_of_a_stranger_is_refused_and_changes_nothing() {
+async fn a_malformed_request_is_rejected_and_changes_nothing() {
     let folder = tempfile::tempdir().unwrap();
-    let nodes = group(&Store::new(folder.path(), brisk), 1).await;
+    let nodes = group(&Store::new(folder.path(), fast_timing), 1).await;
     let node = &nodes[0].consensus;
-    until(node, "nothing is on its way", |status| {
+    wait_until(node, "no entries are in flight", |status| {
         status.applied == status.last_log && status.committed == status.last_log
     })
     .await;
     let before = node.status().borrow().clone();
-    for question in [
+    for request in [
         &b""[..],
         b"\x01",
         b"\x09anything",
@@ -591,7 +599,7 @@ async fn a_question_of_a_stranger_is_refused_and_changes_nothing() {
         &[0xff; 4096],
     ] {
         let answer = node
-            .handle(StreamClass::Control, Bytes::copy_from_slice(question))
+            .handle(StreamClass::Control, Bytes::copy_from_slice(request))
             .await;
         let text = String::from_utf8_lossy(&answer).into_owned();
         assert!(text.contains("Refused"), "{text}");

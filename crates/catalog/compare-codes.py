@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Holds what a lane reads from codes against another parser: biip, from PyPI.
+"""Compares a lane's barcode parser with another one: biip, from PyPI.
 
     pip install biip==5.2.0
     python3 crates/catalog/compare-codes.py [--count 10000] [--seed N]
 
-Draws GTIN-8, -12, -13 and -14, UPC-E, and GS1 element strings as scanners send them, as people write
-them in brackets and as GS1 Digital Links, one in five of them with something wrong; has both parsers
-read each, and prints how many of each kind agree and every one that does not. Ends with 1 where one
-does not. The project's tests do without it.
+Generates random GTIN-8, -12, -13 and -14, UPC-E, and GS1 element strings (as scanners send them, in
+parentheses, and as GS1 Digital Links). One code in five is invalid. Runs both parsers on each code,
+and prints how many of each kind agree and every code on which they disagree. Exits with status 1 if
+there is a disagreement. The project's tests do not depend on this script.
 """
 
 import argparse
@@ -30,10 +30,10 @@ except ImportError:
 
 FOLDER = Path(__file__).parent
 SHOWN_MAX = 20
-# A scanner sends the symbology before the code, and FNC1 as this.
+# A scanner sends the symbology identifier before the code, and sends FNC1 as SEPARATOR.
 SYMBOLOGIES = ["]C1", "]e0", "]d2", "]Q3"]
 SEPARATOR = "\x1d"
-# No separator follows these.
+# Fixed-length application identifiers, which are not followed by a separator.
 FIXED = {"01", "15", "17", "310"}
 LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
 
@@ -64,7 +64,7 @@ def day(rng):
 
 
 def elements(rng, wrong):
-    """An item's elements, the GTIN first, as (identifier, value)."""
+    """Returns an item's elements as (identifier, value) pairs, with the GTIN first."""
     found = [("01", gtin(rng, 14))]
     others = {
         "10": lambda: ("10", text(rng, 20)),
@@ -96,7 +96,7 @@ def elements(rng, wrong):
 
 
 def sent(rng, found):
-    """As a scanner sends it."""
+    """Formats the elements as a scanner sends them."""
     out = rng.choice(SYMBOLOGIES)
     for place, (ai, value) in enumerate(found):
         fixed = ai in FIXED or ai[:3] in FIXED
@@ -110,7 +110,7 @@ def bracketed(found):
 
 
 def link(rng, found):
-    """Lot and serial number stand in the path, in that order, and all else in the query."""
+    """The lot and serial number go in the path, in that order, and everything else in the query."""
     path = [f"/{ai}/{value}" for ai, value in found[:1]]
     for key in ("10", "21"):
         path += [f"/{ai}/{value}" for ai, value in found[1:] if ai == key]
@@ -120,7 +120,7 @@ def link(rng, found):
 
 
 def draw(rng):
-    """A kind, and a code of it."""
+    """Returns a random kind of code and a code of that kind."""
     wrong = rng.random() < 0.2
     kind = rng.choice(
         ["GTIN-8", "GTIN-12", "GTIN-13", "GTIN-14", "UPC-E"]
@@ -134,7 +134,7 @@ def draw(rng):
             check = (check + rng.randint(1, 9)) % 10
         return kind, f"0{body}{check}"
     if kind == "GTIN-8":
-        # One that begins with 0 is a UPC-E to a till, where it can be one.
+        # A register reads a code that starts with 0 as UPC-E if it is valid as one.
         body = str(rng.randint(1, 9)) + digits(rng, 6)
         check = int(check_digit(body))
         return kind, body + str((check + (rng.randint(1, 9) if wrong else 0)) % 10)
@@ -147,7 +147,7 @@ def draw(rng):
 
 
 def of_strings(strings):
-    """What a till wants of biip's element strings; None of what the code does not say."""
+    """Extracts the fields that a lane uses from biip's element strings. Missing fields are None."""
     out = dict.fromkeys(
         ["price_minor", "weight_milli", "count_milli", "lot", "serial", "best_before", "expires"]
     )
@@ -177,12 +177,12 @@ def of_strings(strings):
 
 
 def other(kind, code):
-    """What biip reads; None where it reads nothing."""
+    """Parses a code with biip. Returns None if biip rejects it."""
     try:
         if kind == "UPC-E":
             return {"gtin": "00" + Upc.parse(code).as_upc_a()}
     except (biip.BiipException, ValueError):
-        # Its check digit may be that of a GTIN-8.
+        # The code may still be a valid GTIN-8.
         pass
     try:
         if kind.startswith("GTIN") or kind == "UPC-E":

@@ -1,4 +1,4 @@
-//! Makes the types by which the texts of the lane are said; `generate.rs` says how.
+//! Generates a Rust type for each of the lane's messages. See `generate.rs`.
 
 mod generate;
 

@@ -1,9 +1,10 @@
-//! Makes Rust of a Fluent file, so that a text that is not there, or an argument too many or too few, does not
-//! compile. Build scripts include this file.
+//! Generates Rust code from a Fluent file, so that an unknown message or a wrong set of arguments is a
+//! compile error. Build scripts include this file.
 //!
-//! A message `paper-total = TOTAL` becomes the constant `paper::TOTAL`, and `paper-slip = Slip { $number }` the
-//! struct `paper::Slip { number }`, each with a method `said`, and `note` for what is kept. An argument on which a text depends, as in
-//! `{ $count -> …`, is a number; any other is whatever can be displayed.
+//! The message `paper-total = TOTAL` becomes the constant `paper::TOTAL`, and `paper-slip = Slip { $number }`
+//! becomes the struct `paper::Slip { number }`. Each has a `localize` method, and a `note` method for
+//! messages that are stored. An argument that selects a variant, as in `{ $count -> …`, must be a number. Any
+//! other argument must implement `Display`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
@@ -15,10 +16,10 @@ struct Message {
     numbers: BTreeSet<String>,
 }
 
-/// Writes `texts.rs` into the build's folder. Whoever includes it has a static `TEXTS` beside it.
+/// Writes `texts.rs` to `OUT_DIR`. The module that includes it must define a static `TEXTS`.
 pub fn generate(file: &str) {
     println!("cargo::rerun-if-changed={file}");
-    let source = std::fs::read_to_string(file).expect("the texts can be read");
+    let source = std::fs::read_to_string(file).expect("the Fluent file is readable");
     let mut families: BTreeMap<String, String> = BTreeMap::new();
     for message in messages(&source) {
         let (family, name) = path(&message.id, !message.arguments.is_empty());
@@ -29,33 +30,33 @@ pub fn generate(file: &str) {
     for (family, messages) in families {
         let _ = match family.as_str() {
             "" => write!(code, "{messages}"),
-            // `do` and its like are words of Rust as well.
+            // Use a raw identifier, because a prefix such as `do` is a Rust keyword.
             _ => write!(
                 code,
                 "pub mod r#{family} {{\nuse super::TEXTS;\n{messages}}}\n"
             ),
         };
     }
-    let out = std::env::var_os("OUT_DIR").expect("cargo names a folder");
-    std::fs::write(Path::new(&out).join("texts.rs"), code).expect("the build's folder takes files");
+    let out = std::env::var_os("OUT_DIR").expect("cargo sets OUT_DIR");
+    std::fs::write(Path::new(&out).join("texts.rs"), code).expect("OUT_DIR is writable");
 }
 
-/// The module and the name by which a text is said. A text whose id is one word stands in no module.
+/// Returns the Rust module and item name for a message id. A single-word id has no module.
 pub fn path(id: &str, has_arguments: bool) -> (&str, String) {
     let (family, name) = id.split_once('-').unwrap_or(("", id));
     match has_arguments {
-        true => (family, name.split('-').map(capital).collect()),
+        true => (family, name.split('-').map(capitalize).collect()),
         false => (family, name.replace('-', "_").to_uppercase()),
     }
 }
 
-fn capital(word: &str) -> String {
-    let mut letters = word.chars();
-    let first = letters.next().into_iter().flat_map(char::to_uppercase);
-    first.chain(letters).collect()
+fn capitalize(word: &str) -> String {
+    let mut chars = word.chars();
+    let first = chars.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(chars).collect()
 }
 
-/// What each message is called and takes. Everything after its first line is indented.
+/// Extracts the id and arguments of each message. A message's continuation lines are indented.
 fn messages(source: &str) -> Vec<Message> {
     let mut messages: Vec<Message> = Vec::new();
     for line in source.lines() {
@@ -94,8 +95,8 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
     }
     let (mut types, mut bounds) = (Vec::new(), Vec::new());
     let (mut fields, mut values, mut noted) = (String::new(), String::new(), String::new());
-    for (place, argument) in message.arguments.iter().enumerate() {
-        let kind = format!("T{place}");
+    for (index, argument) in message.arguments.iter().enumerate() {
+        let kind = format!("T{index}");
         let (bound, value) = match message.numbers.contains(argument) {
             true => ("Into<::i18n::Number>", "number"),
             false => ("::std::fmt::Display", "text"),
@@ -111,9 +112,9 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
         code,
         "#[derive(Clone, Copy, Debug)]\npub struct {name}<{types}> {{ {fields} }}\n\
          impl<{bounds}> {name}<{types}> {{\n\
-         pub fn said(self, language: ::i18n::Language) -> String {{ TEXTS.fill(language, {id:?}, [{values}]) }}\n}}"
+         pub fn localize(self, language: ::i18n::Language) -> String {{ TEXTS.format(language, {id:?}, [{values}]) }}\n}}"
     );
-    // What is kept is only text.
+    // A note stores its arguments as strings, so it cannot select on numbers.
     if message.numbers.is_empty() {
         let _ = writeln!(
             code,

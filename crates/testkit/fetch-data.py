@@ -33,7 +33,7 @@ PRODUCT_COLUMNS = [
 
 def write(folder, name, columns, rows):
     path = os.path.join(folder, name)
-    # mtime=0: the same data gives the same bytes.
+    # Set mtime=0 so that the output is reproducible.
     with open(path, "wb") as raw, gzip.GzipFile("", "wb", fileobj=raw, mtime=0) as packed:
         text = "\n".join([",".join(columns)] + [as_line(row) for row in rows]) + "\n"
         packed.write(text.encode())

@@ -1,5 +1,5 @@
-//! The command line: the commands, how answers and errors are printed, what the exit codes mean. What a
-//! command takes stands in its module.
+//! The command line: subcommands, output of results and errors, and exit codes. Each subcommand's arguments
+//! are defined in its own module.
 
 use std::io::Write;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use lane_http::ClientError;
 use serde_json::json;
 
 use crate::commands;
-use crate::commands::access::{AuthorArgs, BadgeArgs, TokenArgs};
+use crate::commands::access::{AuthArgs, BadgeArgs, TokenArgs};
 use crate::commands::bench::BenchCommand;
 use crate::commands::employee::EmployeeArgs;
 use crate::commands::hq::HqArgs;
@@ -24,26 +24,22 @@ use crate::commands::promotions::{PriceArgs, PromotionsCommand};
 use crate::commands::recover::RecoverArgs;
 use crate::commands::retire::RetireArgs;
 use crate::commands::scale::ScaleArgs;
-use crate::commands::schema::SchemaOf;
+use crate::commands::schema::SchemaKind;
 use crate::commands::store::StoreCommand;
 use crate::commands::terminal::TerminalArgs;
 use crate::commands::window::WindowArgs;
 use crate::report::{Exit, Report};
 
-/// Meaning of the exit codes, shown by `--help`.
-const EXIT_CODES: &str = "Exit codes:
-  0  done
-  1  it could not be done; what was found wrong is printed
-  2  the command line was not understood
-  3  no lane is running there, or it does not answer
-  4  rows were left out, of an import or of past baskets; the good rows took effect
-
-Without a command, `lanemesh demo` is run.";
+/// The description of the exit codes in `--help`.
+const EXIT_CODES: &str = "Exit codes:\n  0  Success\n  1  The command failed; the reason is printed\n  2  The \
+ command line is invalid\n  3  The lane is not running or does not respond\n  4  Some rows \
+ of an import or of past baskets were skipped; the valid rows took effect\n\nWithout a \
+ command, `lanemesh demo` is run.";
 
 #[derive(Debug, Parser)]
 #[command(name = "lanemesh", version, about = "A point of sale in which every register is a peer", after_help = EXIT_CODES)]
 struct Cli {
-    /// Print one JSON object on standard output; everything else goes to standard error.
+    /// Print one JSON object to stdout, and all other output to stderr.
     #[arg(long, global = true)]
     json: bool,
     #[command(subcommand)]
@@ -52,82 +48,83 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a whole store on this machine: lanes, head office, a checkout window, a live board.
+    /// Run a demo store on this machine, with lanes, head office, a checkout window and a dashboard.
     Demo(DemoArgs),
     /// Create a store.
     Store {
         #[command(subcommand)]
         command: StoreCommand,
     },
-    /// Show a one-time code with which one more lane can join the store of a running lane.
+    /// Generate a one-time code that lets a new lane join the store.
     Invite {
-        /// The running lane's folder.
+        /// The data directory of a running lane.
         dir: PathBuf,
         #[command(flatten)]
-        author: AuthorArgs,
+        auth: AuthArgs,
     },
-    /// Make this machine a lane of a store, with a code shown by `lanemesh invite`.
+    /// Join a store as a new lane, using a code from `lanemesh invite`.
     Join(JoinArgs),
     /// Run a lane.
     Lane(LaneArgs),
-    /// Open the checkout window of a lane that runs without one.
+    /// Open the checkout window for a running lane.
     Window(WindowArgs),
-    /// Take a lane that will not come back out of the store.
+    /// Permanently remove a lane from the store.
     Retire(RetireArgs),
-    /// Choose another PIN, or note that somebody has left.
+    /// Change an employee's PIN, or record that they have left.
     Employee(EmployeeArgs),
-    /// Issue or revoke a badge, which an employee scans instead of typing a number and PIN.
+    /// Issue or revoke an employee's sign-in badge.
     Badge(BadgeArgs),
-    /// Issue or revoke a token, with which a program imports or invites.
+    /// Issue or revoke an API token for imports or invitations.
     Token(TokenArgs),
-    /// Make numbers for new gift cards that cannot be guessed. A card is worth nothing until it is sold.
+    /// Generate unguessable gift card numbers. A card has no value until it is sold.
     GiftCards {
-        /// How many.
+        /// The number of cards.
         count: u16,
     },
-    /// Go on with one lane after most of the lanes were lost for good. Shows what is missing first.
+    /// Recover a store from one lane after most of its lanes are permanently lost. Shows the missing data
+    /// first.
     Recover(RecoverArgs),
-    /// Run a head office, or publish at one.
+    /// Run head office, or publish data to its stores.
     Hq(HqArgs),
-    /// Bring items, people, taxes, promotions or settings into a running store.
+    /// Import items, people, taxes, promotions or settings into a running store.
     Import(ImportArgs),
-    /// Show how a running lane stands.
+    /// Show a lane's status.
     Status {
-        /// The running lane's folder.
+        /// The data directory of a running lane.
         dir: PathBuf,
     },
-    /// List what a person has to look at, or settle it.
+    /// List or resolve exceptions that need review.
     Exceptions(commands::exceptions::ExceptionsArgs),
-    /// Show how a running lane's receipt printer stands, and have papers printed or taken back.
+    /// Show the receipt printer's status, and reprint, redirect or cancel print jobs.
     Printer(PrinterArgs),
-    /// Run a card terminal that charges no card, to try out declined payments and lost answers.
+    /// Run a simulated card terminal, to test declined payments and lost responses.
     Terminal(TerminalArgs),
-    /// Run a scale on which goods are put by typing their weight, to try out what is weighed.
+    /// Run a simulated scale.
     Scale(ScaleArgs),
-    /// Check that nothing is lost, doubled or changed: hash chains, state hashes, head office.
+    /// Verify that no data was lost, duplicated or altered, using hash chains, state hashes and head office.
     Verify(VerifyArgs),
-    /// Write a lane's journal as JSON lines.
+    /// Export a lane's journal as JSON lines.
     Export(ExportArgs),
-    /// Price a basket from files, and say why; no lane need run.
+    /// Price a basket from files and explain the result, without a running lane.
     Price(Box<PriceArgs>),
-    /// Try promotions out before they go live.
+    /// Test promotions before they go live.
     Promotions {
         #[command(subcommand)]
         command: PromotionsCommand,
     },
-    /// Print the JSON Schema of a file, for editors and for programs that write one.
+    /// Print the JSON Schema of a file format.
     Schema {
         #[arg(value_enum)]
-        file: SchemaOf,
+        file: SchemaKind,
     },
-    /// Measure this machine.
+    /// Run benchmarks on this machine.
     Bench {
         #[command(subcommand)]
         command: BenchCommand,
     },
 }
 
-/// Runs the command line of this process.
+/// Parses this process's arguments and runs the command.
 pub fn run() -> ExitCode {
     let cli = Cli::parse();
     let command = cli
@@ -137,7 +134,7 @@ pub fn run() -> ExitCode {
     let done = match command {
         Command::Demo(args) => commands::demo::run(&args, json),
         Command::Store { command } => commands::store::run(command),
-        Command::Invite { dir, author } => commands::invite::run(&dir, &author),
+        Command::Invite { dir, auth } => commands::invite::run(&dir, &auth),
         Command::Badge(args) => commands::access::badge(&args),
         Command::Token(args) => commands::access::token(&args),
         Command::GiftCards { count } => Ok(commands::gift_cards::run(count)),
@@ -166,7 +163,7 @@ pub fn run() -> ExitCode {
     ExitCode::from(report.exit as u8)
 }
 
-/// An error as a report: what happened and what to do, in one sentence chain.
+/// Converts an error and its causes into a one-line report.
 fn failure(error: &anyhow::Error) -> Report {
     let message = format!("{error:#}");
     let exit = match error.downcast_ref::<ClientError>() {
@@ -181,13 +178,13 @@ fn failure(error: &anyhow::Error) -> Report {
 }
 
 fn print(report: &Report, json: bool) {
-    // Whoever closed our output does not want the rest.
+    // Ignore write errors, which mean that the reader has closed our output.
     let _ = match (json, report.exit) {
-        // The command wrote to standard output itself.
+        // The command has already written its own output to stdout.
         (true, _) if report.json.is_null() => Ok(()),
         (true, _) => writeln!(std::io::stdout(), "{}", report.json),
         (false, _) if report.text.is_empty() => Ok(()),
-        (false, Exit::Done | Exit::RowsLeftOut) => writeln!(std::io::stdout(), "{}", report.text),
+        (false, Exit::Done | Exit::RowsSkipped) => writeln!(std::io::stdout(), "{}", report.text),
         (false, _) => writeln!(std::io::stderr(), "{}", report.text),
     };
 }

@@ -1,4 +1,4 @@
-//! The binary `lanemesh`: its commands, and a lane wired to this machine.
+//! The `lanemesh` binary: its subcommands, and the wiring that runs a lane on a real machine.
 
 mod cli;
 mod commands;
@@ -7,7 +7,8 @@ mod report;
 
 use mimalloc::MiMalloc;
 
-/// A fifth of what a basket with a thousand promotions takes was the system's allocator.
+/// With the system allocator, allocation took a fifth of the time to price a basket against a thousand
+/// promotions.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
@@ -16,9 +17,10 @@ fn main() -> std::process::ExitCode {
     cli::run()
 }
 
-/// Folders get mode 0700 and files 0600, including those that libraries create: databases, logs, exports.
+/// Sets the umask so that directories get mode 0700 and files 0600. This also covers files created by
+/// libraries, such as databases, logs and exports.
 #[allow(unsafe_code)]
 fn create_private_files() {
-    // SAFETY: umask only sets a value of this process, and cannot fail.
+    // SAFETY: `umask` only sets a per-process value and cannot fail.
     unsafe { libc::umask(0o077) };
 }

@@ -1,8 +1,8 @@
-//! What a command answers, and what its exit code says.
+//! A command's output and exit code.
 
 use serde_json::Value;
 
-/// What a command prints: lines for a person, one object for a program.
+/// The result of a command, as both human-readable text and a JSON object.
 pub struct Report {
     pub text: String,
     pub json: Value,
@@ -18,9 +18,9 @@ impl Report {
         }
     }
 
-    /// Of a check: it fails where something was found wrong.
-    pub fn checked(is_sound: bool, text: String, json: Value) -> Report {
-        let exit = match is_sound {
+    /// Creates the report of a check, which exits with a failure unless `passed` is true.
+    pub fn from_check(passed: bool, text: String, json: Value) -> Report {
+        let exit = match passed {
             true => Exit::Done,
             false => Exit::Failed,
         };
@@ -33,5 +33,5 @@ pub enum Exit {
     Done = 0,
     Failed = 1,
     NotRunning = 3,
-    RowsLeftOut = 4,
+    RowsSkipped = 4,
 }

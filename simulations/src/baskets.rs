@@ -1,9 +1,9 @@
-//! How many lines a basket has, and how many pieces each: as in a file of real baskets, or as the seed
-//! draws them.
+//! Chooses the shape of each basket: its number of lines and the quantity on each line. Shapes come from a
+//! file of real baskets or from the RNG.
 //!
-//! Invariant: a seed and a file give one run; without a file nothing outside the simulation is looked
-//! at. The file is named once, before the first simulation, and again in the command that repeats a
-//! run. What is in the baskets, and at what hour, is the simulation's own.
+//! Invariant: a seed and a file fully determine a run, and without a file nothing outside the simulation is
+//! read. The file is set once, before the first simulation, and is included in the replay command. The
+//! simulation always chooses the items and the time of each sale itself.
 
 use std::path::Path;
 use std::sync::OnceLock;
@@ -12,26 +12,26 @@ use anyhow::{Context as _, anyhow, ensure};
 use baskets::read_baskets;
 use money::Currency;
 
-use crate::random::Dice;
-use crate::scenario::Count;
+use crate::random::SimRng;
+use crate::scenario::CountRange;
 
-/// The most pieces of a line; a real one with more (fuel, coins) counts as one with so many.
-const PIECES_MAX: u32 = 24;
+/// The maximum quantity on a line. Larger real quantities (fuel, coins) are capped at this value.
+const QUANTITY_MAX: u32 = 24;
 
-/// The pieces of each line of every basket, shortest basket first.
+/// The line quantities of every basket, shortest basket first.
 type Shapes = Vec<Vec<u32>>;
 
-/// The file, as it was named, and what was in it.
+/// The path of the baskets file and the shapes read from it.
 static FILE: OnceLock<(String, Shapes)> = OnceLock::new();
 
-/// Has all simulations of this process take the shapes of their baskets from a file (CSV or gzip, as
-/// the demo's robots take). An error says what is wrong with the file.
-pub fn shaped_as_in(path: &Path) -> anyhow::Result<()> {
+/// Makes every simulation in this process take its basket shapes from a CSV or gzip file, in the format that
+/// the demo's robots use. Fails if the file is unreadable or invalid.
+pub fn load_shapes(path: &Path) -> anyhow::Result<()> {
     let name = path.display().to_string();
-    let bytes = std::fs::read(path).with_context(|| format!("{name} cannot be read"))?;
+    let bytes = std::fs::read(path).with_context(|| format!("cannot read {name}"))?;
     let shapes = shapes(&bytes).with_context(|| name.clone())?;
     FILE.set((name, shapes))
-        .map_err(|_| anyhow!("the shapes of baskets were chosen already"))
+        .map_err(|_| anyhow!("basket shapes have already been loaded"))
 }
 
 fn shapes(bytes: &[u8]) -> anyhow::Result<Shapes> {
@@ -41,38 +41,38 @@ fn shapes(bytes: &[u8]) -> anyhow::Result<Shapes> {
     })?;
     let shapes = file.baskets.iter().map(|basket| {
         let pieces = basket.lines.iter().filter_map(|line| line.pieces());
-        pieces.map(|pieces| pieces.min(PIECES_MAX)).collect()
+        pieces.map(|pieces| pieces.min(QUANTITY_MAX)).collect()
     });
     let mut shapes: Shapes = shapes
         .filter(|shape: &Vec<u32>| !shape.is_empty())
         .collect();
-    ensure!(!shapes.is_empty(), "no basket is in it");
+    ensure!(!shapes.is_empty(), "the file contains no baskets");
     shapes.sort_by_key(Vec::len);
     Ok(shapes)
 }
 
-/// The file, as it was named; `None` where the seed draws.
+/// Returns the path of the baskets file, or `None` if shapes are random.
 pub fn file() -> Option<&'static str> {
     FILE.get().map(|(name, _)| name.as_str())
 }
 
-/// What the command that repeats a run needs besides scenario and seed; empty without a file.
-pub fn option() -> String {
+/// Returns the `--baskets` argument for the replay command, or an empty string if there is no file.
+pub fn replay_argument() -> String {
     file().map_or_else(String::new, |name| format!(" --baskets {name}"))
 }
 
-/// The next basket: for each line its pieces, where a real basket says so. Of the real ones, those
-/// with as many lines as the scenario allows.
-pub fn next(dice: &mut Dice, lines: Count) -> Vec<Option<u32>> {
-    let real = FILE.get().map(|(_, shapes)| fitting(shapes, lines));
+/// Returns the quantity of each line in the next basket, or `None` for lines that do not come from a real
+/// basket. Only real baskets whose line count is within `lines` are used.
+pub fn next(rng: &mut SimRng, lines: CountRange) -> Vec<Option<u32>> {
+    let real = FILE.get().map(|(_, shapes)| shapes_in_range(shapes, lines));
     match real.filter(|shapes| !shapes.is_empty()) {
-        Some(shapes) => dice.pick(shapes).iter().copied().map(Some).collect(),
-        None => (0..dice.between(lines.0, lines.1)).map(|_| None).collect(),
+        Some(shapes) => rng.pick(shapes).iter().copied().map(Some).collect(),
+        None => (0..rng.between(lines.0, lines.1)).map(|_| None).collect(),
     }
 }
 
-/// The shapes that have from so many to so many lines.
-fn fitting(shapes: &[Vec<u32>], Count(fewest, most): Count) -> &[Vec<u32>] {
+/// Returns the shapes whose line count is within the given range.
+fn shapes_in_range(shapes: &[Vec<u32>], CountRange(fewest, most): CountRange) -> &[Vec<u32>] {
     let from = shapes.partition_point(|shape| (shape.len() as u64) < fewest);
     let to = shapes.partition_point(|shape| shape.len() as u64 <= most);
     shapes.get(from..to).unwrap_or_default()
@@ -83,10 +83,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_baskets_of_a_length_that_is_allowed_are_drawn() {
+    fn selects_only_baskets_of_an_allowed_length() {
         let all: Shapes = [1, 1, 2, 4, 7].map(|lines| vec![1; lines]).into();
         let check = |fewest, most, expected: &[usize]| {
-            let lengths: Vec<usize> = fitting(&all, Count(fewest, most))
+            let lengths: Vec<usize> = shapes_in_range(&all, CountRange(fewest, most))
                 .iter()
                 .map(Vec::len)
                 .collect();
@@ -99,21 +99,21 @@ mod tests {
     }
 
     #[test]
-    fn a_basket_has_the_lines_and_pieces_of_the_file() {
+    fn reads_lines_and_quantities_from_the_file() {
         let file = "basket_id,household_id,store_id,transaction_timestamp,product_id,quantity,\
                     sales_value,retail_disc\n\
                     1,,3,2017-01-01 18:24:46,11,2,7.38,0.0\n\
                     1,,3,2017-01-01 18:24:46,12,500,5.00,0.0\n\
                     2,,3,2017-01-01 18:25:46,13,1,3.77,0.22\n";
-        let shapes = shapes(file.as_bytes()).expect("a sound file");
-        assert_eq!(shapes, [vec![1], vec![2, PIECES_MAX]]);
+        let shapes = shapes(file.as_bytes()).expect("the file is valid");
+        assert_eq!(shapes, [vec![1], vec![2, QUANTITY_MAX]]);
     }
 
     #[test]
-    fn without_a_file_the_seed_draws_and_a_run_needs_no_option() {
-        let basket = next(&mut Dice::new(1), Count(3, 3));
+    fn shapes_are_random_without_a_file() {
+        let basket = next(&mut SimRng::new(1), CountRange(3, 3));
         assert_eq!(basket, [None; 3]);
-        assert_eq!(option(), "");
+        assert_eq!(replay_argument(), "");
         assert!(shapes(b"no baskets").is_err());
     }
 }

@@ -1,6 +1,8 @@
-//! Two stores of one head office, in which every lane keeps trying to spend the same gift card and the same points.
+//! Two stores with one head office, in which every lane keeps trying to spend the same gift card and the same
+//! points.
 //!
-//! It is judged by the receipts alone: never more is spent than there was, and in the end all of it.
+//! The run is checked using receipts only. Spending must never exceed the balance, and the whole balance must
+//! be spendable in the end.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,30 +12,30 @@ use anyhow::{Context as _, ensure};
 use catalog::{Customer, Record};
 use futures::future::join_all;
 use ledger::{ExceptionKind, StoreView};
-use sale::{Command, PayWith, Pin, Receipt, Tender};
+use sale::{Command, PaymentMethod, Pin, Receipt, Tender};
 use tokio::time::{Instant, sleep};
 use wire::{HqPublish, HqRecord};
 
 use crate::checks::{Check, unsettled};
-use crate::goods;
-use crate::random::Dice;
-use crate::store::{Slot, Store};
+use crate::fixtures;
+use crate::random::SimRng;
+use crate::store::{LaneSlot, Store};
 
 const CUSTOMER: &str = "900";
 const GIFT_CARD: &str = "G-CHAIN";
 const CARD_MINOR: i64 = 2_000;
-/// What 40 boxes of eggs earn.
+/// The points earned by buying 40 boxes of eggs.
 const POINTS: i64 = 170;
-/// Between two customers of a lane, in milliseconds.
+/// The time between customers at a lane, in milliseconds.
 const PAUSE_MS: (u64, u64) = (500, 12_000);
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Longer than a store takes to notice that head office is back.
-const AT_REST_FOR: Duration = Duration::from_secs(35);
+const QUIET_PERIOD: Duration = Duration::from_secs(35);
 const CASH: Command = Command::TenderCash { amount: None };
 
 pub struct TwoStores {
     stores: [Arc<Store>; 2],
-    /// By the names of their lanes, and their numbers.
+    /// Receipts keyed by lane name and receipt id.
     receipts: Mutex<BTreeMap<(String, String), Receipt>>,
 }
 
@@ -51,15 +53,17 @@ fn customer() -> Command {
 }
 
 impl TwoStores {
-    /// Opens a second store of two lanes, and has the card bought and the points earned in the first.
+    /// Opens a second store with two lanes, then buys the gift card and earns the points in the first store.
     pub async fn open(first: Arc<Store>) -> anyhow::Result<TwoStores> {
         let second = first.second();
         let founder = second.create().await?;
-        let process = founder.process().context("the second store does not run")?;
+        let process = founder
+            .process()
+            .context("the second store is not running")?;
         second
             .join(&(founder, process))
             .await
-            .context("nobody could join the second store")?;
+            .context("a lane could not join the second store")?;
         let records = Vec::from_iter(HqRecord::of(&Record::Customer(Customer::new(
             CUSTOMER.into(),
         ))));
@@ -72,9 +76,9 @@ impl TwoStores {
             stores: [first, second],
             receipts: Mutex::default(),
         };
-        chain.rest().await;
+        chain.wait_until_settled().await;
         let sale = [
-            goods::gift_card_sale(GIFT_CARD),
+            fixtures::gift_card_sale(GIFT_CARD),
             CASH,
             scan("EGGS", "40"),
             customer(),
@@ -88,29 +92,30 @@ impl TwoStores {
         Ok(chain)
     }
 
-    async fn rest(&self) {
+    async fn wait_until_settled(&self) {
         while self.stores.iter().any(|store| unsettled(store).is_some()) {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Whatever a lane refuses or loses, the customer pays in cash.
-    async fn serve(&self, slot: &Slot, commands: &[Command]) {
+    /// Runs the commands at a lane and records any receipts. Anything that the lane refuses or loses is paid
+    /// in cash.
+    async fn serve(&self, slot: &LaneSlot, commands: &[Command]) {
         let sign_in = Command::SignIn {
-            employee: goods::MANAGER.into(),
-            pin: Pin(goods::PIN.to_owned()),
+            employee: fixtures::MANAGER.into(),
+            pin: Pin(fixtures::PIN.to_owned()),
         };
         let Some(process) = slot.process() else {
             return;
         };
-        // The first payment ends a sale that an earlier process has left.
+        // The first payment completes any sale left open by an earlier process.
         for command in [&sign_in, &CASH].into_iter().chain(commands) {
             let printed = match process.command(command.clone()).await {
                 Some(Ok(done)) => done.events.into_iter().find_map(|event| match event {
                     sale::Event::Completed { receipt, .. } => Some(receipt),
                     _ => None,
                 }),
-                // A process that was killed may have made one without saying so.
+                // A killed process may have completed a receipt without responding.
                 Some(Err(_)) => process.lane.view().borrow().register.last_receipt.clone(),
                 None => return,
             };
@@ -120,29 +125,29 @@ impl TwoStores {
         }
     }
 
-    /// A sale too small to earn a point.
-    async fn spend(&self, slot: &Slot, with: PayWith) {
+    /// Makes a sale that is too small to earn a point and pays for it with `with`.
+    async fn spend(&self, slot: &LaneSlot, with: PaymentMethod) {
         let tender = Command::Tender { with, amount: None };
         self.serve(slot, &[scan("BANANAS", "0.5"), customer(), tender, CASH])
             .await;
     }
 
-    fn ways() -> [PayWith; 2] {
+    fn tenders() -> [PaymentMethod; 2] {
         [
-            PayWith::Points,
-            PayWith::GiftCard {
+            PaymentMethod::Points,
+            PaymentMethod::GiftCard {
                 number: GIFT_CARD.to_owned(),
             },
         ]
     }
 
-    pub async fn sell(&self, dice: &Dice, until: Instant) {
+    pub async fn sell(&self, rng: &SimRng, until: Instant) {
         let slots = Vec::from_iter(self.stores.iter().flat_map(|store| store.slots()));
         let lanes = slots.iter().map(|slot| async move {
-            let mut dice = dice.fork(&format!("customers of {}", slot.name));
+            let mut rng = rng.fork(&format!("customers of {}", slot.name));
             while Instant::now() < until {
-                sleep(Duration::from_millis(dice.between(PAUSE_MS.0, PAUSE_MS.1))).await;
-                self.spend(slot, dice.pick(&TwoStores::ways()).clone())
+                sleep(Duration::from_millis(rng.between(PAUSE_MS.0, PAUSE_MS.1))).await;
+                self.spend(slot, rng.pick(&TwoStores::tenders()).clone())
                     .await;
             }
         });
@@ -158,7 +163,7 @@ impl TwoStores {
             .sum()
     }
 
-    /// Points, and cents of the card.
+    /// Returns the points and the gift card cents spent so far.
     fn spent(&self) -> (i64, i64) {
         let by =
             |units: fn(&Tender) -> i64| self.sum(|receipt| receipt.tenders.iter().map(units).sum());
@@ -181,14 +186,14 @@ impl TwoStores {
         )
     }
 
-    /// Once everything works again, the customer spends the rest in the second store.
+    /// Spends the remaining balances in the second store after all faults have ended, then checks the totals.
     pub async fn finish(&self) {
         let [first, second] = &self.stores;
         for slot in self.stores.iter().flat_map(|store| store.slots()) {
             self.serve(&slot, &[]).await;
         }
-        self.rest().await;
-        sleep(AT_REST_FOR).await;
+        self.wait_until_settled().await;
+        sleep(QUIET_PERIOD).await;
         first.timeline.note(
             "customer",
             format!("has spent {:?} in points and cents", self.spent()),
@@ -196,39 +201,39 @@ impl TwoStores {
         let mut before = None;
         let is_within = |(points, minor)| points <= POINTS && minor <= CARD_MINOR;
         while before.replace(self.spent()) != Some(self.spent()) && is_within(self.spent()) {
-            for with in TwoStores::ways() {
+            for with in TwoStores::tenders() {
                 self.spend(&second.slots()[0], with).await;
             }
         }
         first.count(|counts| counts.sales_in_chain = self.sum(|_| 1) as u64);
         let (points, minor) = self.spent();
-        let what =
+        let message =
             format!("{points} of {POINTS} points and {minor} of {CARD_MINOR} cents were spent");
         if points > POINTS || minor > CARD_MINOR {
             first
                 .timeline
-                .violation(Check::NeverOverspent, "customer", what);
+                .violation(Check::NeverOverspent, "customer", message);
         } else if points < POINTS || minor < CARD_MINOR {
-            first.timeline.violation(Check::Credit, "customer", what);
+            first.timeline.violation(Check::Credit, "customer", message);
         }
         for (slot, process) in self.stores.iter().flat_map(|store| store.running()) {
-            let told = process
+            let exceptions = process
                 .lane
                 .read(|tables| StoreView::new(tables).exception_list())
                 .unwrap_or_default();
-            // A lane that came back has settled what it left behind.
+            // A lane that recovered must have resolved its stranded sales and reservations.
             let is_stranded = |kind| {
                 matches!(
                     kind,
-                    ExceptionKind::SaleStranded | ExceptionKind::RightsStranded
+                    ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded
                 )
             };
-            for wrong in told
+            for wrong in exceptions
                 .iter()
                 .filter(|one| !is_stranded(one.kind) || one.settled.is_none())
             {
                 first.timeline.violation(
-                    Check::AccusedRightly,
+                    Check::NoFalseExceptions,
                     &slot.name,
                     wrong.message.to_string(),
                 );

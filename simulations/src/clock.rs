@@ -1,9 +1,9 @@
 //! A lane's clock in virtual time.
 //!
-//! Virtual time is tokio's paused clock: it stands still while anything can run and jumps to the
-//! next timer when nothing can. All lanes share it; each has a wall clock that is off by its own
-//! offset and drift, and a monotonic clock that stands still while its machine is suspended, as on
-//! Linux. The timers of openraft are tokio's and run on meanwhile.
+//! Virtual time is tokio's paused clock: it stops while any task can run and jumps to the next timer when
+//! none can. All lanes share it. Each lane has a wall clock with its own offset and drift, and a monotonic
+//! clock that stops while the machine is suspended, as on Linux. openraft uses tokio's timers, which keep
+//! running during a suspend.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -13,25 +13,25 @@ use futures::future::BoxFuture;
 use providers::Clock;
 use tokio::time::Instant;
 
-/// Where every simulation begins, by the true wall clock: 2026-11-27 09:00 UTC.
-pub const BEGIN_MS: u64 = 1_795_770_000_000;
+/// The true wall-clock time at which every simulation starts: 2026-11-27 09:00 UTC.
+pub const START_MS: u64 = 1_795_770_000_000;
 
 pub struct SimClock {
-    begun: Instant,
-    /// Survives the lane's process.
+    started_at: Instant,
+    /// The wall clock's settings, which survive process restarts.
     wall: Mutex<Wall>,
     jumps: AtomicU64,
-    /// An arbitrary fixed moment lies this far back.
-    up_for: Duration,
-    /// For how long the machine was suspended, in microseconds.
+    /// The monotonic clock's arbitrary value at the start of the simulation.
+    initial_uptime: Duration,
+    /// The total time that the machine has been suspended, in microseconds.
     suspended_us: Arc<AtomicU64>,
 }
 
-/// How a wall clock runs.
+/// The offset and drift of a wall clock.
 struct Wall {
-    /// How far it was off at `since`, in milliseconds.
+    /// The offset from true time at `since`, in milliseconds.
     offset_ms: i64,
-    /// How much faster it runs since then, in millionths.
+    /// The drift since then, in parts per million.
     drift_ppm: i64,
     since: Instant,
 }
@@ -45,17 +45,22 @@ impl Wall {
 }
 
 impl SimClock {
-    pub fn new(begun: Instant, offset_ms: i64, drift_ppm: i64, up_for: Duration) -> SimClock {
+    pub fn new(
+        started_at: Instant,
+        offset_ms: i64,
+        drift_ppm: i64,
+        initial_uptime: Duration,
+    ) -> SimClock {
         let wall = Wall {
             offset_ms,
             drift_ppm,
-            since: begun,
+            since: started_at,
         };
         SimClock {
-            begun,
+            started_at,
             wall: Mutex::new(wall),
             jumps: AtomicU64::new(0),
-            up_for,
+            initial_uptime,
             suspended_us: Arc::default(),
         }
     }
@@ -71,12 +76,12 @@ impl SimClock {
         self.jumps.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// How often the wall clock was set.
+    /// Returns how many times the wall clock has jumped.
     pub fn jumps(&self) -> u64 {
         self.jumps.load(Ordering::Relaxed)
     }
 
-    /// From now on the wall clock runs so many millionths too fast; gives what it was before.
+    /// Sets the wall clock's drift in parts per million and returns the previous value.
     pub fn set_drift(&self, ppm: i64) -> i64 {
         let mut wall = self.wall();
         let before = wall.drift_ppm;
@@ -88,9 +93,9 @@ impl SimClock {
         before
     }
 
-    /// The machine was suspended for so long until now: its monotonic clock has stood still, and
-    /// who sleeps by it sleeps on for what was left.
-    pub fn was_suspended(&self, lasted: Duration) {
+    /// Records a suspend that has just ended. The monotonic clock did not advance during it, so pending
+    /// sleeps are extended by the same amount.
+    pub fn record_suspend(&self, lasted: Duration) {
         let us = u64::try_from(lasted.as_micros()).unwrap_or(u64::MAX);
         self.suspended_us.fetch_add(us, Ordering::Relaxed);
     }
@@ -98,13 +103,13 @@ impl SimClock {
 
 impl Clock for SimClock {
     fn wall_ms(&self) -> u64 {
-        let true_ms = i64::try_from(self.begun.elapsed().as_millis()).unwrap_or(i64::MAX);
-        BEGIN_MS.saturating_add_signed(true_ms.saturating_add(self.wall().off_ms()))
+        let true_ms = i64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(i64::MAX);
+        START_MS.saturating_add_signed(true_ms.saturating_add(self.wall().off_ms()))
     }
 
     fn monotonic(&self) -> Duration {
         let suspended = Duration::from_micros(self.suspended_us.load(Ordering::Relaxed));
-        (self.up_for + self.begun.elapsed()).saturating_sub(suspended)
+        (self.initial_uptime + self.started_at.elapsed()).saturating_sub(suspended)
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
@@ -129,39 +134,39 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn the_wall_clock_is_off_and_drifts_and_monotonic_time_is_not() {
+    async fn offset_and_drift_affect_only_the_wall_clock() {
         let clock = SimClock::new(Instant::now(), -1_000, 500, Duration::from_secs(9));
-        assert_eq!(clock.wall_ms(), BEGIN_MS - 1_000);
+        assert_eq!(clock.wall_ms(), START_MS - 1_000);
         clock.sleep(Duration::from_secs(100)).await;
-        assert_eq!(clock.wall_ms(), BEGIN_MS - 1_000 + 100_050);
+        assert_eq!(clock.wall_ms(), START_MS - 1_000 + 100_050);
         clock.jump(-3_600_000);
-        assert_eq!(clock.wall_ms(), BEGIN_MS - 3_601_000 + 100_050);
+        assert_eq!(clock.wall_ms(), START_MS - 3_601_000 + 100_050);
         assert_eq!(clock.monotonic(), Duration::from_secs(109));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_drift_begins_where_the_clock_stands_and_ends_there() {
+    async fn changing_the_drift_does_not_make_the_clock_jump() {
         let clock = SimClock::new(Instant::now(), 0, 0, Duration::ZERO);
         clock.sleep(Duration::from_secs(10)).await;
         assert_eq!(clock.set_drift(10_000), 0);
-        assert_eq!(clock.wall_ms(), BEGIN_MS + 10_000);
+        assert_eq!(clock.wall_ms(), START_MS + 10_000);
         clock.sleep(Duration::from_secs(10)).await;
-        assert_eq!(clock.wall_ms(), BEGIN_MS + 20_100);
+        assert_eq!(clock.wall_ms(), START_MS + 20_100);
         assert_eq!(clock.set_drift(0), 10_000);
         clock.sleep(Duration::from_secs(10)).await;
-        assert_eq!(clock.wall_ms(), BEGIN_MS + 30_100);
+        assert_eq!(clock.wall_ms(), START_MS + 30_100);
     }
 
     #[tokio::test(start_paused = true)]
-    async fn who_sleeps_by_a_suspended_clock_sleeps_on() {
-        let begun = Instant::now();
-        let clock = SimClock::new(begun, 0, 0, Duration::from_secs(1));
+    async fn a_suspend_extends_pending_sleeps() {
+        let started_at = Instant::now();
+        let clock = SimClock::new(started_at, 0, 0, Duration::from_secs(1));
         let slept = clock.sleep(Duration::from_secs(5));
         tokio::time::sleep(Duration::from_secs(60)).await;
-        clock.was_suspended(Duration::from_secs(58));
+        clock.record_suspend(Duration::from_secs(58));
         assert_eq!(clock.monotonic(), Duration::from_secs(3));
         slept.await;
-        assert_eq!(begun.elapsed(), Duration::from_secs(63));
-        assert_eq!(clock.wall_ms(), BEGIN_MS + 63_000);
+        assert_eq!(started_at.elapsed(), Duration::from_secs(63));
+        assert_eq!(clock.wall_ms(), START_MS + 63_000);
     }
 }

@@ -1,11 +1,11 @@
-//! What the store's customers carry from lane to lane: slips of baskets that were put aside, goods with
-//! their receipts, gift cards and credit notes. Some present one at two lanes at the same moment.
+//! Tracks what customers carry between lanes: suspend tickets, items with their receipts, gift cards and
+//! store credit. Some customers present the same one at two lanes at once.
 //!
-//! Every claim that a lane acknowledged is kept here, with its place in that lane's journal, so that
-//! a later one can be held against what its lane knew. Two lanes of which neither held the other's
-//! claim may both have granted one: the store's books must then say so, and `checks` sees to that.
-//! A refusal must have its reason: a claim that was granted before, or one that somebody had begun and
-//! that was not answered yet. What was refused, or given back, is no reason for another refusal.
+//! Every claim that a lane acknowledged is recorded with its journal position, so that a later claim can be
+//! checked against what its lane knew. Two lanes that had not replicated each other's claims may both grant
+//! one. The ledger must then raise an exception, which `checks` verifies. Every refusal must be justified by
+//! a claim that was granted earlier or is still in flight. A refused or abandoned claim does not justify
+//! another refusal.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -13,26 +13,26 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use catalog::ItemId;
 use ledger::{Head, LaneId, Seq};
 use money::Quantity;
-use sale::{Cart, PayWith};
+use sale::{Cart, PaymentMethod};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use crate::random::Dice;
-use crate::script::Errand;
+use crate::random::SimRng;
+use crate::script::ScriptedRequest;
 
-/// Customers who wait at a lane for what they began at another; one more gives up.
-const VISITS_MAX: usize = 4;
-/// How often a slip is presented in vain before its customer gives up.
+/// The maximum number of customers from other lanes who queue at a lane. Further customers leave.
+const QUEUE_MAX: usize = 4;
+/// How many times a ticket is refused before its customer gives up.
 const TRIES_MAX: u32 = 5;
 
-/// Vouchers and coupons that are copies of one of the newest, of so many.
-const COPIES_PERMILLE: u64 = 400;
-const COPIES_OF: usize = 3;
+/// The fraction of vouchers and coupons that duplicate one of the `DUPLICATE_WINDOW` most recent ones.
+const DUPLICATE_PERMILLE: u64 = 400;
+const DUPLICATE_WINDOW: usize = 3;
 
-/// Up to where a lane holds each journal.
+/// The head of each journal that a lane holds.
 pub type JournalEnds = BTreeMap<LaneId, Head>;
 
-/// A place in a lane's journal.
+/// A position in a lane's journal.
 #[derive(Clone, Copy, Debug)]
 pub struct JournalPosition {
     pub lane: LaneId,
@@ -40,87 +40,88 @@ pub struct JournalPosition {
 }
 
 impl JournalPosition {
-    /// Whether whoever holds so much holds this entry.
+    /// Returns whether a lane with the journal heads `held` has this entry.
     pub fn is_in(&self, held: &JournalEnds) -> bool {
         held.get(&self.lane)
             .is_some_and(|head| head.next_seq > self.seq)
     }
 }
 
-/// The slip of a basket that was put aside.
+/// The ticket for a suspended cart.
 #[derive(Clone, Debug)]
-pub struct Slip {
+pub struct SimTicket {
     pub number: String,
-    /// The basket as it was acknowledged.
+    /// The cart as the lane acknowledged it.
     pub open: Cart,
-    /// Where it was put aside.
+    /// The position of the entry that suspended the cart.
     pub at: JournalPosition,
-    /// What the lane held as paying began, where it had.
-    pub held_at_paying: JournalEnds,
+    /// The lane's journal heads when payment began, if it had begun.
+    pub heads_at_payment: JournalEnds,
     pub tries: u32,
 }
 
-/// Goods that a customer brings back.
+/// Items that a customer wants to return.
 #[derive(Clone, Debug)]
-pub struct Goods {
+pub struct ReturnedItems {
     pub receipt: String,
-    /// Where they were sold.
+    /// The position of the original sale.
     pub at: JournalPosition,
     pub line: u32,
     pub sold_milli: i64,
-    /// How much of them; without it, all that can still come back.
+    /// The quantity to return, or `None` for everything that is still returnable.
     pub quantity: Option<String>,
 }
 
-/// A line of a receipt, as goods come back of it.
+/// The receipt id and line number that a return refers to.
 pub type ReturnSource = (String, u32);
 
-/// A customer who comes to a lane with something begun at another.
+/// A customer who arrives at a lane to continue something started elsewhere.
 #[derive(Debug)]
 pub enum Visit {
-    Slip(Box<Slip>),
-    Goods(Goods),
-    Scripted(Errand),
-    /// The cashier says when they are free, and then waits for the customer of a lane that dies.
-    Rescue(oneshot::Sender<oneshot::Sender<Stranded>>),
+    Resume(Box<SimTicket>),
+    Return(ReturnedItems),
+    Scripted(ScriptedRequest),
+    /// A takeover. The cashier signals when they are free, then waits for the customer of the lane that is
+    /// about to fail.
+    Takeover(oneshot::Sender<oneshot::Sender<StrandedCustomer>>),
 }
 
-/// A customer whose lane has died.
+/// A customer whose lane failed during a sale.
 #[derive(Debug)]
-pub struct Stranded {
+pub struct StrandedCustomer {
     pub lane: u32,
     pub since: Instant,
-    /// What the customer saw rung up, and paid in cents.
+    /// The lines that the customer saw rung up.
     pub lines: BTreeMap<u32, (ItemId, Quantity)>,
     pub paid_minor: i64,
-    /// Told once the sale is taken over.
+    /// Notified when the sale has been taken over.
     pub taken: oneshot::Sender<()>,
 }
 
-/// A gift card or a credit note that a customer carries.
+/// A gift card or store credit that a customer carries.
 struct Credit {
-    with: PayWith,
-    /// Where it was made.
+    with: PaymentMethod,
+    /// The position of the entry that issued it.
     at: JournalPosition,
-    /// How often somebody wanted to pay with it.
-    asked: u32,
+    /// How many times a customer has tried to pay with it.
+    attempts: u32,
 }
 
 #[derive(Default)]
 struct Inner {
-    slips: Vec<Slip>,
-    /// By number.
+    tickets: Vec<SimTicket>,
+    /// Gift cards and store credit, by number.
     credits: BTreeMap<String, Credit>,
-    /// Numbers of vouchers and coupons.
-    papers: Vec<String>,
-    /// By lane name.
-    counters: BTreeMap<String, mpsc::Sender<Visit>>,
-    /// Claims of each slip: how many lanes were asked and have not answered, and which granted it.
-    asked: BTreeMap<String, u32>,
+    /// The serial numbers of vouchers and coupons.
+    serial_numbers: Vec<String>,
+    /// Each lane's customer queue, by lane name.
+    queues: BTreeMap<String, mpsc::Sender<Visit>>,
+    /// The number of in-flight resume requests for each ticket.
+    resuming: BTreeMap<String, u32>,
     granted: BTreeMap<String, Vec<JournalPosition>>,
-    /// Thousandths of each line that lanes were asked to pay back and have not answered.
+    /// The quantity of each line with a refund in flight, in thousandths.
     returning: BTreeMap<ReturnSource, i64>,
-    /// Thousandths that were paid back, and where.
+    /// The refunds of each line, with journal position and quantity in thousandths.
     returned: BTreeMap<ReturnSource, Vec<(JournalPosition, i64)>>,
 }
 
@@ -132,146 +133,159 @@ impl Customers {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A lane at which customers may turn up from now on.
-    pub fn open(&self, lane_name: &str) -> mpsc::Receiver<Visit> {
-        let (visits, counter) = mpsc::channel(VISITS_MAX);
-        self.lock().counters.insert(lane_name.to_owned(), visits);
-        counter
+    /// Opens a lane's customer queue.
+    pub fn open_queue(&self, lane_name: &str) -> mpsc::Receiver<Visit> {
+        let (visits, queue) = mpsc::channel(QUEUE_MAX);
+        self.lock().queues.insert(lane_name.to_owned(), visits);
+        queue
     }
 
-    /// Sends a customer to some lane other than this one, if there is one.
-    pub fn send_elsewhere(&self, from: &str, dice: &mut Dice, visit: Visit) {
+    /// Sends a customer to a random lane other than `from`, if there is one.
+    pub fn send_to_another_lane(&self, from: &str, rng: &mut SimRng, visit: Visit) {
         let inner = self.lock();
-        let mut others = inner.counters.iter().filter(|(name, _)| *name != from);
+        let mut others = inner.queues.iter().filter(|(name, _)| *name != from);
         let count = others.clone().count();
         if count > 0
-            && let Some((_, counter)) = others.nth(dice.index(count))
+            && let Some((_, queue)) = others.nth(rng.index(count))
         {
-            // Where too many wait already the customer goes home.
-            drop(counter.try_send(visit));
+            // If the queue is full, the customer leaves.
+            drop(queue.try_send(visit));
         }
     }
 
-    pub fn counter(&self, lane_name: &str) -> Option<mpsc::Sender<Visit>> {
-        self.lock().counters.get(lane_name).cloned()
+    pub fn queue(&self, lane_name: &str) -> Option<mpsc::Sender<Visit>> {
+        self.lock().queues.get(lane_name).cloned()
     }
 
-    /// A customer waits with a slip.
-    pub fn keep(&self, slip: Slip) {
-        self.lock().slips.push(slip);
+    /// Adds a ticket to the pool of tickets waiting to be resumed.
+    pub fn add_ticket(&self, ticket: SimTicket) {
+        self.lock().tickets.push(ticket);
     }
 
-    /// A customer who waits with a slip comes to a lane.
-    pub fn take(&self, dice: &mut Dice) -> Option<Slip> {
-        let slips = &mut self.lock().slips;
-        match slips.is_empty() {
+    /// Removes a random waiting ticket from the pool.
+    pub fn take_ticket(&self, rng: &mut SimRng) -> Option<SimTicket> {
+        let tickets = &mut self.lock().tickets;
+        match tickets.is_empty() {
             true => None,
-            false => Some(slips.swap_remove(dice.index(slips.len()))),
+            false => Some(tickets.swap_remove(rng.index(tickets.len()))),
         }
     }
 
-    /// A slip was presented in vain; its customer tries again somewhere, or gives up.
-    pub fn refused(&self, slip: Slip) {
-        let tries = slip.tries + 1;
+    /// Returns a refused ticket to the pool, unless its customer has run out of attempts.
+    pub fn retry_ticket(&self, ticket: SimTicket) {
+        let tries = ticket.tries + 1;
         if tries < TRIES_MAX {
-            self.keep(Slip { tries, ..slip });
+            self.add_ticket(SimTicket { tries, ..ticket });
         }
     }
 
-    /// A customer carries a gift card or a credit note that was made at `at`.
-    pub fn carry(&self, with: PayWith, at: JournalPosition) {
-        if let PayWith::GiftCard { number } | PayWith::StoreCredit { number } = &with {
+    /// Records a gift card or store credit that was issued at `at`.
+    pub fn add_credit(&self, with: PaymentMethod, at: JournalPosition) {
+        if let PaymentMethod::GiftCard { number } | PaymentMethod::StoreCredit { number } = &with {
             let number = number.clone();
-            let credit = Credit { with, at, asked: 0 };
+            let credit = Credit {
+                with,
+                at,
+                attempts: 0,
+            };
             self.lock().credits.entry(number).or_insert(credit);
         }
     }
 
-    /// The gift card or credit note with which somebody at a lane wants to pay.
-    pub fn credit(&self, dice: &mut Dice) -> Option<PayWith> {
+    /// Picks a random gift card or store credit to pay with.
+    pub fn pick_credit(&self, rng: &mut SimRng) -> Option<PaymentMethod> {
         let credits = &mut self.lock().credits;
         if credits.is_empty() {
             return None;
         }
-        let nth = dice.index(credits.len());
+        let nth = rng.index(credits.len());
         let credit = credits.values_mut().nth(nth)?;
-        credit.asked += 1;
+        credit.attempts += 1;
         Some(credit.with.clone())
     }
 
-    /// A lane that held so much when it was asked says that it does not know a card or note, or that
-    /// nothing is left on it: what is wrong with that. Its customer throws it away.
-    pub fn is_worthless(&self, number: &str, held: &JournalEnds) -> Option<String> {
+    /// Checks a lane's claim that a gift card or store credit is unknown or empty, and discards it. `held` is
+    /// the lane's journal heads at the time of the request. Returns an error message if the claim is
+    /// unjustified.
+    pub fn check_credit_refusal(&self, number: &str, held: &JournalEnds) -> Option<String> {
         let credit = self.lock().credits.remove(number)?;
-        (credit.asked == 1 && credit.at.is_in(held)).then(|| {
-            format!("{number} was refused by a lane that held its making, and nobody has used it")
+        (credit.attempts == 1 && credit.at.is_in(held)).then(|| {
+            format!("{number} is unused, but was refused by a lane that knew it was issued")
         })
     }
 
-    /// The number of a voucher or a coupon: a new one, or a copy of one that somebody else has.
-    pub fn paper(&self, dice: &mut Dice, new: String) -> String {
-        let papers = &mut self.lock().papers;
-        if !papers.is_empty() && dice.chance(COPIES_PERMILLE) {
-            let newest = papers.len().saturating_sub(COPIES_OF);
-            return dice.pick(&papers[newest..]).clone();
+    /// Returns a voucher or coupon number: either `new` or a duplicate of another customer's.
+    pub fn serial_number(&self, rng: &mut SimRng, new: String) -> String {
+        let serial_numbers = &mut self.lock().serial_numbers;
+        if !serial_numbers.is_empty() && rng.chance(DUPLICATE_PERMILLE) {
+            let newest = serial_numbers.len().saturating_sub(DUPLICATE_WINDOW);
+            return rng.pick(&serial_numbers[newest..]).clone();
         }
-        papers.push(new.clone());
+        serial_numbers.push(new.clone());
         new
     }
 
-    /// A lane is asked to take a slip's basket up.
-    pub fn ask(&self, slip: &str) {
-        *self.lock().asked.entry(slip.to_owned()).or_default() += 1;
+    /// Records that a lane was asked to resume a ticket.
+    pub fn begin_resume(&self, ticket: &str) {
+        *self.lock().resuming.entry(ticket.to_owned()).or_default() += 1;
     }
 
-    /// A lane that held so much when it was asked has taken the basket up at `place`: what is wrong
-    /// with that.
-    pub fn granted(
+    /// Records that a lane with the journal heads `held` resumed a ticket at `place`. Returns an error
+    /// message if the lane knew that it was already resumed.
+    pub fn record_resume(
         &self,
-        slip: &str,
+        ticket: &str,
         place: JournalPosition,
         held: &JournalEnds,
     ) -> Option<String> {
         let mut inner = self.lock();
-        inner.answered(slip);
-        let granted = inner.granted.entry(slip.to_owned()).or_default();
+        inner.finish_resume(ticket);
+        let granted = inner.granted.entry(ticket.to_owned()).or_default();
         let known = granted.iter().find(|before| before.is_in(held)).copied();
         granted.push(place);
         known.map(|before| {
             format!(
-                "slip {slip} was taken up, and the lane held entry {} of {} that had taken it up",
+                "ticket {ticket} was resumed although the lane held entry {} of {}, which \
+                 had already resumed it",
                 before.seq,
                 before.lane.short()
             )
         })
     }
 
-    /// A lane that held so much when it was asked knows of no such basket: what is wrong with that.
-    pub fn denied(&self, slip: &str, at: JournalPosition, held: &JournalEnds) -> Option<String> {
+    /// Records that a lane with the journal heads `held` did not recognize a ticket. Returns an error message
+    /// if the refusal is unjustified.
+    pub fn check_resume_refusal(
+        &self,
+        ticket: &str,
+        at: JournalPosition,
+        held: &JournalEnds,
+    ) -> Option<String> {
         let mut inner = self.lock();
-        inner.answered(slip);
-        let is_wanted_elsewhere = inner.asked.contains_key(slip);
-        let was_granted = inner.granted.contains_key(slip);
+        inner.finish_resume(ticket);
+        let is_wanted_elsewhere = inner.resuming.contains_key(ticket);
+        let was_granted = inner.granted.contains_key(ticket);
         (at.is_in(held) && !is_wanted_elsewhere && !was_granted).then(|| {
             format!(
-                "slip {slip} was refused by a lane that held its basket, and nobody has taken it up"
+                "ticket {ticket} was refused by a lane that had its cart, although nobody \
+                 has resumed it"
             )
         })
     }
 
-    /// A lane could not decide on a slip.
-    pub fn undecided(&self, slip: &str) {
-        self.lock().answered(slip);
+    /// Records that a resume request ended without a decision.
+    pub fn abort_resume(&self, ticket: &str) {
+        self.lock().finish_resume(ticket);
     }
 
-    /// A lane is asked to pay back so much of a line.
+    /// Records that a lane was asked to refund `milli` thousandths of a line.
     pub fn begin_return(&self, of: &ReturnSource, milli: i64) {
         *self.lock().returning.entry(of.clone()).or_default() += milli;
     }
 
-    /// A lane that held so much when it was asked has paid back `milli` of a line of which
-    /// `sold_milli` were sold: what is wrong with that.
-    pub fn returned(
+    /// Records that a lane with the journal heads `held` refunded `milli` of a line's `sold_milli`. Returns
+    /// an error message if the lane knowingly refunded more than was sold.
+    pub fn record_return(
         &self,
         of: ReturnSource,
         milli: i64,
@@ -280,28 +294,29 @@ impl Customers {
         held: &JournalEnds,
     ) -> Option<String> {
         let mut inner = self.lock();
-        inner.ended(&of, milli);
+        inner.finish_return(&of, milli);
         let returned = inner.returned.entry(of.clone()).or_default();
         let known = returned.iter().filter(|(before, _)| before.is_in(held));
         let known: i64 = known.map(|(_, milli)| milli).sum();
         returned.push((place, milli));
         (known + milli > sold_milli).then(|| {
             format!(
-                "{milli} of {sold_milli} thousandths of line {} of receipt {} came back, and the \
-                 lane held that {known} had",
+                "{milli} of {sold_milli} thousandths of line {} of receipt {} were \
+                 refunded, although the lane knew that {known} already had been",
                 of.1, of.0
             )
         })
     }
 
-    /// What a lane was asked to pay back it did not: the customer keeps it.
-    pub fn give_up_return(&self, of: &ReturnSource, milli: i64) {
-        self.lock().ended(of, milli);
+    /// Records that a requested refund did not happen.
+    pub fn abort_return(&self, of: &ReturnSource, milli: i64) {
+        self.lock().finish_return(of, milli);
     }
 
-    /// A lane says that nothing, or not `milli`, is left of goods of which `sold_milli` were sold, and
-    /// `in_basket_milli` are in its open basket: what is wrong with that.
-    pub fn nothing_left(
+    /// Checks a lane's claim that `milli` of a line can no longer be returned, given that `sold_milli` were
+    /// sold and `in_basket_milli` are already in the open cart. Returns an error message if the claim is
+    /// unjustified.
+    pub fn check_return_refusal(
         &self,
         of: &ReturnSource,
         milli: i64,
@@ -311,44 +326,44 @@ impl Customers {
         let claimed = self.lock().claimed(of) + in_basket_milli;
         (claimed + milli <= sold_milli).then(|| {
             format!(
-                "{milli} of {sold_milli} thousandths of line {} of receipt {} were not taken back, \
-                 and all others have brought no more than {claimed}",
+                "a return of {milli} of {sold_milli} thousandths of line {} of receipt {} \
+                 was refused, although at most {claimed} were returned before",
                 of.1, of.0
             )
         })
     }
 
-    /// Thousandths of a line that were paid back, or may have been.
+    /// Returns the quantity of a line that was or may have been refunded, in thousandths.
     pub fn claimed_milli(&self, of: &ReturnSource) -> i64 {
         self.lock().claimed(of)
     }
 
-    /// Whether anybody has, or may have, been paid back some of a line besides who just now asked for
-    /// `own_milli` of it.
-    pub fn is_claimed_besides(&self, of: &ReturnSource, own_milli: i64) -> bool {
+    /// Returns whether any of a line was or may have been refunded, apart from the caller's own request for
+    /// `own_milli`.
+    pub fn is_claimed_by_others(&self, of: &ReturnSource, own_milli: i64) -> bool {
         self.lock().claimed(of) > own_milli
     }
 }
 
 impl Inner {
-    /// A lane has answered who presented this slip.
-    fn answered(&mut self, slip: &str) {
-        if let Some(asked) = self.asked.get_mut(slip) {
+    /// Marks one resume request for this ticket as finished.
+    fn finish_resume(&mut self, ticket: &str) {
+        if let Some(asked) = self.resuming.get_mut(ticket) {
             *asked -= 1;
             if *asked == 0 {
-                self.asked.remove(slip);
+                self.resuming.remove(ticket);
             }
         }
     }
 
-    /// A lane has answered who brought so much back.
-    fn ended(&mut self, of: &ReturnSource, milli: i64) {
+    /// Marks a refund request for `milli` thousandths as finished.
+    fn finish_return(&mut self, of: &ReturnSource, milli: i64) {
         if let Some(returning) = self.returning.get_mut(of) {
             *returning -= milli;
         }
     }
 
-    /// Thousandths of a line that were paid back, or may have been.
+    /// Returns the quantity of a line that was or may have been refunded, in thousandths.
     fn claimed(&self, of: &ReturnSource) -> i64 {
         let returned = self.returned.get(of).into_iter().flatten();
         let returned: i64 = returned.map(|(_, milli)| milli).sum();
@@ -372,71 +387,73 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_is_refused_only_where_somebody_took_it_up_or_may_have() {
+    fn refusing_a_ticket_requires_a_competing_resume() {
         let customers = Customers::default();
         let place = |lane, seq| JournalPosition { lane, seq };
         let denied = |entries| {
-            let wrong = customers.denied("S-1", place(LANE, 3), &held(entries));
+            let wrong = customers.check_resume_refusal("S-1", place(LANE, 3), &held(entries));
             wrong.is_some()
         };
-        // A lane that does not hold the basket knows of none.
-        customers.ask("S-1");
+        // A lane that has not replicated the cart may refuse the ticket.
+        customers.begin_resume("S-1");
         assert!(!denied(2));
-        // One that does, and nobody else asks: the first refusal is no reason for the second.
-        customers.ask("S-1");
+        // A lane that has the cart must not refuse it. The earlier refusal is no excuse.
+        customers.begin_resume("S-1");
         assert!(denied(3));
-        // Two ask at once; one of them is refused.
-        customers.ask("S-1");
-        customers.ask("S-1");
+        // With two concurrent requests, one may be refused.
+        customers.begin_resume("S-1");
+        customers.begin_resume("S-1");
         assert!(!denied(3));
-        let granted = customers.granted("S-1", place(OTHER, 1), &held(3));
+        let granted = customers.record_resume("S-1", place(OTHER, 1), &held(3));
         assert_eq!(granted, None);
-        customers.ask("S-1");
+        customers.begin_resume("S-1");
         assert!(!denied(3));
     }
 
     #[test]
-    fn goods_are_refused_only_where_others_brought_them_back_or_may_have() {
+    fn refusing_a_return_requires_a_competing_return() {
         let customers = Customers::default();
         let of = ("R-1".to_owned(), 1);
         let place = JournalPosition { lane: LANE, seq: 9 };
         let is_wrong = |milli, in_basket_milli| {
-            let wrong = customers.nothing_left(&of, milli, in_basket_milli, 3000);
+            let wrong = customers.check_return_refusal(&of, milli, in_basket_milli, 3000);
             wrong.is_some()
         };
         assert!(is_wrong(3000, 0));
         assert!(!is_wrong(3000, 1000));
         customers.begin_return(&of, 2000);
         assert!(!is_wrong(2000, 0) && is_wrong(1000, 0));
-        assert!(!customers.is_claimed_besides(&of, 2000));
-        // It was not paid back after all.
-        customers.give_up_return(&of, 2000);
+        assert!(!customers.is_claimed_by_others(&of, 2000));
+        // The refund did not happen after all.
+        customers.abort_return(&of, 2000);
         assert!(is_wrong(3000, 0));
         customers.begin_return(&of, 2000);
         assert_eq!(
-            customers.returned(of.clone(), 2000, 3000, place, &held(1)),
+            customers.record_return(of.clone(), 2000, 3000, place, &held(1)),
             None
         );
         assert!(!is_wrong(2000, 0) && is_wrong(1000, 0));
-        assert!(customers.is_claimed_besides(&of, 0));
+        assert!(customers.is_claimed_by_others(&of, 0));
     }
 
     #[test]
-    fn a_card_is_worth_nothing_only_where_somebody_used_it_or_nobody_knows_it() {
+    fn refusing_a_gift_card_requires_it_to_be_used_or_unknown() {
         let customers = Customers::default();
-        let mut dice = Dice::new(1);
+        let mut rng = SimRng::new(1);
         let mut is_wrong = |asked: u32, entries| {
             let number = "G-1".to_owned();
             let at = JournalPosition { lane: LANE, seq: 3 };
-            customers.carry(PayWith::GiftCard { number }, at);
+            customers.add_credit(PaymentMethod::GiftCard { number }, at);
             for _ in 0..asked {
-                assert!(customers.credit(&mut dice).is_some());
+                assert!(customers.pick_credit(&mut rng).is_some());
             }
-            customers.is_worthless("G-1", &held(entries)).is_some()
+            customers
+                .check_credit_refusal("G-1", &held(entries))
+                .is_some()
         };
         assert!(is_wrong(1, 3));
         assert!(!is_wrong(1, 2));
         assert!(!is_wrong(2, 3));
-        assert!(customers.credit(&mut Dice::new(1)).is_none());
+        assert!(customers.pick_credit(&mut SimRng::new(1)).is_none());
     }
 }

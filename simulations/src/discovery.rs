@@ -1,38 +1,38 @@
-//! Discovery on the simulated network: announcements reach the lanes that the network reaches.
+//! Discovery on the simulated network. An announcement reaches every lane that the sender can reach.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use providers::{Announcement, Discovery, Found, PeerId};
+use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::mpsc;
 
 use crate::executor::spawn_world;
 use crate::network::Fabric;
-use crate::random::Dice;
+use crate::random::SimRng;
 
-/// How long an announcement is on its way, in milliseconds.
-const HEARD_AFTER_MS: (u64, u64) = (50, 1_000);
-/// Announcements that a lane has not looked at yet; more are dropped, as multicast is.
-const UNHEARD_MAX: usize = 256;
+/// The delivery delay of an announcement, in milliseconds.
+const DELAY_MS: (u64, u64) = (50, 1_000);
+/// The maximum number of unread announcements per lane. Further ones are dropped, as with multicast.
+const UNREAD_MAX: usize = 256;
 
-/// What is announced, and who listens, by their places on the network.
+/// All current announcements and listeners, keyed by network location.
 pub struct Announcements {
     fabric: Arc<Fabric>,
     inner: Mutex<Inner>,
 }
 
 struct Inner {
-    dice: Dice,
+    rng: SimRng,
     announced: BTreeMap<PeerId, Announcement>,
-    listeners: BTreeMap<PeerId, mpsc::Sender<Found>>,
+    listeners: BTreeMap<PeerId, mpsc::Sender<DiscoveredLane>>,
 }
 
 impl Announcements {
-    pub fn new(fabric: Arc<Fabric>, dice: Dice) -> Arc<Announcements> {
+    pub fn new(fabric: Arc<Fabric>, rng: SimRng) -> Arc<Announcements> {
         let inner = Inner {
-            dice,
+            rng,
             announced: BTreeMap::new(),
             listeners: BTreeMap::new(),
         };
@@ -46,32 +46,32 @@ impl Announcements {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The discovery of a lane's process; takes the place of that of an earlier one.
-    pub fn join(self: &Arc<Self>, place: PeerId) -> SimDiscovery {
-        let (sender, found) = mpsc::channel(UNHEARD_MAX);
+    /// Creates the discovery handle for a lane's process, replacing that of any earlier process.
+    pub fn join(self: &Arc<Self>, location: PeerId) -> SimDiscovery {
+        let (sender, found) = mpsc::channel(UNREAD_MAX);
         let known = {
             let mut inner = self.lock();
-            inner.listeners.insert(place.clone(), sender);
-            inner.of_others(&place)
+            inner.listeners.insert(location.clone(), sender);
+            inner.announcements_from_others(&location)
         };
         for (from, announcement) in &known {
-            self.tell(from, announcement, &place);
+            self.deliver(from, announcement, &location);
         }
         SimDiscovery {
             board: self.clone(),
-            place,
+            location,
             found: tokio::sync::Mutex::new(found),
         }
     }
 
-    /// Takes back what a process that is gone had announced.
-    pub fn leave(&self, place: &PeerId) {
+    /// Withdraws the announcement of a process that has exited.
+    pub fn leave(&self, location: &PeerId) {
         let mut inner = self.lock();
-        inner.announced.remove(place);
-        inner.listeners.remove(place);
+        inner.announced.remove(location);
+        inner.listeners.remove(location);
     }
 
-    /// Announces everything again, as happens when a network comes back.
+    /// Repeats all announcements, as happens when a network recovers.
     pub fn repeat(&self) {
         let (announced, listeners) = {
             let inner = self.lock();
@@ -79,22 +79,22 @@ impl Announcements {
             (inner.announced.clone(), listeners)
         };
         for (from, announcement) in &announced {
-            for listener in listeners.iter().filter(|place| *place != from) {
-                self.tell(from, announcement, listener);
+            for listener in listeners.iter().filter(|location| *location != from) {
+                self.deliver(from, announcement, listener);
             }
         }
     }
 
-    fn tell(&self, from: &PeerId, announcement: &Announcement, listener: &PeerId) {
-        if !self.fabric.carries(from, listener) {
+    fn deliver(&self, from: &PeerId, announcement: &Announcement, listener: &PeerId) {
+        if !self.fabric.is_up(from, listener) {
             return;
         }
         let mut inner = self.lock();
-        let after_ms = inner.dice.between(HEARD_AFTER_MS.0, HEARD_AFTER_MS.1);
+        let after_ms = inner.rng.between(DELAY_MS.0, DELAY_MS.1);
         let Some(sender) = inner.listeners.get(listener).cloned() else {
             return;
         };
-        let found = Found {
+        let found = DiscoveredLane {
             store: announcement.store.clone(),
             peer: announcement.peer.clone(),
             lane_name: announcement.lane_name.clone(),
@@ -102,27 +102,27 @@ impl Announcements {
         };
         spawn_world(async move {
             tokio::time::sleep(Duration::from_millis(after_ms)).await;
-            // A lane that does not listen, or no more, misses it.
+            // A lane that is not listening misses the announcement.
             drop(sender.try_send(found));
         });
     }
 }
 
 impl Inner {
-    /// What was announced elsewhere, and where.
-    fn of_others(&self, place: &PeerId) -> Vec<(PeerId, Announcement)> {
-        let others = self.announced.iter().filter(|(from, _)| *from != place);
+    /// Returns the announcements from all other locations.
+    fn announcements_from_others(&self, location: &PeerId) -> Vec<(PeerId, Announcement)> {
+        let others = self.announced.iter().filter(|(from, _)| *from != location);
         others
             .map(|(from, announcement)| (from.clone(), announcement.clone()))
             .collect()
     }
 }
 
-/// What one lane's process sees of the board.
+/// One process's handle to the shared [`Announcements`].
 pub struct SimDiscovery {
     board: Arc<Announcements>,
-    place: PeerId,
-    found: tokio::sync::Mutex<mpsc::Receiver<Found>>,
+    location: PeerId,
+    found: tokio::sync::Mutex<mpsc::Receiver<DiscoveredLane>>,
 }
 
 #[async_trait]
@@ -132,19 +132,22 @@ impl Discovery for SimDiscovery {
             let mut inner = self.board.lock();
             inner
                 .announced
-                .insert(self.place.clone(), announcement.clone());
+                .insert(self.location.clone(), announcement.clone());
             inner.listeners.keys().cloned().collect()
         };
-        for listener in listeners.iter().filter(|place| **place != self.place) {
-            self.board.tell(&self.place, &announcement, listener);
+        for listener in listeners
+            .iter()
+            .filter(|location| **location != self.location)
+        {
+            self.board.deliver(&self.location, &announcement, listener);
         }
     }
 
-    async fn next(&self) -> Option<Found> {
+    async fn next(&self) -> Option<DiscoveredLane> {
         self.found.lock().await.recv().await
     }
 
-    fn unavailable(&self) -> Option<String> {
+    fn unavailable_reason(&self) -> Option<String> {
         None
     }
 }

@@ -1,12 +1,12 @@
-//! Runs every task of a simulation, in one thread and in an order that the seed draws.
+//! Runs all tasks of a simulation on one thread, in an order determined by the seed.
 //!
-//! Each task belongs to a process: a lane's, or the world's (cashiers, faults, wires). A process can
-//! be killed (its tasks are dropped before anything else runs) and frozen (its tasks are not polled
-//! until it thaws; what woke them meanwhile is remembered).
+//! Each task belongs to a process: either a lane's, or the world process, which runs cashiers, faults and the
+//! network. Killing a process drops its tasks before anything else runs. Freezing a process stops its tasks
+//! from being polled, and defers their wakeups until it thaws.
 //!
-//! Invariant: which task runs next depends on the set of ready tasks and the seed alone, never on
-//! the order in which wakers were called; tokio's channels call theirs in an order of their own.
-//! tokio gives the timers: its clock is paused, and jumps to the next timer when no task is ready.
+//! Invariant: the next task to run depends only on the set of ready tasks and the seed, never on the order in
+//! which wakers were called, since tokio's channels wake in an unspecified order. Timers come from tokio,
+//! whose clock is paused and jumps to the next timer when no task is ready.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -22,34 +22,34 @@ use futures::future::BoxFuture;
 use providers::{Abort, Spawner};
 use tokio::task::coop::unconstrained;
 
-use crate::random::Dice;
+use crate::random::SimRng;
 use crate::trace::{self, TraceKind};
 
-/// Polls at one moment of virtual time after which time is taken to stand still for good.
-const POLLS_AT_ONE_MOMENT_MAX: u64 = 3_000_000;
+/// The number of polls at one virtual instant after which the simulation is considered livelocked.
+const POLLS_PER_INSTANT_MAX: u64 = 3_000_000;
 
-/// A process of the simulation. Never used twice.
+/// Identifies a simulated process. Ids are never reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ProcessId(u64);
 
-/// People, wires and faults: never killed.
+/// The process that runs people, the network and faults. It is never killed.
 pub const WORLD: ProcessId = ProcessId(0);
 
-/// Which task, and where it is kept. Tasks are in the order in which they were spawned.
+/// Identifies a task. Ids are ordered by spawn time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct TaskId {
     number: u64,
-    /// Its place among the tasks; used again once it has ended.
-    place: usize,
+    /// The task's slot in the task table, which is reused after the task ends.
+    slot: usize,
 }
 
-/// What a process whose own countdown killed it still has to be told.
+/// A callback that runs when a process is killed by its own countdown.
 type OnKilled = Box<dyn FnOnce() + Send>;
 
 struct Task {
     id: TaskId,
     process: ProcessId,
-    /// Taken out while it is polled.
+    /// `None` while the task is being polled.
     future: Option<BoxFuture<'static, ()>>,
     waker: Arc<TaskWaker>,
     aborted: bool,
@@ -57,9 +57,9 @@ struct Task {
 
 struct Process {
     frozen: bool,
-    /// Ready tasks of a frozen process.
-    held: Vec<TaskId>,
-    /// Polls after which it is killed.
+    /// Tasks that became ready while the process was frozen.
+    deferred: Vec<TaskId>,
+    /// The number of polls until the process is killed.
     polls_left: Option<u64>,
     on_killed: Option<OnKilled>,
 }
@@ -74,8 +74,8 @@ struct Ready {
 
 impl Ready {
     fn insert(&mut self, id: TaskId) {
-        if let Err(place) = self.ids.binary_search(&id) {
-            self.ids.insert(place, id);
+        if let Err(slot) = self.ids.binary_search(&id) {
+            self.ids.insert(slot, id);
         }
         if let Some(waker) = self.waiting.take() {
             waker.wake();
@@ -101,41 +101,41 @@ impl Wake for TaskWaker {
     }
 }
 
-/// Tasks by their places: each is looked up at every poll.
+/// The task table, indexed by slot because every poll needs a lookup.
 #[derive(Default)]
 struct Tasks {
-    places: Vec<Option<Task>>,
+    slots: Vec<Option<Task>>,
     free: Vec<usize>,
-    begun: u64,
+    spawned: u64,
 }
 
 impl Tasks {
     fn next_id(&mut self) -> TaskId {
-        self.begun += 1;
-        let place = self.free.pop().unwrap_or_else(|| {
-            self.places.push(None);
-            self.places.len() - 1
+        self.spawned += 1;
+        let slot = self.free.pop().unwrap_or_else(|| {
+            self.slots.push(None);
+            self.slots.len() - 1
         });
         TaskId {
-            number: self.begun,
-            place,
+            number: self.spawned,
+            slot,
         }
     }
 
     fn get_mut(&mut self, id: TaskId) -> Option<&mut Task> {
-        let task = self.places.get_mut(id.place)?.as_mut();
+        let task = self.slots.get_mut(id.slot)?.as_mut();
         task.filter(|task| task.id == id)
     }
 
     fn remove(&mut self, id: TaskId) -> Option<Task> {
         self.get_mut(id)?;
-        self.free.push(id.place);
-        self.places[id.place].take()
+        self.free.push(id.slot);
+        self.slots[id.slot].take()
     }
 
-    /// The tasks of a process, the oldest first.
-    fn of(&self, process: ProcessId) -> Vec<TaskId> {
-        let tasks = self.places.iter().flatten();
+    /// Returns the tasks of a process, oldest first.
+    fn of_process(&self, process: ProcessId) -> Vec<TaskId> {
+        let tasks = self.slots.iter().flatten();
         let ids = tasks.filter(|task| task.process == process);
         let mut ids: Vec<TaskId> = ids.map(|task| task.id).collect();
         ids.sort_unstable();
@@ -146,16 +146,16 @@ impl Tasks {
 struct State {
     tasks: Tasks,
     processes: BTreeMap<ProcessId, Process>,
-    processes_begun: u64,
+    processes_created: u64,
     current: ProcessId,
     /// Processes whose tasks are to be dropped.
     to_reap: Vec<ProcessId>,
-    order: Dice,
-    /// What the node's own libraries draw.
-    drawn: Dice,
+    order_rng: SimRng,
+    /// The RNG for the libraries that the lane uses.
+    library_rng: SimRng,
 }
 
-/// The tasks of one simulation. Clones share them.
+/// Runs the tasks of one simulation. Clones share the same state.
 #[derive(Clone)]
 pub struct Executor {
     state: Arc<Mutex<State>>,
@@ -170,8 +170,8 @@ thread_local! {
     static CURRENT: RefCell<Option<Executor>> = const { RefCell::new(None) };
 }
 
-/// Runs `task` for the world, whoever calls: what is on a wire outlives the process that sent it.
-/// Without an executor, as in tests of one part, it is a task of tokio's.
+/// Spawns `task` in the world process, so that data in flight outlives the process that sent it. Without an
+/// executor, as in unit tests, it spawns a tokio task instead.
 #[track_caller]
 pub fn spawn_world(task: impl Future<Output = ()> + Send + 'static) {
     match CURRENT.with_borrow(Clone::clone) {
@@ -185,15 +185,15 @@ pub fn spawn_world(task: impl Future<Output = ()> + Send + 'static) {
 }
 
 impl Executor {
-    pub fn new(dice: &Dice) -> Executor {
+    pub fn new(rng: &SimRng) -> Executor {
         let state = State {
             tasks: Tasks::default(),
             processes: BTreeMap::new(),
-            processes_begun: 0,
+            processes_created: 0,
             current: WORLD,
             to_reap: Vec::new(),
-            order: dice.fork("order of tasks"),
-            drawn: dice.fork("libraries"),
+            order_rng: rng.fork("order of tasks"),
+            library_rng: rng.fork("libraries"),
         };
         Executor {
             state: Arc::new(Mutex::new(state)),
@@ -205,8 +205,8 @@ impl Executor {
         lock(&self.state)
     }
 
-    /// Runs `main` and all it spawns until `main` is done; then drops what is left. A panic of
-    /// `main` goes on to the caller, one of another task ends that task alone.
+    /// Runs `main` and everything it spawns until `main` completes, then drops the remaining tasks. A panic
+    /// in `main` propagates to the caller, while a panic in another task ends only that task.
     pub fn run<T: Send + 'static>(
         &self,
         runtime: &tokio::runtime::Runtime,
@@ -215,16 +215,16 @@ impl Executor {
         let _entered = providers::enter(Rc::new(Shim(self.clone())));
         CURRENT.set(Some(self.clone()));
         let outcome: Arc<Mutex<Option<std::thread::Result<T>>>> = Arc::default();
-        let told = outcome.clone();
+        let result_slot = outcome.clone();
         self.spawn(WORLD, async move {
             let value = AssertUnwindSafe(main).catch_unwind().await;
-            *lock(&told) = Some(value);
+            *lock(&result_slot) = Some(value);
         });
-        // Without tokio's own budget: the order of tasks is ours.
+        // Disable tokio's cooperative budget, since this executor controls the task order.
         let value = runtime.block_on(unconstrained(poll_fn(|cx| {
             let value = self.run_ready(cx, &outcome);
             if value.is_ready() {
-                // Here, where virtual time is still known.
+                // Drop the tasks while the runtime's virtual clock is still available.
                 self.drop_all();
             }
             value
@@ -233,29 +233,29 @@ impl Executor {
         value.unwrap_or_else(|panic| resume_unwind(panic))
     }
 
-    /// Polls tasks until one has left an outcome or none is ready.
+    /// Polls tasks until `outcome` is set or no task is ready.
     fn run_ready<T>(&self, cx: &Context<'_>, outcome: &Mutex<Option<T>>) -> Poll<T> {
         let mut polls = 0;
-        trace::time_has_passed();
+        trace::update_time();
         loop {
-            let Some((id, taken)) = self.next(cx) else {
+            let Some((id, action)) = self.next(cx) else {
                 return Poll::Pending;
             };
-            if self.poll(id, taken)
+            if self.poll(id, action)
                 && let Some(value) = lock(outcome).take()
             {
                 return Poll::Ready(value);
             }
             polls += 1;
             assert!(
-                polls < POLLS_AT_ONE_MOMENT_MAX,
-                "time stands still: {polls} polls at one moment"
+                polls < POLLS_PER_INSTANT_MAX,
+                "livelock: {polls} polls without virtual time advancing"
             );
         }
     }
 
-    /// The next task to poll, drawn from those that are ready once the killed ones are gone.
-    fn next(&self, cx: &Context<'_>) -> Option<(TaskId, Taken)> {
+    /// Reaps killed processes, then picks a random ready task.
+    fn next(&self, cx: &Context<'_>) -> Option<(TaskId, TaskAction)> {
         let mut state = loop {
             let state = self.state();
             if state.to_reap.is_empty() {
@@ -270,18 +270,18 @@ impl Executor {
             ready.waiting = Some(cx.waker().clone());
             return None;
         }
-        let place = match len {
+        let slot = match len {
             1 => 0,
-            len => state.order.index(len),
+            len => state.order_rng.index(len),
         };
-        let id = ready.ids.remove(place);
+        let id = ready.ids.remove(slot);
         drop(ready);
         Some((id, state.take(id)))
     }
 
-    /// Polls a task; whether it has ended. One that is dropped is dropped here, where nothing is locked.
-    fn poll(&self, id: TaskId, taken: Taken) -> bool {
-        let Taken::Poll(mut future, waker) = taken else {
+    /// Polls a task and returns whether it finished. Tasks are dropped here because no lock is held.
+    fn poll(&self, id: TaskId, action: TaskAction) -> bool {
+        let TaskAction::Poll(mut future, waker) = action else {
             return false;
         };
         waker.queued.store(false, Ordering::Relaxed);
@@ -303,7 +303,7 @@ impl Executor {
         true
     }
 
-    /// Drops the tasks of killed processes, and tells those that did not ask for it.
+    /// Drops the tasks of killed processes and runs their `on_killed` callbacks.
     fn reap(&self) {
         loop {
             let (tasks, on_killed) = {
@@ -312,7 +312,7 @@ impl Executor {
                     return;
                 };
                 let ended = state.processes.remove(&id);
-                let ids = state.tasks.of(id);
+                let ids = state.tasks.of_process(id);
                 let tasks = ids.into_iter();
                 let tasks: Vec<_> = tasks.filter_map(|task| state.tasks.remove(task)).collect();
                 (tasks, ended.and_then(|process| process.on_killed))
@@ -325,19 +325,19 @@ impl Executor {
     }
 
     fn drop_all(&self) {
-        let mut tasks = std::mem::take(&mut self.state().tasks.places);
+        let mut tasks = std::mem::take(&mut self.state().tasks.slots);
         tasks.sort_unstable_by_key(|task| task.as_ref().map(|task| task.id));
         drop(tasks);
     }
 
-    /// A new process without tasks. `on_killed` is called if it is killed by its own countdown.
+    /// Creates a process with no tasks. `on_killed` is called if the process is killed by its own countdown.
     pub fn new_process(&self, on_killed: impl FnOnce() + Send + 'static) -> ProcessId {
         let mut state = self.state();
-        state.processes_begun += 1;
-        let id = ProcessId(state.processes_begun);
+        state.processes_created += 1;
+        let id = ProcessId(state.processes_created);
         let process = Process {
             frozen: false,
-            held: Vec::new(),
+            deferred: Vec::new(),
             polls_left: None,
             on_killed: Some(Box::new(on_killed)),
         };
@@ -345,7 +345,7 @@ impl Executor {
         id
     }
 
-    /// Runs `task` in a process. In one that has ended it never runs.
+    /// Spawns `task` in a process. If the process has exited, the task never runs.
     #[track_caller]
     pub fn spawn(
         &self,
@@ -382,7 +382,7 @@ impl Executor {
             executor: self.clone(),
         });
         if process != WORLD && !state.processes.contains_key(&process) {
-            state.tasks.free.push(id.place);
+            state.tasks.free.push(id.slot);
             return handle;
         }
         let task = Task {
@@ -392,13 +392,13 @@ impl Executor {
             waker: waker.clone(),
             aborted: false,
         };
-        state.tasks.places[id.place] = Some(task);
+        state.tasks.slots[id.slot] = Some(task);
         drop(state);
         waker.wake();
         handle
     }
 
-    /// Runs `task` in a process and waits for its outcome; `None` if the process is killed before.
+    /// Runs `task` in a process and waits for its result. Returns `None` if the process is killed first.
     pub async fn call<T: Send + 'static>(
         &self,
         process: ProcessId,
@@ -406,13 +406,13 @@ impl Executor {
     ) -> Option<T> {
         let (sender, outcome) = futures::channel::oneshot::channel();
         self.spawn(process, async move {
-            // Nobody waits any more when the simulation ends.
+            // The receiver is gone if the simulation has ended.
             let _ = sender.send(task.await);
         });
         outcome.await.ok()
     }
 
-    /// Kills a process: none of its tasks is polled again. Nobody is told.
+    /// Kills a process without calling `on_killed`. None of its tasks is polled again.
     pub fn kill(&self, process: ProcessId) {
         let mut state = self.state();
         if let Some(process) = state.processes.get_mut(&process) {
@@ -421,19 +421,19 @@ impl Executor {
         state.to_reap.push(process);
     }
 
-    /// Kills a process that is at this moment being polled, as a fault of its own, and tells.
+    /// Kills the process that is currently being polled, and calls its `on_killed`.
     pub fn kill_from_within(&self, process: ProcessId) {
         self.state().to_reap.push(process);
     }
 
-    /// Kills a process before its `polls`-th next poll, which is at some await of its tasks.
+    /// Kills a process after `polls` more polls, which stops it at an arbitrary await point.
     pub fn kill_after_polls(&self, process: ProcessId, polls: u64) {
         if let Some(process) = self.state().processes.get_mut(&process) {
             process.polls_left = Some(polls.max(1));
         }
     }
 
-    /// No task of the process is polled until it thaws.
+    /// Stops polling a process's tasks until it is thawed.
     pub fn freeze(&self, process: ProcessId) {
         if let Some(process) = self.state().processes.get_mut(&process) {
             process.frozen = true;
@@ -441,16 +441,16 @@ impl Executor {
     }
 
     pub fn thaw(&self, process: ProcessId) {
-        let held = {
+        let deferred = {
             let mut state = self.state();
             let Some(process) = state.processes.get_mut(&process) else {
                 return;
             };
             process.frozen = false;
-            std::mem::take(&mut process.held)
+            std::mem::take(&mut process.deferred)
         };
         let mut ready = lock(&self.ready);
-        held.into_iter().for_each(|task| ready.insert(task));
+        deferred.into_iter().for_each(|task| ready.insert(task));
     }
 
     fn abort(&self, id: TaskId) {
@@ -466,42 +466,45 @@ impl Executor {
     }
 }
 
-/// What is to be done with a ready task.
-enum Taken {
+/// The action to take for a ready task.
+enum TaskAction {
     Poll(BoxFuture<'static, ()>, Arc<TaskWaker>),
     Drop(#[expect(dead_code, reason = "held to be dropped")] Task),
     Nothing,
 }
 
 impl State {
-    fn take(&mut self, id: TaskId) -> Taken {
+    fn take(&mut self, id: TaskId) -> TaskAction {
         let Some(task) = self.tasks.get_mut(id) else {
-            return Taken::Nothing;
+            return TaskAction::Nothing;
         };
         let owner = task.process;
         if let Some(process) = self.processes.get_mut(&owner) {
             if process.frozen {
-                process.held.push(id);
-                return Taken::Nothing;
+                process.deferred.push(id);
+                return TaskAction::Nothing;
             }
             if let Some(left) = &mut process.polls_left {
                 *left -= 1;
                 if *left == 0 {
                     self.to_reap.push(owner);
-                    return Taken::Nothing;
+                    return TaskAction::Nothing;
                 }
             }
         }
         if task.aborted {
-            return self.tasks.remove(id).map_or(Taken::Nothing, Taken::Drop);
+            return self
+                .tasks
+                .remove(id)
+                .map_or(TaskAction::Nothing, TaskAction::Drop);
         }
         self.current = owner;
         trace::record(TraceKind::Poll, &[owner.0, id.number], || {
             format!("process {} task {}", owner.0, id.number)
         });
         match task.future.take() {
-            Some(future) => Taken::Poll(future, task.waker.clone()),
-            None => Taken::Nothing,
+            Some(future) => TaskAction::Poll(future, task.waker.clone()),
+            None => TaskAction::Nothing,
         }
     }
 }
@@ -517,7 +520,7 @@ impl Abort for TaskHandle {
     }
 }
 
-/// The executor as lane code sees it: what a task spawns belongs to its process.
+/// Exposes the executor to lane code. A spawned task belongs to the same process as its parent.
 struct Shim(Executor);
 
 impl Spawner for Shim {
@@ -531,6 +534,6 @@ impl Spawner for Shim {
     }
 
     fn random(&self) -> u64 {
-        self.0.state().drawn.next()
+        self.0.state().library_rng.next()
     }
 }

@@ -1,20 +1,20 @@
-//! A store in one process, one thread and virtual time: the real node code of its lanes on simulated
-//! clocks, randomness, network, discovery and disks, with head office, cashiers, faults, and checks
-//! of what was promised. A seed draws everything that is drawn here.
+//! A deterministic simulator that runs a whole store in one process, on one thread, in virtual time. It runs
+//! the real lane code on simulated clocks, randomness, network, discovery and disks, adds head office,
+//! cashiers and faults, and checks the product's guarantees. All random choices derive from a single seed.
 //!
-//! What is real: `lane`, and with it consensus, the ledger, sync, storage and SQLite; head
-//! office's books. What is simulated: everything under `providers`, the WAN, and people.
+//! The real components are `lane` (including consensus, the ledger, sync, storage and SQLite) and head
+//! office's database. Everything under `providers`, the WAN and the people are simulated.
 //!
-//! One seed and one commit give one trace, byte for byte ([`trace`]): tasks run in an order drawn from
-//! the seed ([`executor`]), openraft draws from it, and disks are in memory ([`disk`]). Processes are
-//! killed, frozen and thawed ([`store`]); links are cut, slow or lossy ([`network`]). What a run must
-//! keep is in `checks`, what can go wrong in `faults`; [`mutants`] shows that the checks catch what
-//! they are for.
+//! A given seed and commit always produce the same trace, byte for byte ([`trace`]): the seed determines the
+//! order in which tasks run ([`executor`]) and the random numbers that openraft uses, and disks are in memory
+//! ([`disk`]). Processes can be killed, frozen and thawed ([`store`]), and links can be cut, slow or lossy
+//! ([`network`]). The invariants are in `checks` and the faults in `faults`. [`mutants`] verifies that the
+//! checks catch the bugs they are meant to catch.
 //!
-//! Limits: libp2p and mDNS are not in it (they run for real, in network namespaces, in `tests/`). A
-//! lane of another release is not simulated. All lanes share the rate at which monotonic time passes
-//! (wall clocks drift and jump). A frozen process's timers run on, as under SIGSTOP; in a suspended
-//! machine they stand still, but those of openraft.
+//! Limitations: libp2p and mDNS are not simulated (`tests/` runs them in network namespaces), and neither is
+//! a lane that runs a different release. Monotonic time passes at the same rate on all lanes, although wall
+//! clocks drift and jump. The timers of a frozen process keep running, as under SIGSTOP. On a suspended
+//! machine they stop, except for openraft's.
 
 mod accounts;
 pub mod baskets;
@@ -27,17 +27,17 @@ mod discovery;
 pub mod disk;
 pub mod executor;
 mod faults;
-mod given;
-mod goods;
+mod fixtures;
+mod head_office;
 mod log;
 pub mod mutants;
 pub mod network;
-mod office;
 mod peripherals;
 pub mod picture;
 #[cfg(test)]
 mod processes;
 mod random;
+mod redemptions;
 pub mod reduced;
 pub mod scenario;
 mod script;
@@ -49,8 +49,8 @@ mod terminal;
 mod timeline;
 pub mod trace;
 
-pub use accounts::Overpaid;
+pub use accounts::Overpayment;
 pub use checks::Check;
 pub use simulation::{Options, RunReport, replay, simulate};
-pub use sweep::{MARKS, Sweep, SweepRow, Swept, sweep};
-pub use timeline::{Happening, Violation};
+pub use sweep::{COVERAGE_MARKS, Sweep, SweepReport, SweepRow, sweep};
+pub use timeline::{TimelineEvent, Violation};

@@ -1,7 +1,7 @@
 //! The simulator's command line.
 
 mod failover;
-mod hunt;
+mod mutant_runner;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -19,102 +19,101 @@ use simulations::{
     sweep,
 };
 
-/// A simulation allocates more than it computes.
+/// Simulations spend more time allocating than computing, so use a fast allocator.
 #[global_allocator]
 static ALLOCATOR: MiMalloc = MiMalloc;
 
-/// Happenings printed of a failure in a sweep; `run` prints all.
-const HAPPENINGS_SHOWN: usize = 60;
-/// How often a sweep says how far it is.
-const PROGRESS_EVERY: Duration = Duration::from_secs(15);
+/// The number of events printed for each failure in a sweep. `run` prints all of them.
+const EVENTS_SHOWN: usize = 60;
+/// How often a sweep reports its progress.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 
 #[derive(Parser)]
 #[command(
     name = "simulations",
-    about = "Breaks a simulated store in many ways, by seed."
+    about = "Test a simulated store under injected faults, reproducibly from a seed."
 )]
 struct Args {
     #[command(subcommand)]
     command: Command,
-    /// Prints one JSON object on standard output.
+    /// Print the result as one JSON object on standard output.
     #[arg(long, global = true)]
     json: bool,
-    /// A file of real baskets (CSV or gzip): cashiers take from it how many lines a basket has, and
-    /// how many pieces a line. Without it both are drawn.
+    /// Take basket sizes and line quantities from this file of real baskets (CSV or gzip) instead of choosing
+    /// them randomly.
     #[arg(long, global = true)]
     baskets: Option<PathBuf>,
 }
 
 #[derive(Subcommand)]
 enum Command {
-    /// Lists the scenarios.
+    /// List the scenarios.
     List,
-    /// Runs one scenario with one seed.
+    /// Run one scenario with one seed.
     #[command(visible_alias = "replay")]
     Run {
         #[arg(long)]
         scenario: String,
         #[arg(long)]
         seed: u64,
-        /// Prints the timeline, with the log of the lanes (RUST_LOG), even if nothing failed.
+        /// Print the timeline and the lanes' logs (see RUST_LOG), even if nothing failed.
         #[arg(long)]
         verbose: bool,
-        /// Draws the run into a page of HTML that needs nothing else.
+        /// Write the timeline to this file as a self-contained HTML page.
         #[arg(long)]
         timeline: Option<PathBuf>,
-        /// Plants a bug first, see `mutants`.
+        /// Inject the named bug before running (see `mutants`).
         #[arg(long)]
-        plant: Option<String>,
+        inject: Option<String>,
     },
-    /// Drops faults from a run that fails while the failure stays, and writes what is left as a
-    /// scenario.
+    /// Reduce a failing run to the faults needed to reproduce it, and save the result as a scenario.
     Shrink {
         #[arg(long)]
         scenario: String,
         #[arg(long)]
         seed: u64,
-        /// Where the smaller scenario goes.
+        /// The file to write the reduced scenario to.
         #[arg(long, default_value = "shrunk.toml")]
         out: PathBuf,
-        /// Runs at most.
+        /// The maximum number of runs.
         #[arg(long, default_value_t = 60)]
         runs: u64,
     },
-    /// Plants bugs in the code, one at a time, and fails unless the checks catch every one. Needs a
-    /// build with `--features planted`.
+    /// Inject bugs one at a time, and fail unless the checks catch all of them. Requires a build with
+    /// `--features failpoints`.
     Mutants {
-        /// Only these; may be given several times.
+        /// Test only this mutant. May be repeated.
         #[arg(long)]
         only: Vec<String>,
-        /// Only some, one of each kind, for a gate that has little time.
+        /// Test only one quickly caught mutant of each kind, for CI.
         #[arg(long, conflicts_with = "only")]
         quick: bool,
         /// The first seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
-        /// Seeds for each, instead of its own number.
+        /// The number of seeds to try per mutant, overriding each mutant's own limit.
         #[arg(long)]
         seeds: Option<u64>,
-        /// Processes at once; by default as many as the machine has processors.
+        /// The number of parallel processes. Defaults to the number of CPUs.
         #[arg(long)]
         jobs: Option<usize>,
-        /// Prints the table as Markdown, with what each bug does.
+        /// Print a Markdown table that includes a description of each bug.
         #[arg(long, conflicts_with = "json")]
         markdown: bool,
     },
-    /// Measures how long a store is without a leader once its leader is killed; fails beyond a second
-    /// at the 99th percentile.
+    /// Measure failover time after the leader is killed. Fails if the 99th percentile exceeds one second.
     Failover {
-        /// How often a leader is killed.
+        /// The number of failovers to measure.
         #[arg(long, default_value_t = 200)]
         trials: usize,
         /// The first seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
     },
-    /// Lets lanes compete for scarce things in a reduced store: the real rules without Raft, disks and clocks.
+    /// Make lanes compete for limited resources in a reduced store, which has the real rules but no Raft,
+    /// disks or clocks.
     Contests {
-        /// Runs of each contest.
+        /// The number of runs per contest.
         #[arg(long, default_value_t = 1000)]
         runs: u64,
         /// The first seed.
@@ -123,45 +122,46 @@ enum Command {
         #[arg(long)]
         only: Option<Contest>,
     },
-    /// Runs many seeds.
+    /// Run scenarios with many seeds.
     Sweep {
         #[arg(long, default_value = "all")]
         scenario: String,
-        /// How many seeds, from 1 on; the first and the one after the last, as in 100..200; or
-        /// `fresh` for ones that were never run before, which needs --within.
+        /// The seeds to run: a count starting from 1, a half-open range such as 100..200, or `fresh` for
+        /// seeds that have never been run (requires --within).
         #[arg(long, default_value = "20", value_parser = seeds)]
         seeds: (u64, u64),
-        /// Begins no further simulation after this time, such as 90s or 10min.
+        /// Stop starting new simulations after this long, such as 90s or 10min.
         #[arg(long, value_parser = span)]
         within: Option<Duration>,
-        /// Goes on after a failure.
+        /// Continue after a failure.
         #[arg(long)]
         keep_going: bool,
-        /// Runs each seed twice; the traces must be equal.
+        /// Run each seed twice and check that the traces are identical.
         #[arg(long)]
         twice: bool,
-        /// Simulations at once; by default as many as the machine has processors.
+        /// The number of parallel simulations. Defaults to the number of CPUs.
         #[arg(long)]
         jobs: Option<usize>,
     },
 }
 
-/// Fresh seeds that one sweep may use.
+/// The maximum number of fresh seeds in one sweep.
 const FRESH_SEEDS: u64 = 100_000;
 
 fn span(text: &str) -> Result<Duration, String> {
-    let span = scenario::Span::parse(text).ok_or("write a time like 90s or 10min")?;
+    let span = scenario::Span::parse(text).ok_or("expected a duration such as 90s or 10min")?;
     Ok(Duration::from_millis(span.0))
 }
 
-/// Seeds from the machine's clock: the milliseconds since 1970, which no sweep before had.
+/// Returns a seed range that starts at the current Unix time in milliseconds, so that it differs from earlier
+/// sweeps.
 fn fresh_seeds() -> (u64, u64) {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     let first = since.map_or(1, |since| since.as_millis() as u64);
     (first, first + FRESH_SEEDS - 1)
 }
 
-/// Reads `20` or `100..200` as the first and the last seed.
+/// Parses `20`, `100..200` or `fresh` into the first and last seed.
 fn seeds(text: &str) -> Result<(u64, u64), String> {
     if text == "fresh" {
         return Ok(fresh_seeds());
@@ -173,15 +173,15 @@ fn seeds(text: &str) -> Result<(u64, u64), String> {
     };
     match seeds {
         Some((first, end)) if first < end => Ok((first, end - 1)),
-        _ => Err("write a number of seeds, such as 20, or a range, such as 100..200".to_owned()),
+        _ => Err("expected a number of seeds, such as 20, or a range, such as 100..200".to_owned()),
     }
 }
 
 fn main() -> ExitCode {
     let args = Args::parse();
-    let done = match args.baskets.as_deref().map(baskets::shaped_as_in) {
+    let done = match args.baskets.as_deref().map(baskets::load_shapes) {
         Some(Err(error)) => Err(error),
-        Some(Ok(())) | None => carry_out(args.command, args.json),
+        Some(Ok(())) | None => run_command(args.command, args.json),
     };
     match done {
         Ok(true) => ExitCode::SUCCESS,
@@ -193,8 +193,8 @@ fn main() -> ExitCode {
     }
 }
 
-/// Whether what was asked for came out well.
-fn carry_out(command: Command, json: bool) -> anyhow::Result<bool> {
+/// Runs a subcommand and returns whether it passed.
+fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
     match command {
         Command::List => list(json),
         Command::Run {
@@ -202,9 +202,9 @@ fn carry_out(command: Command, json: bool) -> anyhow::Result<bool> {
             seed,
             verbose,
             timeline,
-            plant,
-        } => plant
-            .map_or(Ok(()), |name| hunt::plant(&name))
+            inject,
+        } => inject
+            .map_or(Ok(()), |name| mutant_runner::inject(&name))
             .and_then(|()| run(&scenario, seed, verbose, timeline.as_deref(), json)),
         Command::Shrink {
             scenario,
@@ -224,11 +224,11 @@ fn carry_out(command: Command, json: bool) -> anyhow::Result<bool> {
                 only.extend(mutants::QUICK.map(str::to_owned));
             }
             let shape = match (json, markdown) {
-                (true, _) => hunt::Shape::Json,
-                (false, true) => hunt::Shape::Markdown,
-                (false, false) => hunt::Shape::Text,
+                (true, _) => mutant_runner::MutantsFormat::Json,
+                (false, true) => mutant_runner::MutantsFormat::Markdown,
+                (false, false) => mutant_runner::MutantsFormat::Text,
             };
-            hunt::mutants(&only, seed, seeds, jobs, shape)
+            mutant_runner::mutants(&only, seed, seeds, jobs, shape)
         }
         Command::Contests { runs, seed, only } => {
             contests(seed..seed.saturating_add(runs), only, json)
@@ -262,23 +262,23 @@ fn list(json: bool) -> anyhow::Result<bool> {
     if json {
         let list: Vec<_> = scenarios
             .iter()
-            .map(|s| serde_json::json!({ "name": s.name, "about": s.about }))
+            .map(|s| serde_json::json!({ "name": s.name, "description": s.description }))
             .collect();
         println!("{}", serde_json::json!({ "scenarios": list }));
         return Ok(true);
     }
     for scenario in scenarios {
-        println!("{:<14} {}", scenario.name, scenario.about);
+        println!("{:<14} {}", scenario.name, scenario.description);
     }
     Ok(true)
 }
 
-/// One scenario; `all` is for sweeps.
+/// Loads exactly one scenario. `all` is valid only for sweeps.
 fn one_scenario(name: &str) -> anyhow::Result<Scenario> {
     let mut scenarios = scenario::named(name)?;
     anyhow::ensure!(
         scenarios.len() == 1,
-        "name one scenario; `sweep` takes them all"
+        "specify one scenario, or use `sweep` to run them all"
     );
     Ok(scenarios.remove(0))
 }
@@ -290,12 +290,12 @@ fn shrink(name: &str, seed: u64, out: &Path, runs: u64, json: bool) -> anyhow::R
         anyhow::bail!("{name} does not fail with seed {seed}, so there is nothing to shrink");
     };
     fs::write(out, shrunk.scenario.to_string())
-        .with_context(|| format!("{} cannot be written", out.display()))?;
+        .with_context(|| format!("cannot write {}", out.display()))?;
     let (before, after) = (shrunk.faults_before, shrunk.scenario.faults.len());
     let replay = format!(
         "cargo run -p simulations -- run --scenario {} --seed {seed}{} --verbose",
         out.display(),
-        baskets::option()
+        baskets::replay_argument()
     );
     if json {
         let report = serde_json::json!({
@@ -306,10 +306,10 @@ fn shrink(name: &str, seed: u64, out: &Path, runs: u64, json: bool) -> anyhow::R
         return Ok(true);
     }
     println!(
-        "{before} faults became {after} in {} runs; {} still sees it",
+        "reduced {before} faults to {after} in {} runs; {} still fails",
         shrunk.runs, shrunk.check
     );
-    println!("again:  {replay}");
+    println!("replay: {replay}");
     Ok(true)
 }
 
@@ -328,24 +328,24 @@ fn run(
     let report = simulate(scenario, seed, options)?;
     if let Some(path) = timeline {
         picture::write(path, scenario, &report)?;
-        eprintln!("drawn into {}", path.display());
+        eprintln!("wrote the timeline to {}", path.display());
     }
     let shows_all = verbose || !report.ok;
     if json {
         let mut object = serde_json::to_value(&report)?;
         if shows_all {
-            object["happenings"] = serde_json::to_value(&report.timeline)?;
+            object["events"] = serde_json::to_value(&report.timeline)?;
         }
         println!("{object}");
         return Ok(report.ok);
     }
     if shows_all {
-        for happening in &report.timeline {
-            println!("{happening}");
+        for event in &report.timeline {
+            println!("{event}");
         }
     }
     println!(
-        "{} {}: {} lanes, {} sales, {} commands, {} kills, {:.1} virtual s, held {} ms at most",
+        "{} {}: {} lanes, {} sales, {} commands, {} kills, {:.1} virtual s, max latency {} ms",
         report.scenario,
         report.seed,
         report.lanes,
@@ -353,20 +353,20 @@ fn run(
         report.commands,
         report.kills,
         report.virtual_ms as f64 / 1000.0,
-        report.held_ms_max,
+        report.latency_ms_max,
     );
     print_overpaid(&report, &scenario.expect.overpaid_max);
     for violation in &report.violations {
-        println!("  BROKEN  {violation}");
+        println!("  VIOLATION  {violation}");
     }
     println!("{}", if report.ok { "ok" } else { "FAILED" });
     Ok(report.ok)
 }
 
-/// What was given beyond what there was: of what, where and when.
+/// Prints each overpayment with its resource, lane and time.
 fn print_overpaid(report: &RunReport, accepted: &Cents) {
     let sum = Cents(report.overpaid_minor);
-    println!("overpaid {sum}; the scenario accepts {accepted}");
+    println!("overpaid {sum}; the scenario allows {accepted}");
     for overpaid in &report.overpaid {
         println!("  {overpaid}");
     }
@@ -374,27 +374,27 @@ fn print_overpaid(report: &RunReport, accepted: &Cents) {
 
 fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
     let seeds = plan.seeds;
-    eprintln!("seeds from {} on", seeds.0);
+    eprintln!("starting at seed {}", seeds.0);
     let begun = Instant::now();
     let mut sum = SweepRow::all();
     let mut shown = Instant::now();
-    let swept = sweep(plan, |report| {
+    let summary = sweep(plan, |report| {
         sum.add(report);
         if !report.ok {
             print_failure(report);
         }
-        if shown.elapsed() > PROGRESS_EVERY {
+        if shown.elapsed() > PROGRESS_INTERVAL {
             shown = Instant::now();
             print_progress(&sum, report.seed, begun.elapsed());
         }
     });
-    if swept.is_err() {
+    if summary.is_err() {
         print_progress(&sum, seeds.0, begun.elapsed());
     }
-    let swept = swept.context("the sweep ended early")?;
+    let summary = summary.context("the sweep ended early")?;
     if json {
-        println!("{}", serde_json::to_string(&swept)?);
-        return Ok(swept.ok);
+        println!("{}", serde_json::to_string(&summary)?);
+        return Ok(summary.ok);
     }
     println!(
         "{:<14} {:>6} {:>8} {:>8} {:>9} {:>6} {:>8} {:>10} {:>5} {:>7} {:>9} {:>9} {:>9}",
@@ -404,57 +404,57 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         "sales",
         "commands",
         "kills",
-        "held ms",
+        "max ms",
         "settled ms",
         "lost",
-        "double",
+        "dupes",
         "overpaid",
-        "at most",
+        "worst run",
         "failures"
     );
-    for row in swept.rows.iter().chain([&sum]) {
+    for row in summary.rows.iter().chain([&sum]) {
         print_row(row);
     }
     println!(
-        "seeds {} to {}: {} simulations, {:.2} virtual hours, {} sales, lost {}, double {}, overpaid \
-         {}, {} false exceptions, {} failures, {:.0} s",
+        "seeds {} to {}: {} simulations, {:.2} virtual hours, {} sales, {} lost, {} \
+         duplicated, {} overpaid, {} false exceptions, {} failures, {:.0} s",
         seeds.0,
-        swept.last_seed,
+        summary.last_seed,
         sum.seeds,
         sum.virtual_hours,
         sum.sales,
         sum.lost,
-        sum.double,
+        sum.duplicated,
         Cents(sum.overpaid_minor),
         sum.false_exceptions,
         sum.failures,
-        swept.real_seconds
+        summary.real_seconds
     );
     println!(
-        "while most lanes worked, a commit took at most {} ms",
+        "the slowest commit with a healthy majority took {} ms",
         sum.stalled_ms_max
     );
-    for mark in &swept.unreached {
+    for mark in &summary.unreached {
         println!("never reached: {mark}");
     }
-    if swept.cut_short {
+    if summary.stopped_early {
         println!("stopped before all seeds were run");
     }
-    Ok(swept.ok)
+    Ok(summary.ok)
 }
 
-/// One line on standard error, now and then.
+/// Prints a progress line to standard error.
 fn print_progress(sum: &SweepRow, seed: u64, elapsed: Duration) {
     let minutes = elapsed.as_secs_f64() / 60.0;
     eprintln!(
-        "{:>6} simulations, seed {seed}: {:.1} a minute, {:.2} virtual hours a minute, {} sales, \
-         lost {}, double {}, {} failures",
+        "{:>6} simulations, seed {seed}: {:.1} per minute, {:.2} virtual hours per minute, \
+         {} sales, {} lost, {} duplicated, {} failures",
         sum.seeds,
         sum.seeds as f64 / minutes,
         sum.virtual_hours / minutes,
         sum.sales,
         sum.lost,
-        sum.double,
+        sum.duplicated,
         sum.failures
     );
 }
@@ -468,30 +468,30 @@ fn print_row(row: &SweepRow) {
         row.sales,
         row.commands,
         row.kills,
-        row.held_ms_max,
+        row.latency_ms_max,
         row.settled_ms_max,
         row.lost,
-        row.double,
+        row.duplicated,
         Cents(row.overpaid_minor).to_string(),
         Cents(row.overpaid_minor_max).to_string(),
         row.failures
     );
 }
 
-/// Goes to standard error, so that standard output stays one table or one JSON object.
+/// Prints a failure to standard error, so that standard output contains only the table or JSON object.
 fn print_failure(report: &RunReport) {
     eprintln!("FAILED {} with seed {}", report.scenario, report.seed);
-    let left_out = report.timeline.len().saturating_sub(HAPPENINGS_SHOWN);
-    if left_out > 0 {
-        eprintln!("  … {left_out} happenings before that");
+    let omitted = report.timeline.len().saturating_sub(EVENTS_SHOWN);
+    if omitted > 0 {
+        eprintln!("  … {omitted} earlier events omitted");
     }
-    for happening in &report.timeline[left_out..] {
-        eprintln!("  {happening}");
+    for event in &report.timeline[omitted..] {
+        eprintln!("  {event}");
     }
     for violation in &report.violations {
-        eprintln!("  BROKEN  {violation}");
+        eprintln!("  VIOLATION  {violation}");
     }
-    eprintln!("  again:  {}", report.replay);
+    eprintln!("  replay: {}", report.replay);
 }
 
 fn contests(
@@ -513,8 +513,8 @@ fn contests(
             start
                 .clone()
                 .run(seed)
-                .map_err(|what| anyhow::anyhow!("{contest:?} with --seed {seed}: {what}"))?;
-            if shown.elapsed() > PROGRESS_EVERY {
+                .map_err(|message| anyhow::anyhow!("{contest:?} with --seed {seed}: {message}"))?;
+            if shown.elapsed() > PROGRESS_INTERVAL {
                 shown = Instant::now();
                 eprintln!("  {contest:?}: seed {seed}");
             }
@@ -529,7 +529,8 @@ fn contests(
         );
         if !json {
             println!(
-                "{contest:?}: {runs} runs of {lanes} lanes, nothing given twice or stuck, {seconds} s"
+                "{contest:?}: {runs} runs with {lanes} lanes, nothing double-spent or \
+                 leaked, {seconds} s"
             );
         }
     }

@@ -1,8 +1,8 @@
-//! Bugs planted in the code under test, one at a time, to see that the checks catch them. A check
-//! that catches nothing is worth nothing.
+//! Mutation testing: bugs that are injected into the code under test, one at a time, to verify that the
+//! checks catch them.
 //!
-//! Each is planted where a `planted::…` with its name stands, and only in a build with the feature
-//! `planted`. Each names the scenario that brings it out, and within how many seeds it must be caught.
+//! Each bug is injected at the failpoint with the same name, and only in builds that enable failpoints. Each
+//! mutant names a scenario that exposes it and the number of seeds within which it must be caught.
 
 use serde::Serialize;
 
@@ -10,46 +10,46 @@ use crate::checks::Check;
 use crate::scenario::{self, Scenario};
 use crate::simulation::{Options, RunReport, simulate};
 
-/// A planted bug.
+/// A bug that can be injected.
 #[derive(Clone, Copy, Debug)]
 pub struct Mutant {
-    /// What `planted::…` calls it.
+    /// The name of the failpoint.
     pub name: &'static str,
-    pub about: &'static str,
+    pub description: &'static str,
     pub scenario: &'static str,
-    /// Lanes, where the scenario's own number would hide it.
+    /// Overrides the scenario's lane count when that count would hide the bug.
     pub lanes: Option<(u64, u64)>,
-    /// Virtual seconds of selling.
-    pub sells_s: u64,
-    /// It must be caught within so many seeds.
+    /// The length of the selling period, in virtual seconds.
+    pub duration_s: u64,
+    /// The bug must be caught within this many seeds.
     pub seeds_max: u64,
 }
 
 const fn mutant(
     name: &'static str,
     scenario: &'static str,
-    sells_s: u64,
+    duration_s: u64,
     seeds_max: u64,
-    about: &'static str,
+    description: &'static str,
 ) -> Mutant {
     Mutant {
         name,
-        about,
+        description,
         scenario,
         lanes: None,
-        sells_s,
+        duration_s,
         seeds_max,
     }
 }
 
-const fn in_a_store_of(lanes: u64, mutant: Mutant) -> Mutant {
+const fn with_lanes(lanes: u64, mutant: Mutant) -> Mutant {
     Mutant {
         lanes: Some((lanes, lanes)),
         ..mutant
     }
 }
 
-/// Every planted bug.
+/// All injectable bugs.
 pub const MUTANTS: &[Mutant] = &[
     // Durability.
     mutant(
@@ -57,100 +57,100 @@ pub const MUTANTS: &[Mutant] = &[
         "lane-crash",
         25,
         3,
-        "a sale is acknowledged and its journal entry never written",
+        "a sale is acknowledged but its journal entry is never written",
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "copy-acknowledged-unwritten",
+            "replica-acknowledged-unwritten",
             "calm",
             20,
             3,
-            "a sibling says that it holds copies which it dropped",
+            "a peer acknowledges replicas that it dropped",
         ),
     ),
     mutant(
-        "vote-not-kept",
+        "vote-not-persisted",
         "power-cut-all",
         25,
         4,
-        "a vote is answered and not written",
+        "a vote is sent but not persisted",
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "append-not-kept",
+            "append-not-persisted",
             "power-cut-all",
             25,
             4,
-            "an entry of the Raft log is acknowledged and not written",
+            "a Raft log entry is acknowledged but not persisted",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "logged-empty",
+            "log-entry-without-payload",
             "calm",
             20,
             3,
-            "an entry of the Raft log is written without what it says",
+            "a Raft log entry is persisted without its payload",
         ),
     ),
     mutant(
-        "applied-index-not-kept",
+        "applied-index-not-persisted",
         "lane-crash",
         25,
         4,
-        "the applied index is not in the transaction of what was applied",
+        "the applied index is not saved in the same transaction as the state",
     ),
     mutant(
         "commits-not-synced",
         "power-cut-all",
         25,
         4,
-        "what is said to be durable is written and not synced",
+        "commits are reported as durable without being synced",
     ),
-    // Head office's way down.
+    // Publications from head office.
     mutant(
-        "publication-taken-twice",
+        "publication-applied-twice",
         "hq-catalog",
         40,
         3,
-        "a publication is taken, and the store does not note how far it has come",
+        "the store applies a publication without advancing its cursor",
     ),
     mutant(
         "publication-skipped",
         "hq-catalog",
         40,
         3,
-        "head office leaves out what comes right behind each third publication",
+        "head office skips every third publication",
     ),
     // Membership.
     mutant(
-        "held-copies-not-offered",
+        "replicas-not-offered",
         "wiped-disk",
         30,
         8,
-        "what siblings hold of a lane that is gone never reaches the store",
+        "peers never offer their replicas of a lost lane to the store",
     ),
-    in_a_store_of(
+    with_lanes(
         6,
         mutant(
-            "closed-taken-for-dead",
+            "closed-treated-as-dead",
             "night-shutdown",
             50,
             3,
-            "a voter that closed in good order is replaced like a dead one",
+            "a voter that closed cleanly is replaced as if it were dead",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "leadership-not-handed-over",
             "night-shutdown",
             110,
             3,
-            "a leader closes and leaves it to the others to notice",
+            "a leader closes without transferring leadership",
         ),
     ),
     mutant(
@@ -158,59 +158,59 @@ pub const MUTANTS: &[Mutant] = &[
         "recover",
         50,
         3,
-        "a lane that comes back goes on as if the store had not been recovered without it",
+        "a returning lane ignores that the store was recovered without it",
     ),
     mutant(
         "recovery-keeps-the-epoch",
         "recover",
         50,
         3,
-        "a lane goes on alone in the epoch that the lost lanes are in",
+        "a recovered lane stays in the same epoch as the lost lanes",
     ),
     mutant(
         "recovery-keeps-the-voters",
         "recover",
         50,
         2,
-        "a lane that is to go on alone still counts the lost lanes as voters",
+        "a recovered lane still counts the lost lanes as voters",
     ),
     mutant(
-        "sums-overlooked",
+        "checksums-ignored",
         "bit-rot",
         120,
         8,
-        "what a bit that flipped on the disk has changed is taken as it is",
+        "checksums are ignored, so corrupted data is accepted",
     ),
     mutant(
-        "branch-forgotten",
-        "copy-joins",
+        "fork-not-salvaged",
+        "clone-joins",
         60,
         12,
-        "what was sold at a copied disk is forgotten and not carried over",
+        "sales made on a cloned disk are dropped instead of salvaged",
     ),
-    // A lane that joins later would end it, too.
-    in_a_store_of(
+    // Keep the run short, because a lane that joins later would also complete the change.
+    with_lanes(
         2,
         mutant(
             "joint-change-left-half-way",
             "voters-change",
             9,
             6,
-            "a change of voters that was interrupted is never finished",
+            "an interrupted voter change is never completed",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         4,
         mutant(
             "too-few-voters",
             "calm",
             10,
             1,
-            "four lanes are content with one voter",
+            "a store with four lanes has only one voter",
         ),
     ),
     // Raft.
-    in_a_store_of(
+    with_lanes(
         5,
         mutant(
             "truncated-too-little",
@@ -220,17 +220,17 @@ pub const MUTANTS: &[Mutant] = &[
             "a log that conflicts with the leader's keeps one entry too many",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "promoted-at-once",
             "calm",
             10,
             3,
-            "a lane votes before it has caught up",
+            "a lane becomes a voter before it has caught up",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "node-id-reused",
@@ -240,25 +240,24 @@ pub const MUTANTS: &[Mutant] = &[
             "a lane that joins is given the founder's node id",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         4,
         mutant(
             "change-acknowledged-without-quorum",
             "split-in-two",
             45,
             6,
-            "a change is answered as made by lanes that cannot agree",
+            "a change is acknowledged without a quorum",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         5,
         mutant(
             "stale-leader-read",
             "split-in-two",
             60,
             6,
-            "a leader shows what it holds as what the store holds, and no quorum has confirmed that \
-             it leads",
+            "a leader serves reads without confirming its leadership with a quorum",
         ),
     ),
     mutant(
@@ -266,44 +265,44 @@ pub const MUTANTS: &[Mutant] = &[
         "short-logs",
         60,
         4,
-        "a snapshot says that it has two entries more than it has",
+        "a snapshot claims two more entries than it contains",
     ),
     mutant(
-        "copied-disk-gate-off",
+        "clone-not-fenced",
         "cloned-disk",
         45,
         3,
-        "of two processes with one lane's disk, both are listened to",
+        "a process with a cloned disk is not fenced",
     ),
     // Determinism.
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "apply-skips-an-entry",
             "calm",
             20,
             3,
-            "one lane leaves a committed entry out",
+            "one lane skips a committed entry",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         2,
         mutant(
             "clock-in-apply",
             "calm",
             8,
             2,
-            "what is applied depends on a clock",
+            "the applied state depends on a clock",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         2,
         mutant(
             "unordered-map-in-apply",
             "calm",
             20,
             3,
-            "what is applied depends on the order of an unordered map",
+            "the applied state depends on hash map iteration order",
         ),
     ),
     mutant(
@@ -311,38 +310,38 @@ pub const MUTANTS: &[Mutant] = &[
         "rolling-update",
         40,
         3,
-        "an updated register writes what the other lanes cannot read yet",
+        "an updated lane writes entries that the other lanes cannot read yet",
     ),
     mutant(
         "row-not-hashed",
         "calm",
         15,
         3,
-        "a row is written past the state's hash",
+        "a row is written without updating the state hash",
     ),
-    // Once and only once.
+    // Exactly-once processing.
     mutant(
         "ingest-dedupe-off",
         "leader-flaps",
         40,
         6,
-        "an entry that is offered twice counts twice",
+        "an entry that is offered twice is counted twice",
     ),
     mutant(
-        "commands-carried-out-again",
+        "retry-executed-again",
         "calm",
         20,
         3,
-        "a command that is repeated under its id is carried out again",
+        "a command retried under the same id is executed again",
     ),
     mutant(
-        "receipt-number-used-again",
+        "receipt-number-reused",
         "calm",
         20,
         3,
-        "two receipts have one number",
+        "two receipts have the same number",
     ),
-    in_a_store_of(
+    with_lanes(
         1,
         mutant(
             "offer-skips-an-entry",
@@ -352,14 +351,14 @@ pub const MUTANTS: &[Mutant] = &[
             "an entry is never offered to the store's log",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "copies-skip-an-entry",
+            "replication-skips-an-entry",
             "calm",
             15,
             3,
-            "an entry is never copied to a sibling",
+            "an entry is never replicated to a peer",
         ),
     ),
     mutant(
@@ -367,7 +366,7 @@ pub const MUTANTS: &[Mutant] = &[
         "calm",
         15,
         3,
-        "an entry is sealed for another store than its lane's",
+        "an entry is sealed with the wrong store id",
     ),
     // Head office.
     mutant(
@@ -375,28 +374,28 @@ pub const MUTANTS: &[Mutant] = &[
         "wan-flap-sync",
         40,
         5,
-        "the cursor moves when a batch is sent and not when it is acknowledged",
+        "the cursor advances when a batch is sent instead of when it is acknowledged",
     ),
     mutant(
-        "shipper-skips-an-entry",
+        "uploader-skips-an-entry",
         "calm",
         15,
         3,
         "an entry is left out of a batch",
     ),
     mutant(
-        "hq-counts-again",
+        "hq-counts-twice",
         "wan-flap-sync",
         60,
         8,
-        "head office counts a batch again whose answer was lost",
+        "head office counts a batch twice after its response was lost",
     ),
     mutant(
         "hq-forgets-an-entry",
         "calm",
         15,
         3,
-        "head office acknowledges an entry that it does not keep",
+        "head office acknowledges an entry without storing it",
     ),
     // Money.
     mutant(
@@ -411,7 +410,7 @@ pub const MUTANTS: &[Mutant] = &[
         "calm",
         20,
         3,
-        "a customer who pays with a large note gets no change",
+        "a customer who pays with a large bill gets no change",
     ),
     mutant(
         "change-stays-in-drawer",
@@ -425,16 +424,16 @@ pub const MUTANTS: &[Mutant] = &[
         "calm",
         15,
         3,
-        "one line of a receipt is not taken off the stock",
+        "one line of a receipt is not deducted from stock",
     ),
-    in_a_store_of(
+    with_lanes(
         2,
         mutant(
             "price-not-pinned",
             "calm",
             40,
             6,
-            "a line has today's price and not that of the book its cart pinned",
+            "a line uses the current price instead of the pinned price book's",
         ),
     ),
     mutant(
@@ -442,367 +441,368 @@ pub const MUTANTS: &[Mutant] = &[
         "calm",
         60,
         4,
-        "reports count what is paid out of the drawer as paid in",
+        "reports count pay-outs as pay-ins",
     ),
     mutant(
-        "cash-put-aside-forgotten",
+        "suspended-cash-forgotten",
         "calm",
         60,
         4,
-        "what was paid on a sale that is put aside is not in the drawer",
+        "cash paid on a suspended sale is missing from the drawer balance",
     ),
-    // What two lanes must not both do.
-    in_a_store_of(
+    // Conflicts between lanes.
+    with_lanes(
         4,
         mutant(
-            "goods-taken-back-twice",
+            "items-refunded-twice",
             "calm",
             60,
             6,
-            "goods are paid back at a lane that holds that they were paid back elsewhere",
+            "a lane refunds items that it knows were refunded elsewhere",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         4,
         mutant(
             "conflict-unnoticed",
-            "at-risk",
+            "offline-risk",
             60,
             8,
-            "goods that came back twice are before nobody",
+            "a duplicate refund raises no exception",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "limit-overlooked",
-            "door-busters",
+            "limit-ignored",
+            "doorbusters",
             45,
             4,
-            "a promotion is given on and on, however often it was given",
+            "a promotion's redemption limit is ignored",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "given-while-cut-off",
-            "door-busters",
+            "offer-redeemed-offline",
+            "doorbusters",
             40,
             6,
-            "a lane that is cut off gives what other lanes may be giving, too",
+            "an offline lane redeems offers that other lanes may also be redeeming",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "spent-credit-stays",
             "calm",
             60,
             6,
-            "what gift cards, credit notes and points pay stays on them",
+            "spending does not reduce gift card, store credit or points balances",
         ),
     ),
-    // What customers are given, and what is said of them.
-    in_a_store_of(
+    // Payouts and exceptions.
+    with_lanes(
         3,
         mutant(
             "gift-card-never-empty",
             "calm",
             60,
             4,
-            "a gift card pays whatever is due, however often it was spent",
+            "a gift card covers any amount, regardless of its balance",
         ),
     ),
-    in_a_store_of(
+    with_lanes(
         4,
         mutant(
             "exception-names-another-line",
-            "at-risk",
+            "offline-risk",
             60,
             8,
-            "an exception names a line of a receipt of which nothing came back twice",
+            "a duplicate refund exception names the wrong line",
         ),
     ),
     mutant(
         "charge-pays-two-sales",
-        "every-tender",
+        "all-tenders",
         60,
         3,
-        "a question to the card terminal has the number of the one before, and its charge pays again",
+        "a card request reuses the previous request's number, so one charge pays twice",
     ),
-    // Rights and take-over.
+    // Reservations and takeovers.
     mutant(
-        "tender-goes-around-rights",
-        "split-spenders",
+        "tender-skips-reservation",
+        "double-spend",
         60,
         12,
-        "a gift card pays without a right",
+        "a gift card is spent without a reservation",
     ),
     mutant(
-        "refund-goes-around-rights",
-        "split-spenders",
+        "refund-skips-reservation",
+        "double-spend",
         60,
         12,
-        "goods are refunded without a right",
+        "items are refunded without a reservation",
     ),
     mutant(
-        "coupon-goes-around-rights",
-        "split-spenders",
+        "coupon-skips-reservation",
+        "double-spend",
         60,
         12,
-        "a coupon is used without a right",
+        "a coupon is redeemed without a reservation",
     ),
     mutant(
-        "slip-goes-around-rights",
-        "split-spenders",
+        "resume-skips-reservation",
+        "double-spend",
         60,
         12,
-        "a sale that is partly paid is resumed without a right",
+        "a partly paid sale is resumed without a reservation",
     ),
     mutant(
         "denial-ignored",
         "same-instant",
         60,
         12,
-        "a lane spends what the store has denied it",
+        "a lane spends a resource after its reservation was denied",
     ),
     mutant(
         "grants-ignore-each-other",
         "same-instant",
         60,
         12,
-        "the store grants what it has granted before",
+        "the store reserves the same resource twice",
     ),
     mutant(
         "sale-holds-nothing",
-        "door-busters",
+        "doorbusters",
         60,
         12,
-        "what an open sale has drawn counts as free",
+        "resources held by an open sale count as available",
     ),
     mutant(
-        "slip-drops-its-rights",
+        "suspend-drops-reservations",
         "same-instant",
         60,
         12,
-        "what has paid part of a suspended sale counts as free",
+        "resources held by a suspended sale count as available",
     ),
     mutant(
-        "silence-grants",
-        "split-spenders",
+        "timeout-counts-as-grant",
+        "double-spend",
         60,
         12,
-        "a request without an answer counts as granted",
+        "a request with no response counts as granted",
     ),
     mutant(
         "share-never-empty",
-        "door-busters",
+        "doorbusters",
         60,
         12,
-        "a lane draws on a share again and again",
+        "spending does not reduce a lane's share",
     ),
     mutant(
         "returned-share-spent",
         "sold-out",
         60,
         12,
-        "a lane returns a share and goes on spending it",
+        "a lane returns a share and keeps spending it",
     ),
     mutant(
         "shares-never-returned",
-        "door-busters",
+        "doorbusters",
         60,
         12,
-        "a lane keeps the shares that it does not use",
+        "a lane never returns unused shares",
     ),
     mutant(
-        "take-over-drops-tenders",
-        "take-over",
+        "takeover-drops-tenders",
+        "takeover",
         60,
         12,
-        "a sale is taken over without what was paid",
+        "a takeover loses the sale's tenders",
     ),
     mutant(
-        "take-over-forgets-the-card",
-        "take-over",
+        "takeover-forgets-the-card",
+        "takeover",
         60,
         12,
-        "a sale is taken over without its card payment in doubt",
+        "a takeover loses the sale's pending card payment",
     ),
     mutant(
         "stray-charge-kept",
-        "take-over",
+        "takeover",
         60,
         12,
-        "a card that was charged after its sale was taken over stays charged",
+        "a card charge made after a takeover is not reversed",
     ),
     mutant(
-        "take-over-loses-a-scan",
-        "take-over",
+        "takeover-loses-a-scan",
+        "takeover",
         60,
         12,
-        "a sale is taken over without its last event",
+        "a takeover loses the sale's last event",
     ),
     mutant(
         "old-lane-not-fenced",
-        "take-over",
+        "takeover",
         60,
         12,
-        "a lane goes on with a sale that was taken over",
+        "a lane continues a sale that was taken over",
     ),
     mutant(
         "full-leader-stays",
-        "full-leader",
+        "leader-disk-full",
         60,
         12,
-        "a leader that cannot write goes on leading",
+        "a leader that cannot write does not step down",
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "dead-leader-awaited",
             "frozen-leader",
             60,
             12,
-            "a lane waits for the answer of a leader that has been replaced",
+            "a lane keeps waiting for a response from a replaced leader",
         ),
     ),
     mutant(
-        "balance-taken-twice",
+        "transfer-credited-twice",
         "two-stores",
         60,
         6,
-        "a store adds all that another one ever gave it, each time",
+        "a store credits the cumulative transfer total on every transfer",
     ),
     mutant(
-        "balance-given-and-kept",
+        "transfer-not-debited",
         "two-stores",
         30,
         3,
-        "a store keeps a balance that it has handed over",
+        "a store keeps a balance that it has transferred away",
     ),
     // The register.
     mutant(
-        "void-not-journalled",
+        "void-not-journaled",
         "calm",
         30,
         4,
-        "a line that is taken back is not journalled",
+        "a line void is not journaled",
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
             "sale-waits-for-quorum",
             "split-in-two",
             25,
             3,
-            "a lane that is cut off waits for the others before it answers",
+            "an offline lane waits for a quorum before responding",
         ),
     ),
     mutant(
-        "stamp-follows-the-clock",
+        "timestamp-follows-the-clock",
         "clock-jump",
         30,
         4,
-        "a journal's stamps go back with the wall clock",
+        "journal timestamps go backward with the wall clock",
     ),
-    in_a_store_of(
+    with_lanes(
         3,
         mutant(
-            "stamps-ignore-siblings",
+            "timestamps-ignore-peers",
             "lane-crash",
             20,
             3,
-            "an entry is stamped by its lane's clock alone, behind what the lane had seen",
+            "timestamps ignore the entries that a lane has seen from its peers",
         ),
     ),
 ];
 
-/// One of each kind, quickly caught.
+/// One quickly caught mutant of each kind.
 pub const QUICK: [&str; 10] = [
     "journal-acknowledged-unwritten",
-    "vote-not-kept",
+    "vote-not-persisted",
     "clock-in-apply",
-    "commands-carried-out-again",
+    "retry-executed-again",
     "hq-forgets-an-entry",
     "change-forgotten",
     "gift-card-never-empty",
-    "void-not-journalled",
+    "void-not-journaled",
     "grants-ignore-each-other",
     "old-lane-not-fenced",
 ];
 
-/// What became of a planted bug.
+/// The result of testing one mutant.
 #[derive(Clone, Debug, Serialize)]
 pub struct MutantResult {
     pub mutant: &'static str,
-    pub about: &'static str,
+    pub description: &'static str,
     pub scenario: &'static str,
     pub seeds_max: u64,
-    /// `None`: no check saw it.
-    pub caught: Option<Caught>,
+    /// `None` if no check caught the bug.
+    pub caught: Option<MutantDetection>,
 }
 
-/// How a planted bug was caught.
+/// Describes how an injected bug was caught.
 #[derive(Clone, Debug, Serialize)]
-pub struct Caught {
-    /// The checks that saw it, the first first.
+pub struct MutantDetection {
+    /// The checks that failed, in order of first failure.
     pub by: Vec<Check>,
     pub seed: u64,
-    /// How many seeds that took.
+    /// The number of seeds that were run.
     pub seeds: u64,
-    pub what: String,
+    pub message: String,
 }
 
 impl Mutant {
-    /// The scenario that brings it out, cut down to what is needed for that.
+    /// Returns the scenario that exposes the bug, shortened to the length it needs.
     fn scenario(&self) -> anyhow::Result<Scenario> {
         let mut scenario = scenario::named(self.scenario)?.remove(0);
-        scenario.shorten(self.sells_s * 1000);
+        scenario.shorten(self.duration_s * 1000);
         if let Some(lanes) = self.lanes {
             scenario.set_lanes(lanes);
         }
         Ok(scenario)
     }
 
-    /// Plants the bug for all that this process does from now on.
+    /// Injects the bug for the rest of this process.
     ///
-    /// Fails in a build without planted bugs.
-    pub fn plant(&self) -> anyhow::Result<()> {
+    /// Fails in a build without failpoints.
+    pub fn inject(&self) -> anyhow::Result<()> {
         anyhow::ensure!(
-            planted::plant(self.name),
-            "this build has no planted bugs: use `cargo run -p simulations --features planted -- …`"
+            failpoints::inject(self.name),
+            "this build has no failpoints: use `cargo run -p simulations --features failpoints \
+             -- …`"
         );
         Ok(())
     }
 
-    /// Runs the scenario with the bug planted, seed after seed, until a check sees it.
-    pub fn hunt(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
+    /// Runs the scenario with the bug injected, one seed after another, until a check catches it.
+    pub fn run(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
         let scenario = self.scenario()?;
         let seeds_max = seeds_max.unwrap_or(self.seeds_max);
         let mut caught = None;
-        self.plant()?;
+        self.inject()?;
         for seed in first_seed..first_seed + seeds_max {
             let report = simulate(&scenario, seed, Options::default())?;
             if !report.ok {
-                // What fails without the bug, too, was not caught.
-                planted::plant("");
+                // The failure only counts if the same seed passes without the bug.
+                failpoints::inject("");
                 let control = simulate(&scenario, seed, Options::default())?;
                 if let Some(violation) = control.violations.first() {
                     anyhow::bail!(
-                        "{} with seed {seed} fails without the bug '{}', too: {violation}",
+                        "{} with seed {seed} also fails without the bug '{}': {violation}",
                         self.scenario,
                         self.name
                     );
                 }
-                caught = Some(Caught::of(&report, seed + 1 - first_seed));
+                caught = Some(MutantDetection::of(&report, seed + 1 - first_seed));
                 break;
             }
         }
-        planted::plant("");
+        failpoints::inject("");
         Ok(MutantResult {
             mutant: self.name,
-            about: self.about,
+            description: self.description,
             scenario: self.scenario,
             seeds_max,
             caught,
@@ -810,19 +810,19 @@ impl Mutant {
     }
 }
 
-impl Caught {
-    fn of(report: &RunReport, seeds: u64) -> Caught {
+impl MutantDetection {
+    fn of(report: &RunReport, seeds: u64) -> MutantDetection {
         let mut by: Vec<Check> = Vec::new();
         for violation in &report.violations {
             if !by.contains(&violation.check) {
                 by.push(violation.check);
             }
         }
-        Caught {
+        MutantDetection {
             by,
             seed: report.seed,
             seeds,
-            what: report
+            message: report
                 .violations
                 .first()
                 .map_or(String::new(), ToString::to_string),
@@ -837,7 +837,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_mutant_has_a_name_of_its_own_and_a_scenario() {
+    fn every_mutant_has_a_unique_name_and_a_scenario() {
         let names: BTreeSet<&str> = MUTANTS.iter().map(|mutant| mutant.name).collect();
         assert_eq!(names.len(), MUTANTS.len());
         for name in QUICK {
@@ -849,7 +849,7 @@ mod tests {
     }
 
     #[test]
-    fn every_mutant_is_planted_somewhere_and_every_planted_bug_is_listed() {
+    fn the_mutant_list_matches_the_failpoints_in_the_source() {
         let root = std::path::Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/.."));
         let mut found = BTreeSet::new();
         for folder in ["crates", "consensus", "node"] {
@@ -858,13 +858,13 @@ mod tests {
         let listed: BTreeSet<String> = MUTANTS
             .iter()
             .map(|m| m.name)
-            .chain(crate::MARKS.iter().copied())
+            .chain(crate::COVERAGE_MARKS.iter().copied())
             .map(str::to_owned)
             .collect();
         assert_eq!(found, listed);
     }
 
-    /// The names in the calls of `planted` in the sources under a folder.
+    /// Collects the failpoint names used in the source files under a directory.
     fn collect(folder: &std::path::Path, found: &mut BTreeSet<String>) {
         for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
             let path = entry.path();
@@ -872,7 +872,7 @@ mod tests {
                 collect(&path, found);
             } else if path.extension().is_some_and(|extension| extension == "rs") {
                 let text = std::fs::read_to_string(&path).unwrap();
-                for call in text.split("planted::").skip(1) {
+                for call in text.split("failpoints::").skip(1) {
                     found.extend(call.split('"').nth(1).map(str::to_owned));
                 }
             }

@@ -1,4 +1,4 @@
-//! Printers that run out of paper or fall silent, and signing devices that fail.
+//! Simulated printers that run out of paper or stop responding, and signing devices that fail.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
@@ -8,21 +8,21 @@ use std::time::Duration;
 use catalog::Language;
 use devices::{Document, SoftwareSigner};
 use futures::future::BoxFuture;
-use lane::{CameOut, NotPrinted, ReceiptPrinter, Signer, ToSign};
+use lane::{PrintFailure, PrintProgress, ReceiptPrinter, SignRequest, Signer};
 use sale::Receipt;
 use tokio::time::sleep;
 
 use crate::checks::Check;
-use crate::random::Dice;
+use crate::random::SimRng;
 use crate::timeline::Timeline;
 
 const NO_PAPER_PERMILLE: u64 = 60;
-/// The device does its work, and the answer is lost.
-const SILENT_PERMILLE: u64 = 40;
-const PRINTS_MS: (u64, u64) = (50, 400);
-const SIGNS_MS: (u64, u64) = (5, 300);
+/// The probability that a device does its work but its response is lost.
+const LOST_RESPONSE_PERMILLE: u64 = 40;
+const PRINT_MS: (u64, u64) = (50, 400);
+const SIGN_MS: (u64, u64) = (5, 300);
 
-/// The printer and the signing device of one lane. They outlive its processes.
+/// The printer and signing device of one lane. They persist across process restarts.
 pub struct SimPeripherals {
     name: String,
     timeline: Arc<Timeline>,
@@ -31,16 +31,16 @@ pub struct SimPeripherals {
 }
 
 struct Inner {
-    dice: Dice,
-    papers: BTreeSet<String>,
+    rng: SimRng,
+    printed: BTreeSet<String>,
     signed: BTreeMap<u64, String>,
 }
 
 impl SimPeripherals {
-    pub fn new(name: &str, dice: &Dice, timeline: Arc<Timeline>) -> SimPeripherals {
+    pub fn new(name: &str, rng: &SimRng, timeline: Arc<Timeline>) -> SimPeripherals {
         let inner = Inner {
-            dice: dice.fork(&format!("peripherals of {name}")),
-            papers: BTreeSet::new(),
+            rng: rng.fork(&format!("peripherals of {name}")),
+            printed: BTreeSet::new(),
             signed: BTreeMap::new(),
         };
         SimPeripherals {
@@ -55,10 +55,10 @@ impl SimPeripherals {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Whether a receipt has come out here, and has been signed.
+    /// Returns whether a receipt has been both printed and signed at this lane.
     pub fn has_finished(&self, receipt: &Receipt) -> bool {
         let (inner, barcode) = (self.lock(), receipt.barcode());
-        inner.papers.iter().any(|paper| paper.contains(&barcode))
+        inner.printed.iter().any(|paper| paper.contains(&barcode))
             && inner.signed.values().any(|text| text.contains(&receipt.id))
     }
 }
@@ -72,29 +72,29 @@ impl ReceiptPrinter for SimPeripherals {
         &self,
         _number: u64,
         document: Document,
-    ) -> BoxFuture<'static, Result<Option<String>, NotPrinted>> {
+    ) -> BoxFuture<'static, Result<Option<String>, PrintFailure>> {
         let mut inner = self.lock();
-        let failed = |why: &str, came_out| {
-            Err(NotPrinted {
+        let failed = |why: &str, progress| {
+            Err(PrintFailure {
                 why: why.to_owned(),
-                came_out,
+                progress,
             })
         };
-        if inner.dice.chance(NO_PAPER_PERMILLE) {
-            return Box::pin(ready(failed("no paper", CameOut::Nothing)));
+        if inner.rng.chance(NO_PAPER_PERMILLE) {
+            return Box::pin(ready(failed("no paper", PrintProgress::Nothing)));
         }
-        let text = devices::text_of(&document);
-        if !text.contains("REPRINT") && inner.papers.contains(&text) {
+        let text = devices::render_text(&document);
+        if !text.contains("REPRINT") && inner.printed.contains(&text) {
             self.timeline.violation(
                 Check::Devices,
                 &self.name,
-                format!("this came out twice, unmarked:\n{text}"),
+                format!("printed twice without a reprint mark:\n{text}"),
             );
         }
-        inner.papers.insert(text);
-        let takes = Duration::from_millis(inner.dice.between(PRINTS_MS.0, PRINTS_MS.1));
-        let answer = match inner.dice.chance(SILENT_PERMILLE) {
-            true => failed("no answer", CameOut::Unknown),
+        inner.printed.insert(text);
+        let takes = Duration::from_millis(inner.rng.between(PRINT_MS.0, PRINT_MS.1));
+        let answer = match inner.rng.chance(LOST_RESPONSE_PERMILLE) {
+            true => failed("no response", PrintProgress::Unknown),
             false => Ok(None),
         };
         Box::pin(async move {
@@ -119,7 +119,7 @@ impl Signer for SimPeripherals {
 
     fn sign(
         &self,
-        ToSign { number, text, .. }: ToSign,
+        SignRequest { number, text, .. }: SignRequest,
     ) -> BoxFuture<'static, Result<String, String>> {
         let mut inner = self.lock();
         if inner
@@ -130,12 +130,12 @@ impl Signer for SimPeripherals {
             self.timeline.violation(
                 Check::Devices,
                 &self.name,
-                format!("signature {number} stands for two sales"),
+                format!("signature {number} covers two sales"),
             );
         }
-        let takes = Duration::from_millis(inner.dice.between(SIGNS_MS.0, SIGNS_MS.1));
-        let answer = match inner.dice.chance(SILENT_PERMILLE) {
-            true => Err("no answer".to_owned()),
+        let takes = Duration::from_millis(inner.rng.between(SIGN_MS.0, SIGN_MS.1));
+        let answer = match inner.rng.chance(LOST_RESPONSE_PERMILLE) {
+            true => Err("no response".to_owned()),
             false => Ok(self.key.sign(&text)),
         };
         Box::pin(async move {

@@ -1,4 +1,4 @@
-//! Tests of what can happen to a lane's process, on a store of three real lanes.
+//! Tests of process crashes, freezes and slow disks on a store with three real lanes.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -8,10 +8,10 @@ use ledger::{Outcome, Proposal};
 use tokio::time::{Instant, sleep};
 
 use crate::executor::Executor;
-use crate::goods;
-use crate::random::Dice;
+use crate::fixtures;
+use crate::random::SimRng;
 use crate::scenario;
-use crate::store::{Death, SimProcess, Slot, Store};
+use crate::store::{CrashKind, LaneSlot, SimProcess, Store};
 use crate::timeline::Timeline;
 
 /// Long enough for three lanes to become voters.
@@ -26,12 +26,12 @@ where
         .start_paused(true)
         .build()
         .unwrap();
-    let dice = Dice::new(seed);
-    let executor = Executor::new(&dice);
+    let rng = SimRng::new(seed);
+    let executor = Executor::new(&rng);
     let scenario = scenario::named("calm").unwrap().remove(0);
     executor.clone().run(&runtime, async move {
         let timeline = Arc::new(Timeline::begin());
-        let store = Store::new(&scenario, dice, executor, timeline.clone()).unwrap();
+        let store = Store::new(&scenario, rng, executor, timeline.clone()).unwrap();
         let first = store.create().await.unwrap();
         for _ in 1..3 {
             let process = first.process().unwrap();
@@ -44,8 +44,8 @@ where
     });
 }
 
-fn leader(store: &Store) -> (Arc<Slot>, SimProcess) {
-    store.leader().expect("a lane leads")
+fn leader(store: &Store) -> (Arc<LaneSlot>, SimProcess) {
+    store.leader().expect("there is a leader")
 }
 
 fn term(process: &SimProcess) -> u64 {
@@ -53,14 +53,17 @@ fn term(process: &SimProcess) -> u64 {
 }
 
 async fn change_prices(process: &SimProcess) -> Outcome {
-    let (records, _) = goods::new_prices(&mut Dice::new(5), 1);
+    let (records, _) = fixtures::new_prices(&mut SimRng::new(5), 1);
     let author = "manager".to_owned();
     let change = Proposal::Reference {
         at_ms: 0,
         author,
         records,
     };
-    process.propose(change).await.expect("the lanes agree")
+    process
+        .propose(change)
+        .await
+        .expect("the change is committed")
 }
 
 #[test]
@@ -72,7 +75,10 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
             store.freeze(&old);
             sleep(Duration::from_secs(3)).await;
             let view = old_process.lane.view();
-            assert!(view.borrow().status.is_leader, "it has noticed nothing");
+            assert!(
+                view.borrow().status.is_leader,
+                "the frozen leader should not have noticed"
+            );
             let (new, new_process) = leader(&store);
             assert_ne!(new.name, old.name);
             assert!(term(&new_process) > old_term);
@@ -98,22 +104,25 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
                     _ => slot.die_after_operations(1 + seed + round),
                 }
                 drop(process);
-                let (_, any) = store.running().pop().expect("lanes run");
-                // It may be the one that dies: then nobody answers.
+                let (_, any) = store.running().pop().expect("a lane is running");
+                // This may be the lane that crashes, in which case there is no response.
                 let change = async {
                     any.propose(Proposal::Reference {
                         at_ms: 0,
                         author: "manager".to_owned(),
-                        records: goods::new_prices(&mut Dice::new(seed), 1).0,
+                        records: fixtures::new_prices(&mut SimRng::new(seed), 1).0,
                     })
                     .await
                     .is_ok()
                 };
                 let _ = tokio::time::timeout(Duration::from_secs(3), change).await;
                 sleep(Duration::from_secs(2)).await;
-                assert!(slot.process().is_none(), "seed {seed}: it lives");
+                assert!(
+                    slot.process().is_none(),
+                    "seed {seed}: the process is still running"
+                );
                 if round % 2 == 1 {
-                    store.kill(&slot, Death::PowerCut);
+                    store.kill(&slot, CrashKind::PowerCut);
                 }
                 store.start(&slot).await;
                 sleep(Duration::from_secs(2)).await;
@@ -125,20 +134,20 @@ fn a_process_dies_at_any_await_or_operation_and_starts_again() {
 }
 
 #[test]
-fn an_answer_waits_for_a_slow_disk() {
+fn a_response_waits_for_a_slow_disk() {
     with_three_lanes(1, async |store| {
         let (_, process) = leader(&store);
-        let asked_at = Instant::now();
+        let requested_at = Instant::now();
         change_prices(&process).await;
-        let quick = asked_at.elapsed();
-        // Longer than a lane takes to show what was changed.
+        let quick = requested_at.elapsed();
+        // Longer than a lane normally takes to show a change.
         let takes = Duration::from_millis(150);
         for slot in store.slots() {
-            slot.device.set_sync_takes(Some((takes, takes)));
+            slot.device.set_sync_latency(Some((takes, takes)));
         }
-        let asked_at = Instant::now();
+        let requested_at = Instant::now();
         change_prices(&process).await;
-        let slow = asked_at.elapsed();
+        let slow = requested_at.elapsed();
         assert!(quick < takes && takes <= slow, "{quick:?} and {slow:?}");
     });
 }

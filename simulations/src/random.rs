@@ -1,7 +1,7 @@
-//! All chance of a simulated store, from one seed.
+//! All randomness in a simulation, derived from one seed.
 //!
-//! Invariant: what one part draws never shifts what another part draws. Each part has a generator
-//! of its own, forked by name, so that an added draw changes one part of a run and no other.
+//! Invariant: the random numbers used by one component never affect another. Each component forks its own
+//! generator by name, so adding a random choice changes only that component's part of a run.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -10,7 +10,7 @@ use providers::Random;
 /// A seeded generator: xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number
 /// generators", 2018), its state filled by SplitMix64 (Steele, Lea and Flood, 2014). Not for secrets.
 #[derive(Clone, Debug)]
-pub struct Dice {
+pub struct SimRng {
     seed: u64,
     state: [u64; 4],
 }
@@ -23,21 +23,21 @@ fn split_mix(state: &mut u64) -> u64 {
     z ^ (z >> 31)
 }
 
-impl Dice {
-    pub fn new(seed: u64) -> Dice {
+impl SimRng {
+    pub fn new(seed: u64) -> SimRng {
         let mut mix = seed;
         let state = std::array::from_fn(|_| split_mix(&mut mix));
-        Dice { seed, state }
+        SimRng { seed, state }
     }
 
-    /// The generator of a part. Depends on this one's seed and the name alone, not on what was
-    /// drawn before.
-    pub fn fork(&self, part: &str) -> Dice {
+    /// Creates the generator for a named component. The result depends only on this generator's seed and the
+    /// name, not on its current state.
+    pub fn fork(&self, part: &str) -> SimRng {
         // FNV-1a, 64 bits.
         let name = part.bytes().fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
             (hash ^ u64::from(byte)).wrapping_mul(0x0000_0100_0000_01b3)
         });
-        Dice::new(self.seed ^ name.rotate_left(17))
+        SimRng::new(self.seed ^ name.rotate_left(17))
     }
 
     pub fn next(&mut self) -> u64 {
@@ -53,16 +53,16 @@ impl Dice {
         drawn
     }
 
-    /// From `low` to `high`, both included. The bias of a remainder does not matter here.
+    /// Returns a number from `low` to `high` inclusive. Modulo bias does not matter here.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
-        assert!(low <= high, "{low} to {high} is no range");
+        assert!(low <= high, "invalid range: {low} to {high}");
         match (high - low).checked_add(1) {
             Some(width) => low + self.next() % width,
             None => self.next(),
         }
     }
 
-    /// An index below `len`, which must not be 0.
+    /// Returns a random index below `len`, which must not be 0.
     pub fn index(&mut self, len: usize) -> usize {
         assert!(len > 0, "nothing to choose from");
         (self.next() % len as u64) as usize
@@ -83,20 +83,20 @@ impl Dice {
     }
 }
 
-/// A lane's randomness.
-pub struct SimRandom(Mutex<Dice>);
+/// A lane's source of randomness.
+pub struct SimRandom(Mutex<SimRng>);
 
 impl SimRandom {
-    pub fn new(dice: Dice) -> SimRandom {
-        SimRandom(Mutex::new(dice))
+    pub fn new(rng: SimRng) -> SimRandom {
+        SimRandom(Mutex::new(rng))
     }
 }
 
 impl Random for SimRandom {
     fn fill(&self, bytes: &mut [u8]) {
-        let mut dice = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rng = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for chunk in bytes.chunks_mut(8) {
-            chunk.copy_from_slice(&dice.next().to_le_bytes()[..chunk.len()]);
+            chunk.copy_from_slice(&rng.next().to_le_bytes()[..chunk.len()]);
         }
     }
 }
@@ -106,22 +106,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn xoshiro_gives_the_published_numbers() {
+    fn xoshiro_matches_the_reference_output() {
         // The reference implementation's first outputs for the state 1, 2, 3, 4.
-        let mut dice = Dice {
+        let mut rng = SimRng {
             seed: 0,
             state: [1, 2, 3, 4],
         };
-        let drawn: Vec<u64> = (0..4).map(|_| dice.next()).collect();
+        let drawn: Vec<u64> = (0..4).map(|_| rng.next()).collect();
         assert_eq!(drawn, [11520, 0, 1_509_978_240, 1_215_971_899_390_074_240]);
     }
 
     #[test]
-    fn a_fork_does_not_depend_on_what_was_drawn() {
-        let mut dice = Dice::new(7);
-        let before = dice.fork("net").next();
-        dice.next();
-        assert_eq!(dice.fork("net").next(), before);
-        assert_ne!(dice.fork("disk").next(), before);
+    fn a_fork_does_not_depend_on_earlier_draws() {
+        let mut rng = SimRng::new(7);
+        let before = rng.fork("net").next();
+        rng.next();
+        assert_eq!(rng.fork("net").next(), before);
+        assert_ne!(rng.fork("disk").next(), before);
     }
 }

@@ -1,8 +1,9 @@
-//! A reduced store, for many runs and for model checking: the real `sale::decide`, `ledger::apply` and
-//! `ledger::Wallet`, with Raft replaced by one log and all else by an adversary.
+//! A reduced store for fast random runs and model checking. It uses the real `sale::decide`, `ledger::apply`
+//! and `ledger::Wallet`, but replaces Raft with a single log and everything else with an adversary.
 //!
-//! The adversary picks every [`Move`]: requests and answers are late, lost or repeated, journals reach the store
-//! when it likes, processes die, clocks leap, and lanes decide by a view of the store as old as the contest.
+//! The adversary chooses every [`Move`]. Requests and responses may be delayed, lost or duplicated, journals
+//! reach the store at any time, processes crash, clocks jump, and lanes may act on a view of the store from
+//! the start of the contest.
 
 mod chain;
 
@@ -12,72 +13,73 @@ use std::sync::Arc;
 use catalog::Reference;
 use ledger::{
     CLUSTER_VERSION, Entry, EntryBody, Fact, Grant, Head, Hlc, LaneId, MemoryTables, Outcome,
-    Proposal, StoreId, StoreView, Table, Tables, Wallet, Want, apply,
+    Proposal, ShareRequest, StoreId, StoreView, Table, Tables, Wallet, apply,
 };
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    Command, Context, Event, LocalTime, Lookups, Need, PayWith, Pin, Receipt, Register, Rights,
-    Tender, Undecided, decide, evolve,
+    Command, Context, DecideError, Event, LocalTime, Lookups, Need, PaymentMethod, Pin, Receipt,
+    Register, Reservations, Tender, decide, evolve,
 };
 
-use crate::random::Dice;
-use crate::{goods, scenario};
+use crate::random::SimRng;
+use crate::{fixtures, scenario};
 
 const STORE: StoreId = StoreId([1; 16]);
-const IN_MEMORY: &str = "tables in memory do not fail";
-/// Longer than any share is kept.
+const IN_MEMORY: &str = "in-memory tables cannot fail";
+/// Longer than a lane keeps an unused share.
 const LONG_MS: u64 = 60_000;
 
-/// What the lanes compete for.
+/// The limited resource that the lanes compete for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Contest {
     GiftCard,
     Points,
     Refund,
     TakeOver,
-    DoorBuster,
-    /// The same points in two stores, with a line to head office that loses, delays and repeats.
+    Doorbuster,
+    /// The same points are spent in two stores, over a head office link that loses, delays and duplicates
+    /// messages.
     TwoStores,
 }
 
-/// One step of one lane, by its index.
+/// One step that the adversary can take. Lanes and requests are identified by index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Move {
-    /// The cashier gives the next command. It is carried out, or it sends a request.
+    /// The cashier issues the next command, which either executes or sends a reservation request.
     Try {
         lane: usize,
         is_stale: bool,
     },
-    /// The command has stopped waiting, and makes do with what the lane has.
-    MakeDo(usize),
+    /// The command stops waiting and proceeds with the reservations that the lane already has.
+    StopWaiting(usize),
     /// The customer leaves.
     Leave(usize),
-    /// The log takes the request with this index, perhaps again.
+    /// The log commits the request with this index, possibly for a second time.
     Commit(usize),
-    /// Its last answer arrives, or its lane gives up on it.
-    Answer(usize),
-    /// This many entries of a journal reach the store.
+    /// The request's latest response arrives, or the lane gives up on it.
+    Respond(usize),
+    /// The given number of entries from a lane's journal reach the store.
     Ingest(usize, usize),
-    /// The lane's clock moves by this many milliseconds, and it looks at its shares.
+    /// The lane's clock advances by the given milliseconds, and the lane reviews its shares.
     Review(usize, u64),
     Crash(usize),
 }
 
 #[derive(Clone, Debug)]
-struct Till {
+struct ReducedLane {
     register: Register,
     head: Head,
-    unshared: Vec<Entry>,
+    unreplicated: Vec<Entry>,
     wallet: Wallet,
     now_ms: u64,
-    /// The next command of the contest.
+    /// The index of the lane's next command in the contest.
     step: usize,
 }
 
 #[derive(Clone, Debug, Hash)]
 struct Request {
     lane: usize,
-    wants: Vec<Want>,
+    wants: Vec<ShareRequest>,
     answer: Vec<Grant>,
 }
 
@@ -86,12 +88,12 @@ pub struct ReducedStore {
     contest: Contest,
     book: Arc<CompiledBook>,
     store: Arc<MemoryTables>,
-    /// The store as the contest began.
+    /// The store's state at the start of the contest.
     stale: Arc<MemoryTables>,
-    tills: Vec<Arc<Till>>,
+    tills: Vec<Arc<ReducedLane>>,
     requests: Vec<Request>,
-    /// What customers were given, by their receipts.
-    pub given: i64,
+    /// The amount of the resource paid out so far, according to the receipts.
+    pub paid_out: i64,
 }
 
 fn scan(code: &str, count: u32) -> Command {
@@ -117,21 +119,21 @@ impl Contest {
         Contest::Points,
         Contest::Refund,
         Contest::TakeOver,
-        Contest::DoorBuster,
+        Contest::Doorbuster,
         Contest::TwoStores,
     ];
 
     pub fn lanes(self) -> usize {
-        if self == Contest::DoorBuster { 20 } else { 5 }
+        if self == Contest::Doorbuster { 20 } else { 5 }
     }
 
-    /// What there is: cents, points, refunds, receipts or pieces.
+    /// The total available amount, in cents, points, refunds, receipts or units depending on the contest.
     pub fn supply(self) -> i64 {
         match self {
             Contest::GiftCard => 2_000,
             Contest::Points | Contest::TwoStores => 20,
             Contest::Refund | Contest::TakeOver => 1,
-            Contest::DoorBuster => 50,
+            Contest::Doorbuster => 50,
         }
     }
 
@@ -140,24 +142,24 @@ impl Contest {
         match self {
             Contest::GiftCard => vec![
                 scan("EGGS", 3 + lane as u32),
-                tender(PayWith::GiftCard {
+                tender(PaymentMethod::GiftCard {
                     number: "G".to_owned(),
                 }),
                 cash(None),
             ],
-            // Too little to earn a point.
+            // The sale is too small to earn a point.
             Contest::Points | Contest::TwoStores => vec![
                 Command::SetCustomer {
-                    customer: goods::CUSTOMERS[0].into(),
+                    customer: fixtures::CUSTOMERS[0].into(),
                 },
                 Command::Scan {
                     code: "BANANAS".to_owned(),
                     quantity: Some("0.5".to_owned()),
                 },
-                tender(PayWith::Points),
+                tender(PaymentMethod::Points),
                 cash(None),
             ],
-            Contest::Refund => vec![goods::whole_return("1-000001"), cash(None)],
+            Contest::Refund => vec![fixtures::whole_return("1-000001"), cash(None)],
             Contest::TakeOver => vec![
                 Command::TakeOver {
                     lane: 1,
@@ -165,11 +167,11 @@ impl Contest {
                 },
                 cash(None),
             ],
-            Contest::DoorBuster => vec![scan("TOWELS", 1 + lane as u32 % 6), cash(None)],
+            Contest::Doorbuster => vec![scan("TOWELS", 1 + lane as u32 % 6), cash(None)],
         }
     }
 
-    fn given_by(self, receipt: &Receipt) -> i64 {
+    fn paid_out_by(self, receipt: &Receipt) -> i64 {
         let tendered = receipt.tenders.iter().map(|tender| match tender {
             Tender::GiftCard { amount, .. } => amount.minor(),
             Tender::Points { points, .. } => *points,
@@ -178,7 +180,7 @@ impl Contest {
         match self {
             Contest::GiftCard | Contest::Points | Contest::TwoStores => tendered.sum(),
             Contest::Refund | Contest::TakeOver => 1,
-            Contest::DoorBuster => receipt
+            Contest::Doorbuster => receipt
                 .totals
                 .promotions
                 .iter()
@@ -187,8 +189,8 @@ impl Contest {
         }
     }
 
-    /// A store with this many competing lanes, from index 1. Lane 0 has sold what they compete for, and died in
-    /// the middle of its next sale.
+    /// Creates a store with `lanes` competing lanes, indexed from 1. Lane 0 has sold the contested resource
+    /// and then crashed partway through its next sale.
     pub fn start(self, lanes: usize) -> ReducedStore {
         let mut store = ReducedStore {
             contest: self,
@@ -197,7 +199,7 @@ impl Contest {
             stale: Arc::default(),
             tills: Vec::new(),
             requests: Vec::new(),
-            given: 0,
+            paid_out: 0,
         };
         let name = String::new;
         store.commit(&Proposal::CreateStore {
@@ -208,7 +210,9 @@ impl Contest {
             peer: name(),
             supports: CLUSTER_VERSION,
         });
-        let records = goods::everything(&scenario::named("door-busters").expect("it ships")[0]);
+        let records = fixtures::initial_records(
+            &scenario::named("doorbusters").expect("the scenario is built in")[0],
+        );
         store.commit(&Proposal::Reference {
             author: name(),
             at_ms: 0,
@@ -221,30 +225,30 @@ impl Contest {
             .unwrap_or_default();
         let book = PromotionFile::parse(&text)
             .and_then(|file| CompiledBook::compile(&file, view.settings().currency));
-        store.book = Arc::new(book.expect("the simulator's promotions are sound"));
+        store.book = Arc::new(book.expect("the simulator's promotions are valid"));
         for lane in 0..=lanes {
             store.admit(lane);
         }
         let customer = Command::SetCustomer {
-            customer: goods::CUSTOMERS[0].into(),
+            customer: fixtures::CUSTOMERS[0].into(),
         };
         for command in [
             scan("EGGS", 5),
             customer,
             cash(None),
-            goods::gift_card_sale("G"),
+            fixtures::gift_card_sale("G"),
             cash(None),
             scan("EGGS", 5),
             cash(Some("9.60")),
         ] {
             store
                 .command(0, &command, false, None)
-                .expect("it needs no right");
+                .expect("the command needs no reservation");
         }
         store.ingest_all();
         ReducedStore {
             stale: store.store.clone(),
-            given: 0,
+            paid_out: 0,
             ..store
         }
     }
@@ -266,27 +270,27 @@ impl ReducedStore {
             peer,
             now_ms: 0,
         });
-        self.tills.push(Arc::new(Till {
+        self.tills.push(Arc::new(ReducedLane {
             register: Register::default(),
             head: Head::default(),
-            unshared: Vec::new(),
+            unreplicated: Vec::new(),
             wallet: Wallet::new(0),
             now_ms: 0,
             step: 0,
         }));
         let sign_in = Command::SignIn {
-            employee: goods::MANAGER.into(),
-            pin: Pin(goods::PIN.to_owned()),
+            employee: fixtures::MANAGER.into(),
+            pin: Pin(fixtures::PIN.to_owned()),
         };
         self.command(lane, &sign_in, false, None)
-            .expect("the manager works here");
+            .expect("the manager can sign in");
     }
 
     fn commit(&mut self, proposal: &Proposal) -> Outcome {
         apply(Arc::<MemoryTables>::make_mut(&mut self.store), 0, proposal).expect(IN_MEMORY)
     }
 
-    fn till(&mut self, lane: usize) -> &mut Till {
+    fn till(&mut self, lane: usize) -> &mut ReducedLane {
         Arc::make_mut(&mut self.tills[lane])
     }
 
@@ -309,7 +313,7 @@ impl ReducedStore {
             next_seq: seq + 1,
             hash: entry.hash(),
         };
-        till.unshared.push(entry);
+        till.unreplicated.push(entry);
     }
 
     fn command(
@@ -318,7 +322,7 @@ impl ReducedStore {
         command: &Command,
         is_stale: bool,
         lookups: Option<&Lookups>,
-    ) -> Result<(), Undecided> {
+    ) -> Result<(), DecideError> {
         let view = StoreView::new(if is_stale {
             self.stale.as_ref()
         } else {
@@ -328,10 +332,10 @@ impl ReducedStore {
         let context = Context {
             reference: &view,
             book: &self.book,
-            newest: &self.book,
+            latest_book: &self.book,
             in_training: false,
             now: LocalTime {
-                unix_ms: crate::clock::BEGIN_MS,
+                unix_ms: crate::clock::START_MS,
                 offset_minutes: 0,
             },
             store: STORE,
@@ -340,7 +344,7 @@ impl ReducedStore {
             lane_name: "",
             queries: &view,
             lookups,
-            rights: Rights::of(&shares, false),
+            reservations: Reservations::of(&shares, false),
             terminal: None,
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
@@ -349,8 +353,10 @@ impl ReducedStore {
             let till = self.till(lane);
             evolve(&mut till.register, &event);
             match &event {
-                Event::RightsHeld { drawn, .. } => till.wallet.spend(drawn, till.now_ms),
-                Event::Completed { receipt, .. } => self.given += self.contest.given_by(receipt),
+                Event::ReservationsHeld { drawn, .. } => till.wallet.spend(drawn, till.now_ms),
+                Event::Completed { receipt, .. } => {
+                    self.paid_out += self.contest.paid_out_by(receipt)
+                }
                 _ => {}
             }
             self.journal(
@@ -369,12 +375,12 @@ impl ReducedStore {
         loop {
             let needs = match self.command(lane, command, is_stale, lookups.as_ref()) {
                 Ok(()) => break,
-                Err(Undecided::Refused(_)) => return,
-                Err(Undecided::Needs(needs)) => needs,
+                Err(DecideError::Refused(_)) => return,
+                Err(DecideError::Needs(needs)) => needs,
             };
-            let Till { wallet, now_ms, .. } = self.till(lane);
+            let ReducedLane { wallet, now_ms, .. } = self.till(lane);
             let wants = Vec::from_iter(needs.iter().filter_map(|need| match need {
-                Need::Right(right) => Some(wallet.ask(right.clone(), *now_ms)),
+                Need::Reservation(right) => Some(wallet.start_request(right.clone(), *now_ms)),
                 _ => None,
             }));
             if !wants.is_empty() {
@@ -394,18 +400,18 @@ impl ReducedStore {
         };
     }
 
-    /// How many requests were sent. Each can be committed and answered at any time.
+    /// Returns the number of requests sent. Each can be committed and answered at any time.
     pub fn requests(&self) -> usize {
         self.requests.len()
     }
 
-    pub fn make(&mut self, next: Move) {
+    pub fn apply_move(&mut self, next: Move) {
         match next {
             Move::Try { lane, is_stale } => {
                 self.next_command(lane, is_stale, Some(Lookups::default()))
             }
-            Move::MakeDo(lane) => self.next_command(lane, false, None),
-            // A sale that was taken over has to be finished to be counted.
+            Move::StopWaiting(lane) => self.next_command(lane, false, None),
+            // A sale that was taken over must be finished in order to be counted.
             Move::Leave(_) if self.contest == Contest::TakeOver => {}
             Move::Leave(lane) if self.tills[lane].step == 0 => {}
             Move::Leave(lane) => {
@@ -421,30 +427,37 @@ impl ReducedStore {
                 self.till(lane).step = 0;
             }
             Move::Commit(index) => {
-                let Request { lane, wants, .. } = self.requests[index].clone();
+                let Request {
+                    lane,
+                    wants: requests,
+                    ..
+                } = self.requests[index].clone();
                 if let Outcome::Granted { grants, .. } = self.commit(&Proposal::Claim {
                     lane: id(lane),
                     entries: Vec::new(),
-                    wants,
+                    requests,
                 }) {
                     self.requests[index].answer = grants;
                 }
             }
-            Move::Answer(index) => {
+            Move::Respond(index) => {
                 let Request {
                     lane,
-                    wants,
+                    wants: requests,
                     answer,
                 } = self.requests[index].clone();
                 let till = self.till(lane);
-                for (place, want) in wants.iter().enumerate() {
-                    till.wallet.answered(want, answer.get(place), till.now_ms);
+                for (place, want) in requests.iter().enumerate() {
+                    till.wallet
+                        .finish_request(want, answer.get(place), till.now_ms);
                 }
             }
-            Move::Ingest(lane, _) if self.tills[lane].unshared.is_empty() => {}
+            Move::Ingest(lane, _) if self.tills[lane].unreplicated.is_empty() => {}
             Move::Ingest(lane, count) => {
-                let unshared = &mut self.till(lane).unshared;
-                let entries = unshared.drain(..count.min(unshared.len())).collect();
+                let unreplicated = &mut self.till(lane).unreplicated;
+                let entries = unreplicated
+                    .drain(..count.min(unreplicated.len()))
+                    .collect();
                 self.commit(&Proposal::Ingest { entries });
             }
             Move::Review(lane, passed_ms) => self.review(lane, passed_ms),
@@ -467,12 +480,12 @@ impl ReducedStore {
         let store = self.store.clone();
         let (view, till) = (StoreView::new(store.as_ref()), self.till(lane));
         till.now_ms += passed_ms;
-        if till.unshared.is_empty() {
+        if till.unreplicated.is_empty() {
             till.wallet.forget_returned();
         }
         let shares = till
             .wallet
-            .review(&view, id(lane), till.now_ms)
+            .shares_to_return(&view, id(lane), till.now_ms)
             .expect(IN_MEMORY);
         till.wallet.set_returned(&shares);
         let wants = till.wallet.top_ups(&view, till.now_ms).expect(IN_MEMORY);
@@ -487,84 +500,90 @@ impl ReducedStore {
     }
 
     fn ingest_all(&mut self) {
-        (0..self.tills.len()).for_each(|lane| self.make(Move::Ingest(lane, usize::MAX)));
+        (0..self.tills.len()).for_each(|lane| self.apply_move(Move::Ingest(lane, usize::MAX)));
     }
 
-    /// A command with the network whole.
-    fn in_one_go(&mut self, lane: usize, is_stale: bool) {
+    /// Runs a lane's next command with no network faults.
+    fn run_without_faults(&mut self, lane: usize, is_stale: bool) {
         let index = self.requests();
-        self.make(Move::Try { lane, is_stale });
+        self.apply_move(Move::Try { lane, is_stale });
         if self.requests() > index {
-            [Move::Commit(index), Move::Answer(index)]
+            [Move::Commit(index), Move::Respond(index)]
                 .into_iter()
-                .for_each(|next| self.make(next));
+                .for_each(|next| self.apply_move(next));
             self.next_command(lane, is_stale, None);
         }
     }
 
-    /// Random moves, and then a network that is whole. Exactly the supply must have been given by then.
+    /// Makes random moves, then heals the network and checks that exactly the supply gets paid out.
     pub fn run(mut self, seed: u64) -> Result<(), String> {
-        let mut dice = Dice::new(seed);
+        let mut rng = SimRng::new(seed);
         if self.contest == Contest::TwoStores {
-            return chain::run(self, dice);
+            return chain::run(self, rng);
         }
-        for _ in 0..dice.between(1, 8 * self.lanes() as u64) {
-            self.stir(&mut dice);
+        for _ in 0..rng.between(1, 8 * self.lanes() as u64) {
+            self.random_move(&mut rng);
         }
         self.heal();
         let supply = self.contest.supply();
-        self.ends_with(supply)
+        self.drain_and_check(supply)
     }
 
     fn lanes(&self) -> usize {
         self.tills.len() - 1
     }
 
-    fn stir(&mut self, dice: &mut Dice) {
-        let (lane, is_stale) = (1 + dice.index(self.lanes()), dice.chance(500));
-        let index = dice.index(self.requests().max(1));
-        match dice.between(1, 16) {
-            1..=3 => self.make(Move::Try { lane, is_stale }),
-            4 | 5 if self.requests() > 0 => self.make(Move::Commit(index)),
-            6 if self.requests() > 0 => self.make(Move::Answer(index)),
-            7 | 8 => self.make(Move::Ingest(lane, 1 + dice.index(8))),
-            9 => self.make(Move::Review(lane, *dice.pick(&[0, 300, LONG_MS]))),
-            10 => {
-                self.make(*dice.pick(&[Move::Crash(lane), Move::Leave(lane), Move::MakeDo(lane)]))
-            }
-            _ => self.in_one_go(lane, is_stale),
+    fn random_move(&mut self, rng: &mut SimRng) {
+        let (lane, is_stale) = (1 + rng.index(self.lanes()), rng.chance(500));
+        let index = rng.index(self.requests().max(1));
+        match rng.between(1, 16) {
+            1..=3 => self.apply_move(Move::Try { lane, is_stale }),
+            4 | 5 if self.requests() > 0 => self.apply_move(Move::Commit(index)),
+            6 if self.requests() > 0 => self.apply_move(Move::Respond(index)),
+            7 | 8 => self.apply_move(Move::Ingest(lane, 1 + rng.index(8))),
+            9 => self.apply_move(Move::Review(lane, *rng.pick(&[0, 300, LONG_MS]))),
+            10 => self.apply_move(*rng.pick(&[
+                Move::Crash(lane),
+                Move::Leave(lane),
+                Move::StopWaiting(lane),
+            ])),
+            _ => self.run_without_faults(lane, is_stale),
         }
     }
 
-    /// Customers come until none gets anything more. By then exactly this much must have been given.
-    fn ends_with(mut self, supply: i64) -> Result<(), String> {
-        let mut in_vain = 0;
-        while in_vain < 2 * self.contest.commands(1).len() && self.given <= supply {
-            let before = self.given;
-            self.in_one_go(self.lanes().min(5), false);
+    /// Serves customers until the resource is exhausted, then checks that exactly `supply` was paid out.
+    fn drain_and_check(mut self, supply: i64) -> Result<(), String> {
+        let mut idle_rounds = 0;
+        while idle_rounds < 2 * self.contest.commands(1).len() && self.paid_out <= supply {
+            let before = self.paid_out;
+            self.run_without_faults(self.lanes().min(5), false);
             self.ingest_all();
-            in_vain = if self.given == before { in_vain + 1 } else { 0 };
+            idle_rounds = if self.paid_out == before {
+                idle_rounds + 1
+            } else {
+                0
+            };
         }
         let view = StoreView::new(self.store.as_ref());
-        let totals = view.right_totals().expect(IN_MEMORY);
+        let totals = view.reservation_totals().expect(IN_MEMORY);
         let exceptions = view.exception_list().expect(IN_MEMORY);
-        match self.given == supply
+        match self.paid_out == supply
             && exceptions.is_empty()
-            && totals.values().all(ledger::RightTotals::adds_up)
+            && totals.values().all(ledger::ReservationTotals::is_balanced)
         {
             true => Ok(()),
             false => Err(format!(
-                "{} of {supply} were given; {totals:?}; {exceptions:?}",
-                self.given
+                "{} of {supply} were paid out; {totals:?}; {exceptions:?}",
+                self.paid_out
             )),
         }
     }
 
     fn heal(&mut self) {
         let lanes = self.lanes();
-        (0..self.requests()).for_each(|index| self.make(Move::Answer(index)));
+        (0..self.requests()).for_each(|index| self.apply_move(Move::Respond(index)));
         for lane in 1..=lanes {
-            // Whoever can finish with what they hold does.
+            // Let each lane finish its sale if its existing reservations allow it.
             for _ in 0..3 {
                 if self.tills[lane].step > 0 {
                     self.next_command(lane, true, None);
@@ -575,20 +594,21 @@ impl ReducedStore {
                 Move::Ingest(lane, usize::MAX),
                 Move::Review(lane, LONG_MS),
             ] {
-                self.make(next);
+                self.apply_move(next);
             }
         }
         self.ingest_all();
     }
 }
 
-/// Two stores are in one state if their journals, wallets, requests and escrow are. The rest follows from those.
+/// Two stores are in the same state if their journals, wallets, requests and escrow are equal. Everything
+/// else is derived from those.
 impl Hash for ReducedStore {
     fn hash<H: Hasher>(&self, state: &mut H) {
         for till in &self.tills {
             (
                 till.head.hash,
-                till.unshared.len(),
+                till.unreplicated.len(),
                 &till.wallet,
                 till.now_ms,
             )

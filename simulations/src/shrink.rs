@@ -1,28 +1,27 @@
-//! Makes a failure smaller: drops faults while the failure stays, so that what is left is what it
-//! takes.
+//! Shrinks a failing run to the faults that are needed to reproduce the failure.
 //!
-//! The failing run is first written down fault by fault as it struck (which lane, which links, when
-//! and for how long). Of that list, parts are left out and runs repeated under the same seed, by delta
-//! debugging (Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", 2002). What
-//! counts as the same failure is the same check.
+//! The run is first rewritten as an explicit list of the faults that were injected, with their lanes, links,
+//! start times and durations. Delta debugging (Zeller and Hildebrandt, "Simplifying and isolating
+//! failure-inducing input", 2002) then removes parts of that list and reruns with the same seed. A failure
+//! counts as the same if the same check fails.
 
 use std::collections::BTreeMap;
 
 use crate::checks::Check;
-use crate::scenario::{FaultPart, Link, Scenario, SpanRange, What, When, Who};
+use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Scenario, SpanRange, StartTime};
 use crate::simulation::{Options, RunReport, simulate};
-use crate::timeline::{Strike, TimelineMarks};
+use crate::timeline::{InjectedFault, TimelineMarks};
 
-/// Faults that a run is written down with.
-const STRIKES_MAX: usize = 200;
+/// The maximum number of faults taken from a run.
+const FAULTS_MAX: usize = 200;
 
-/// A failure, made smaller.
+/// A minimized failure.
 #[derive(Debug)]
-pub struct Shrunk {
+pub struct ShrinkResult {
     pub scenario: Scenario,
     /// The last run that failed.
     pub report: RunReport,
-    /// The check that saw it.
+    /// The check that failed.
     pub check: Check,
     pub faults_before: usize,
     pub runs: u64,
@@ -33,38 +32,35 @@ struct Shrinker<'a> {
     check: Check,
     runs: u64,
     runs_max: u64,
-    tell: &'a mut dyn FnMut(&str),
+    progress: &'a mut dyn FnMut(&str),
 }
 
-/// Shrinks the failure of a scenario with a seed, with at most `runs_max` further runs. `None` if
-/// it does not fail.
+/// Shrinks the failure of a scenario and seed, using at most `runs_max` additional runs. Returns `None` if
+/// the scenario does not fail.
 pub fn shrink(
     scenario: &Scenario,
     seed: u64,
     runs_max: u64,
-    tell: &mut dyn FnMut(&str),
-) -> anyhow::Result<Option<Shrunk>> {
+    progress: &mut dyn FnMut(&str),
+) -> anyhow::Result<Option<ShrinkResult>> {
     let first = simulate(scenario, seed, Options::default())?;
     let Some(check) = first.violations.first().map(|violation| violation.check) else {
         return Ok(None);
     };
-    let mut parts = written_down(&first.marks, &scenario.faults);
+    let mut parts = to_fault_specs(&first.marks, &scenario.faults);
     let faults_before = parts.len();
-    tell(&format!(
-        "it fails with {faults_before} faults; {check} saw it"
-    ));
+    progress(&format!("{check} fails with {faults_before} faults"));
     let mut shrinker = Shrinker {
         seed,
         check,
         runs: 0,
         runs_max,
-        tell,
+        progress,
     };
     let fixed = scenario.with_faults(first.marks.lanes_at_opening, parts.clone());
-    let Some(mut report) = shrinker.fails(&fixed)? else {
+    let Some(mut report) = shrinker.reproduce(&fixed)? else {
         anyhow::bail!(
-            "the run does not fail in the same way once its faults are written down: \
-             {check} does not see it any more"
+            "cannot shrink: {check} no longer fails when the faults are listed explicitly"
         );
     };
     let mut chunk = parts.len().div_ceil(2).max(1);
@@ -75,11 +71,11 @@ pub fn shrink(
             let mut fewer = parts.clone();
             fewer.drain(start..(start + chunk).min(parts.len()));
             let candidate = fixed.with_faults(fixed.lanes().0, fewer.clone());
-            match shrinker.fails(&candidate)? {
+            match shrinker.reproduce(&candidate)? {
                 Some(failed) => {
                     (parts, report, dropped_any) = (fewer, failed, true);
                     let left = parts.len();
-                    (shrinker.tell)(&format!("{left} faults are left"));
+                    (shrinker.progress)(&format!("{left} faults remain"));
                 }
                 None => start += chunk,
             }
@@ -90,7 +86,7 @@ pub fn shrink(
         chunk = (chunk / 2).max(1);
     }
     let runs = shrinker.runs;
-    Ok(Some(Shrunk {
+    Ok(Some(ShrinkResult {
         scenario: fixed.with_faults(fixed.lanes().0, parts),
         report,
         check,
@@ -104,8 +100,8 @@ impl Shrinker<'_> {
         self.runs < self.runs_max
     }
 
-    /// The report, if the scenario fails in the same way.
-    fn fails(&mut self, scenario: &Scenario) -> anyhow::Result<Option<RunReport>> {
+    /// Runs the scenario and returns its report if the same check fails.
+    fn reproduce(&mut self, scenario: &Scenario) -> anyhow::Result<Option<RunReport>> {
         self.runs += 1;
         let report = simulate(scenario, self.seed, Options::default())?;
         let seen = report.violations.iter().any(|v| v.check == self.check);
@@ -113,42 +109,45 @@ impl Shrinker<'_> {
     }
 }
 
-/// The faults of a run, each as a part of a scenario that happens once.
-fn written_down(marks: &TimelineMarks, faults: &[FaultPart]) -> Vec<FaultPart> {
-    let words: BTreeMap<String, What> = What::ALL.iter().map(|what| (what.word(), *what)).collect();
-    let strikes = marks.strikes.iter().take(STRIKES_MAX);
+/// Converts each fault injected in a run into a non-repeating fault spec.
+fn to_fault_specs(marks: &TimelineMarks, faults: &[FaultSpec]) -> Vec<FaultSpec> {
+    let words: BTreeMap<String, FaultKind> = FaultKind::ALL
+        .iter()
+        .map(|kind| (kind.name(), *kind))
+        .collect();
+    let strikes = marks.faults.iter().take(FAULTS_MAX);
     strikes
         .filter_map(|strike| {
-            let what = *words.get(&strike.what)?;
-            let drawn_from = faults.get(strike.part);
-            part(what, strike, marks.opened_ms, drawn_from)
+            let kind = *words.get(&strike.kind)?;
+            let source = faults.get(strike.spec_index);
+            part(kind, strike, marks.opened_ms, source)
         })
         .collect()
 }
 
-/// `drawn_from` is the part of the scenario that struck; what it sets stays set.
+/// Converts one injected fault into a spec, keeping the settings of the original spec `source`.
 fn part(
-    what: What,
-    strike: &Strike,
+    kind: FaultKind,
+    strike: &InjectedFault,
     opened_ms: u64,
-    drawn_from: Option<&FaultPart>,
-) -> Option<FaultPart> {
+    source: Option<&FaultSpec>,
+) -> Option<FaultSpec> {
     let at_ms = strike.from_ms.checked_sub(opened_ms)?;
     let lasts_ms = strike.to_ms.map_or(0, |to_ms| to_ms - strike.from_ms);
-    let what = match what {
-        What::RollingRestart => What::Restart,
-        what => what,
+    let kind = match kind {
+        FaultKind::RollingRestart => FaultKind::Restart,
+        kind => kind,
     };
     let lane = match strike.lanes[..] {
-        [lane] if what.hits_one_lane() && strike.links.is_empty() => Who::Lane(lane),
-        _ => Who::Any,
+        [lane] if kind.targets_one_lane() && strike.links.is_empty() => FaultTarget::Lane(lane),
+        _ => FaultTarget::Any,
     };
-    Some(FaultPart {
+    Some(FaultSpec {
         groups: Vec::new(),
-        what,
-        at: When::After(SpanRange(at_ms, at_ms)),
-        lasts: SpanRange(lasts_ms, lasts_ms),
-        again: None,
+        kind,
+        at: StartTime::After(SpanRange(at_ms, at_ms)),
+        duration: SpanRange(lasts_ms, lasts_ms),
+        repeat_after: None,
         lane,
         links: strike
             .links
@@ -159,12 +158,12 @@ fn part(
             })
             .collect(),
         by_ms: strike.by_ms,
-        ppm: drawn_from.and_then(|part| part.ppm),
-        fails_permille: drawn_from.and_then(|part| part.fails_permille),
-        syncs_permille: drawn_from.and_then(|part| part.syncs_permille),
-        delay_ms: drawn_from.and_then(|part| part.delay_ms),
-        bytes_per_s: drawn_from.and_then(|part| part.bytes_per_s),
-        lost_permille: drawn_from.and_then(|part| part.lost_permille),
+        ppm: source.and_then(|part| part.ppm),
+        io_errors_permille: source.and_then(|part| part.io_errors_permille),
+        sync_errors_permille: source.and_then(|part| part.sync_errors_permille),
+        delay_ms: source.and_then(|part| part.delay_ms),
+        bytes_per_s: source.and_then(|part| part.bytes_per_s),
+        lost_permille: source.and_then(|part| part.lost_permille),
     })
 }
 
@@ -174,19 +173,19 @@ mod tests {
     use crate::scenario;
 
     #[test]
-    fn a_run_that_was_written_down_reads_back_as_it_struck() {
-        let strike = |what: &str, lanes: &[usize], links: &[(usize, usize)]| Strike {
-            what: what.to_owned(),
+    fn injected_faults_round_trip_through_a_scenario_file() {
+        let strike = |kind: &str, lanes: &[usize], links: &[(usize, usize)]| InjectedFault {
+            kind: kind.to_owned(),
             from_ms: 7_250,
             to_ms: Some(9_000),
             lanes: lanes.to_vec(),
             links: links.to_vec(),
-            ..Strike::default()
+            ..InjectedFault::default()
         };
         let marks = TimelineMarks {
             opened_ms: 4_000,
             lanes_at_opening: 3,
-            strikes: vec![
+            faults: vec![
                 strike("crash", &[2], &[]),
                 strike("rolling-restart", &[1], &[]),
                 strike("split", &[], &[(1, 2), (2, 1)]),
@@ -196,16 +195,16 @@ mod tests {
         };
         let scenario = scenario::named("split-in-two").unwrap().remove(0);
         let text = scenario
-            .with_faults(3, written_down(&marks, &[]))
+            .with_faults(3, to_fault_specs(&marks, &[]))
             .to_string();
         let back = scenario::parse("shrunk.toml", &text).unwrap();
         assert_eq!(back.lanes(), (3, 3));
         assert_eq!(back.to_string(), text);
         let expected = [
-            "what = \"crash\"\nat = \"3250ms\"\nlasts = \"1750ms\"\nlane = 2\n",
-            "what = \"restart\"\nat = \"3250ms\"\nlasts = \"1750ms\"\nlane = 1\n",
-            "what = \"split\"\nat = \"3250ms\"\nlasts = \"1750ms\"\nlinks = [\"1>2\", \"2>1\"]\n",
-            "what = \"wan-down\"\nat = \"3250ms\"\nlasts = \"1750ms\"\n",
+            "kind = \"crash\"\nat = \"3250ms\"\nduration = \"1750ms\"\nlane = 2\n",
+            "kind = \"restart\"\nat = \"3250ms\"\nduration = \"1750ms\"\nlane = 1\n",
+            "kind = \"split\"\nat = \"3250ms\"\nduration = \"1750ms\"\nlinks = [\"1>2\", \"2>1\"]\n",
+            "kind = \"wan-down\"\nat = \"3250ms\"\nduration = \"1750ms\"\n",
         ];
         for part in expected {
             assert!(text.contains(part), "{part}\nin\n{text}");

@@ -1,4 +1,4 @@
-//! One simulation: a scenario, a seed, one thread, virtual time.
+//! Runs one simulation: one scenario with one seed, on one thread, in virtual time.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -13,97 +13,99 @@ use serde::Serialize;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::accounts::Overpaid;
+use crate::accounts::Overpayment;
 use crate::baskets;
 use crate::cashier::SimCashier;
 use crate::chain::TwoStores;
-use crate::checks::{Check, Discrepancies, Monitor, check, off_plan, unsettled};
+use crate::checks::{Check, Discrepancies, Monitor, check, unsettled, voter_mismatch};
 use crate::executor::Executor;
-use crate::faults::Driver;
+use crate::faults::FaultDriver;
 use crate::log;
-use crate::random::Dice;
+use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
 use crate::script;
-use crate::store::{Counts, Slot, Store};
-use crate::timeline::{Happening, Timeline, TimelineMarks, Violation};
-use crate::trace::{self, Keep, Trace};
+use crate::store::{LaneSlot, RunCounters, Store};
+use crate::timeline::{Timeline, TimelineEvent, TimelineMarks, Violation};
+use crate::trace::{self, Trace, TraceDetail};
 
-/// How often the running checks look.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// The longest that cashiers may take to finish their open sales, every lane being up, at a pace of
-/// [`FINISH_RATE`] times a normal day's; longer where they are slower.
+/// How often the monitor polls the lanes.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// How long cashiers may take to finish their open sales once all lanes are up, at a rate of [`FINISH_RATE`].
+/// The limit is scaled up for lower rates.
 const FINISH_MAX: Duration = Duration::from_secs(60);
 const FINISH_RATE: f64 = 12.0;
-/// The longest a new store may take to come up.
+/// How long a new store may take to start.
 const CREATE_MAX: Duration = Duration::from_secs(120);
 
-/// What a run adds to its scenario.
+/// Options for a run that are not part of the scenario.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Options {
-    /// The log of the node code goes into the timeline, too.
+    /// Whether to include the lanes' log output in the timeline.
     pub with_log: bool,
-    /// What is kept of the trace.
-    pub keep: Keep,
+    /// How much of the trace to keep.
+    pub trace_detail: TraceDetail,
 }
 
-/// How a simulation went.
+/// The results of one simulation.
 #[derive(Clone, Debug, Serialize)]
 pub struct RunReport {
     pub scenario: String,
     pub seed: u64,
-    /// The file that baskets are shaped by; without one the seed draws them.
+    /// The file that basket shapes came from, or `None` if they were random.
     pub baskets: Option<&'static str>,
-    /// The command that runs this simulation again.
+    /// The command that reproduces this run.
     pub replay: String,
     pub ok: bool,
-    /// Promises that were broken, the first ones.
+    /// The first few violations.
     pub violations: Vec<Violation>,
     pub virtual_ms: u64,
     pub lanes: usize,
     pub sales: u64,
     pub commands: u64,
-    /// The longest that a cashier's command was held, in virtual milliseconds.
-    pub held_ms_max: u64,
-    /// The longest that an entry waited for its commit while most lanes worked, in virtual milliseconds.
+    /// The highest latency of a cashier's command, in virtual milliseconds.
+    pub latency_ms_max: u64,
+    /// The longest that an entry waited to be committed while a majority was healthy, in virtual
+    /// milliseconds.
     pub stalled_ms_max: u64,
-    /// From the end of the faults until nothing waited any more; `None` if that did not come.
+    /// The time from the end of the faults until the store settled, or `None` if it never did.
     pub settled_after_ms: Option<u64>,
     pub kills: u64,
-    /// Commands that a lane did not take because its disk was bad.
-    pub stopped: u64,
-    /// Sales at machines with a copy of a lane's disk that became lanes of their own.
-    pub sales_at_copies: u64,
-    /// From each loss of a leader to the next committed fact, where the scenario asks for it.
+    /// The number of commands rejected because the lane's disk was faulty.
+    pub rejected_commands: u64,
+    /// The number of sales on clones that later joined as new lanes.
+    pub clone_sales: u64,
+    /// The time from each loss of a leader to the next committed fact, if the scenario measures it.
     pub failovers_ms: Vec<u64>,
     pub lost: u64,
-    pub double: u64,
-    /// What was given beyond what there was, in cents, and each thing of which it was.
+    pub duplicated: u64,
+    /// The total paid out beyond the resources' balances, in cents.
     pub overpaid_minor: i64,
-    pub overpaid: Vec<Overpaid>,
-    /// Exceptions that say what did not happen.
+    pub overpaid: Vec<Overpayment>,
+    /// The number of exceptions that report something that did not happen.
     pub false_exceptions: u64,
-    /// The running hash of everything that happened: equal for equal runs.
+    /// A hash of all events in the run. Identical runs have identical hashes.
     pub trace_hash: u64,
     pub trace_events: u64,
-    /// The rare branches that it reached, of [`crate::MARKS`].
+    /// The entries of [`crate::COVERAGE_MARKS`] that the run reached.
     pub reached: BTreeSet<&'static str>,
     #[serde(skip)]
     pub trace: Trace,
     #[serde(skip)]
-    pub timeline: Vec<Happening>,
+    pub timeline: Vec<TimelineEvent>,
     #[serde(skip)]
     pub marks: TimelineMarks,
 }
 
-/// The command that runs a simulation again; `scenario` is a name or a file.
+/// Returns the command that reproduces a run. `scenario` is a name or a file path.
 pub fn replay(scenario: &str, seed: u64) -> String {
-    let baskets = baskets::option();
+    let baskets = baskets::replay_argument();
     format!(
         "cargo run -p simulations -- run --scenario {scenario} --seed {seed}{baskets} --verbose"
     )
 }
 
-/// Runs a scenario. Only a simulator that does not work is an error.
+/// Runs a scenario. Violations are returned in the report, so an error means that the simulator itself
+/// failed.
 pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Result<RunReport> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
@@ -111,19 +113,19 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
         .build()?;
     catch_panics();
     PANICS.with_borrow_mut(Vec::clear);
-    let dice = Dice::new(seed);
-    let executor = Executor::new(&dice);
-    let scenario = scenario.drawn(&dice);
-    planted::take_reached();
+    let rng = SimRng::new(seed);
+    let executor = Executor::new(&rng);
+    let scenario = scenario.for_seed(&rng);
+    failpoints::take_reached();
     let report = executor.clone().run(&runtime, async move {
-        trace::begin(options.keep);
+        trace::begin(options.trace_detail);
         let timeline = Arc::new(Timeline::begin());
-        let _log = options.with_log.then(|| log::into(timeline.clone()));
-        let store = Store::new(&scenario, dice.clone(), executor, timeline.clone())?;
+        let _log = options.with_log.then(|| log::forward_to(timeline.clone()));
+        let store = Store::new(&scenario, rng.clone(), executor, timeline.clone())?;
         let run = Run {
             scenario,
             seed,
-            dice,
+            rng,
             store,
             timeline,
         };
@@ -133,7 +135,7 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
     report.map(|report| RunReport {
         trace_hash: trace.hash,
         trace_events: trace.events,
-        reached: planted::take_reached(),
+        reached: failpoints::take_reached(),
         trace,
         ..report
     })
@@ -143,7 +145,8 @@ thread_local! {
     static PANICS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
 }
 
-/// A panic inside a lane's task ends that task alone, so it would go unnoticed.
+/// Installs a panic hook that records panics. A panic in a lane's task ends only that task and would
+/// otherwise go unnoticed.
 fn catch_panics() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -158,15 +161,15 @@ fn catch_panics() {
 struct Run {
     scenario: Scenario,
     seed: u64,
-    dice: Dice,
+    rng: SimRng,
     store: Arc<Store>,
     timeline: Arc<Timeline>,
 }
 
 impl Run {
     async fn run(&self) -> anyhow::Result<RunReport> {
-        let (stop_looking, looked) = watch::channel(false);
-        let looking = providers::spawn(look(self.store.clone(), looked));
+        let (stop_monitor, monitor_stop) = watch::channel(false);
+        let monitor_task = providers::spawn(run_monitor(self.store.clone(), monitor_stop));
         let created = timeout(CREATE_MAX, self.create()).await;
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
@@ -176,81 +179,84 @@ impl Run {
                 self.sell().await;
                 settled_after_ms = self.settle().await;
                 tally = self.check().await;
-                self.expected();
+                self.check_expectations();
             }
             Ok(Err(error)) => {
-                let what = format!("{error:#}");
-                self.timeline.violation(Check::Starts, "store", what);
+                let message = format!("{error:#}");
+                self.timeline.violation(Check::Starts, "store", message);
             }
             Err(_) => {
-                let what = format!("it did not come up within {CREATE_MAX:?}");
-                self.timeline.violation(Check::Starts, "store", what);
+                let message = format!("the store did not start within {CREATE_MAX:?}");
+                self.timeline.violation(Check::Starts, "store", message);
             }
         }
-        stop_looking.send_replace(true);
-        looking.await?;
+        stop_monitor.send_replace(true);
+        monitor_task.await?;
         let lanes = self.store.slots().len();
-        for slot in self.store.slots().iter().chain(&self.store.copies()) {
+        for slot in self.store.slots().iter().chain(&self.store.clones()) {
             self.store.close(slot).await;
         }
         Ok(self.report(lanes, settled_after_ms, tally))
     }
 
-    /// Creates the store, with as many lanes as the seed draws.
+    /// Creates the store with a random number of lanes.
     async fn create(&self) -> anyhow::Result<()> {
         let first = self.store.create().await?;
         let (low, high) = self.scenario.lanes();
-        let lanes = self.dice.fork("lanes").between(low, high);
+        let lanes = self.rng.fork("lanes").between(low, high);
         for _ in 1..lanes {
-            let process = first.process().context("the first lane does not run")?;
+            let process = first.process().context("the first lane is not running")?;
             let joined = self.store.join(&(first.clone(), process)).await;
-            joined.context("a lane could not join a store in which everything works")?;
+            joined.context("a lane could not join a healthy store")?;
         }
         Ok(())
     }
 
-    /// Cashiers sell and faults happen; afterwards everything works again.
+    /// Runs the selling period, with cashiers and faults. All faults are undone by the end.
     async fn sell(&self) {
         self.timeline.note("store", "opens");
-        self.timeline.opened(self.store.slots().len());
-        let selling_ms = self.scenario.virtual_ms(self.scenario.sells_for);
+        self.timeline.record_opening(self.store.slots().len());
+        let selling_ms = self.scenario.virtual_ms(self.scenario.duration);
         let until = Instant::now() + Duration::from_millis(selling_ms);
         let (close, closing) = watch::channel(false);
         let (joined, mut joining) = mpsc::unbounded_channel();
         let mut cashiers = Vec::new();
-        let seat = |cashiers: &mut Vec<JoinHandle<()>>, slot: Arc<Slot>| {
-            let dice = self.dice.fork(&format!("cashier of {}", slot.name));
-            let cashier = SimCashier::new(self.store.clone(), slot.clone(), dice, closing.clone());
+        let spawn_cashier = |cashiers: &mut Vec<JoinHandle<()>>, slot: Arc<LaneSlot>| {
+            let rng = self.rng.fork(&format!("cashier of {}", slot.name));
+            let cashier = SimCashier::new(self.store.clone(), slot.clone(), rng, closing.clone());
             cashiers.push(providers::spawn(async move {
                 tokio::select! {
                     biased;
-                    () = slot.fenced() => {}
-                    () = slot.has_gone() => {}
+                    () = slot.wait_fenced() => {}
+                    () = slot.wait_gone() => {}
                     () = cashier.work() => {}
                 }
             }));
         };
         for slot in self.store.slots() {
-            seat(&mut cashiers, slot);
+            spawn_cashier(&mut cashiers, slot);
         }
         let mut faults = self.faults(until, joined);
         faults.push(providers::spawn(script::play(
             self.store.clone(),
-            self.dice.fork("script"),
+            self.rng.fork("script"),
         )));
         while let Some(slot) = joining.recv().await {
-            seat(&mut cashiers, slot);
+            spawn_cashier(&mut cashiers, slot);
         }
         join_all(faults).await;
         tokio::time::sleep_until(until).await;
-        self.timeline.calm();
-        self.timeline
-            .note("store", "faults have ended, the cashiers finish");
+        self.timeline.record_faults_ended();
+        self.timeline.note(
+            "store",
+            "faults have ended; cashiers are finishing their sales",
+        );
         close.send_replace(true);
-        let finish_max = FINISH_MAX.mul_f64((FINISH_RATE / self.scenario.work.rate).max(1.0));
+        let finish_max = FINISH_MAX.mul_f64((FINISH_RATE / self.scenario.workload.rate).max(1.0));
         if timeout(finish_max, join_all(cashiers)).await.is_err() {
-            let what = format!("a cashier could not finish a sale within {finish_max:?}");
-            self.timeline.violation(Check::NeverHeldUp, "store", what);
+            let message = format!("a cashier could not finish a sale within {finish_max:?}");
+            self.timeline
+                .violation(Check::NeverBlocked, "store", message);
         }
     }
 
@@ -258,18 +264,18 @@ impl Run {
     fn faults(
         &self,
         until: Instant,
-        joined: mpsc::UnboundedSender<Arc<Slot>>,
+        joined: mpsc::UnboundedSender<Arc<LaneSlot>>,
     ) -> Vec<JoinHandle<()>> {
         let mut faults = Vec::new();
         for (number, part) in self.scenario.faults.iter().enumerate() {
-            let driver = Driver {
+            let driver = FaultDriver {
                 store: self.store.clone(),
                 number,
-                first_ms: self.scenario.first_ms(part.at),
-                lasts_ms: self.scenario.range_ms(part.lasts),
-                again_ms: part.again.map(|again| self.scenario.range_ms(again)),
-                part: part.clone(),
-                dice: self.dice.fork(&format!("fault {number}")),
+                first_ms: self.scenario.start_ms(part.at),
+                duration_ms: self.scenario.range_ms(part.duration),
+                repeat_after_ms: part.repeat_after.map(|again| self.scenario.range_ms(again)),
+                spec: part.clone(),
+                rng: self.rng.fork(&format!("fault {number}")),
                 until,
                 joined: joined.clone(),
             };
@@ -278,19 +284,20 @@ impl Run {
         faults
     }
 
-    /// The same as [`Run::sell`] with the customers of [`TwoStores`]. Faults strike the first store and head office.
+    /// Like [`Run::sell`], but with the customers of [`TwoStores`]. Faults affect the first store and head
+    /// office.
     async fn sell_in_chain(&self) {
-        let selling = Duration::from_millis(self.scenario.virtual_ms(self.scenario.sells_for));
+        let selling = Duration::from_millis(self.scenario.virtual_ms(self.scenario.duration));
         let limit =
             CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
         let run = async {
             let chain = TwoStores::open(self.store.clone()).await?;
-            self.timeline.opened(self.store.slots().len());
+            self.timeline.record_opening(self.store.slots().len());
             let until = Instant::now() + selling;
             let faults = self.faults(until, mpsc::unbounded_channel().0);
-            chain.sell(&self.dice, until).await;
+            chain.sell(&self.rng, until).await;
             join_all(faults).await;
-            self.timeline.calm();
+            self.timeline.record_faults_ended();
             chain.finish().await;
             chain.close().await;
             anyhow::Ok(())
@@ -301,14 +308,14 @@ impl Run {
                 .timeline
                 .violation(Check::Starts, "chain", format!("{error:#}")),
             Err(_) => self.timeline.violation(
-                Check::ComesToRest,
+                Check::Settles,
                 "chain",
-                format!("it had not ended after {limit:?}"),
+                format!("the run did not finish within {limit:?}"),
             ),
         }
     }
 
-    /// Waits until nothing waits any more.
+    /// Waits for the store to settle and returns how long that took, in milliseconds.
     async fn settle(&self) -> Option<u64> {
         let begun = Instant::now();
         let limit = Duration::from_millis(self.scenario.expect.settles_within.0);
@@ -317,24 +324,24 @@ impl Run {
             let waits = match unsettled(&self.store) {
                 Some(reason) => {
                     settled_after_ms = None;
-                    Some((Check::ComesToRest, reason))
+                    Some((Check::Settles, reason))
                 }
                 None => {
                     let elapsed_ms = u64::try_from(begun.elapsed().as_millis()).ok();
                     settled_after_ms = settled_after_ms.or(elapsed_ms);
-                    off_plan(&self.store).map(|reason| (Check::VotersAsPlanned, reason))
+                    voter_mismatch(&self.store).map(|reason| (Check::VotersAsPlanned, reason))
                 }
             };
             let Some((check, reason)) = waits else {
-                self.timeline.note("store", "is at rest");
+                self.timeline.note("store", "has settled");
                 return settled_after_ms;
             };
             if begun.elapsed() > limit {
-                let what = format!("it did not come to rest within {limit:?}: {reason}");
-                self.timeline.violation(check, "store", what);
+                let message = format!("the store did not settle within {limit:?}: {reason}");
+                self.timeline.violation(check, "store", message);
                 return None;
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -342,39 +349,41 @@ impl Run {
         match check(&self.store, &self.store.acknowledged()) {
             Ok(tally) => tally,
             Err(error) => {
-                let what = format!("its books cannot be read: {error:#}");
-                self.timeline.violation(Check::HashOfRows, "store", what);
+                let message = format!("cannot read the final state: {error:#}");
+                self.timeline
+                    .violation(Check::HashMatchesRows, "store", message);
                 Discrepancies::default()
             }
         }
     }
 
-    /// Nothing gives more than it holds, or no more beyond that than the scenario accepts.
-    fn overpaid(&self) {
-        for what in self.store.accounts.wrong_charges() {
-            self.timeline.violation(Check::ChargedOnce, "store", what);
+    /// Checks the card charges, and that overpayments do not exceed what the scenario allows.
+    fn check_overpayments(&self) {
+        for message in self.store.accounts.charge_mismatches() {
+            self.timeline
+                .violation(Check::ChargedOnce, "store", message);
         }
-        let overpaid = self.store.accounts.overpaid();
+        let overpaid = self.store.accounts.overpayments();
         let sum = Cents(overpaid.iter().map(|overpaid| overpaid.minor).sum());
         let accepted = self.scenario.expect.overpaid_max;
         for overpaid in overpaid {
-            let what = format!("gave {overpaid}");
+            let message = format!("{overpaid}");
             match sum > accepted {
-                true => (self.timeline).violation(Check::NeverOverspent, "store", what),
-                false => self.timeline.note("store", what),
+                true => (self.timeline).violation(Check::NeverOverspent, "store", message),
+                false => self.timeline.note("store", message),
             }
         }
     }
 
-    /// What the scenario expects besides the promises.
-    fn expected(&self) {
-        self.overpaid();
-        let left = self.store.accounts.left();
-        for limit in crate::goods::LIMITS
+    /// Checks the scenario's own expectations.
+    fn check_expectations(&self) {
+        self.check_overpayments();
+        let left = self.store.accounts.balances();
+        for limit in crate::fixtures::LIMITS
             .iter()
-            .filter(|limit| limit.in_store && self.scenario.expect.sells_out)
+            .filter(|limit| limit.is_store_wide && self.scenario.expect.sells_out)
         {
-            let offer = crate::accounts::Thing::Offer(limit.promotion, None);
+            let offer = crate::accounts::TrackedResource::Offer(limit.promotion, None);
             if left.get(&offer).is_none_or(|left| *left > 0) {
                 self.timeline.violation(
                     Check::Expected,
@@ -386,17 +395,18 @@ impl Run {
         let sales = self.store.acknowledged().len() as u64;
         let sales_min = self.scenario.expect.sales_min;
         if sales < sales_min {
-            let what = format!("{sales} sales were made, and at least {sales_min} were expected");
-            self.timeline.violation(Check::Expected, "store", what);
+            let message =
+                format!("{sales} sales were made, but at least {sales_min} were expected");
+            self.timeline.violation(Check::Expected, "store", message);
         }
-        let at_copies = self.store.counts().sales_at_copies;
-        let at_copies_min = self.scenario.expect.sales_at_copies_min;
+        let at_copies = self.store.counts().clone_sales;
+        let at_copies_min = self.scenario.expect.clone_sales_min;
         if at_copies < at_copies_min {
-            let what = format!(
-                "{at_copies} sales were made at copies of a disk, and at least {at_copies_min} were \
+            let message = format!(
+                "{at_copies} sales were made on clones, but at least {at_copies_min} were \
                  expected"
             );
-            self.timeline.violation(Check::Expected, "store", what);
+            self.timeline.violation(Check::Expected, "store", message);
         }
     }
 
@@ -411,14 +421,14 @@ impl Run {
                 .violation(Check::NoPanic, "lane", format!("a task panicked: {panic}"));
         }
         let violations = self.timeline.violations();
-        let overpaid = self.store.accounts.overpaid();
-        let Counts {
+        let overpaid = self.store.accounts.overpayments();
+        let RunCounters {
             commands,
-            held_ms_max,
+            latency_ms_max,
             stalled_ms_max,
             kills,
-            stopped,
-            sales_at_copies,
+            rejected_commands,
+            clone_sales,
             sales_in_chain,
             failovers_ms,
             ..
@@ -427,22 +437,22 @@ impl Run {
             scenario: self.scenario.name.clone(),
             seed: self.seed,
             baskets: baskets::file(),
-            replay: replay(self.scenario.called(), self.seed),
+            replay: replay(self.scenario.cli_name(), self.seed),
             ok: violations.is_empty(),
             violations,
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
             sales: self.store.acknowledged().len() as u64 + sales_in_chain,
             commands,
-            held_ms_max,
+            latency_ms_max,
             stalled_ms_max,
             settled_after_ms,
             kills,
-            stopped,
-            sales_at_copies,
+            rejected_commands,
+            clone_sales,
             failovers_ms,
             lost: tally.lost,
-            double: tally.double,
+            duplicated: tally.duplicated,
             overpaid_minor: overpaid.iter().map(|overpaid| overpaid.minor).sum(),
             overpaid,
             false_exceptions: tally.false_exceptions,
@@ -450,29 +460,31 @@ impl Run {
             trace_events: 0,
             reached: BTreeSet::new(),
             trace: Trace::default(),
-            timeline: self.timeline.happenings(),
+            timeline: self.timeline.events(),
             marks: self.timeline.marks(),
         }
     }
 }
 
-async fn look(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
+async fn run_monitor(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
     let mut monitor = Monitor::default();
     let mut leader = None;
     loop {
         tokio::select! {
             biased;
             _ = stop.changed() => return monitor.finish(&store),
-            () = sleep(LOOK_EVERY) => {}
+            () = sleep(POLL_INTERVAL) => {}
         }
-        monitor.look(&store);
+        monitor.poll(&store);
         let leads = store.leader().map(|(slot, process)| {
             let term = process.lane.view().borrow().status.term;
             (slot.name.clone(), term)
         });
         if leads.is_some() && leads != leader {
             if let Some((name, term)) = &leads {
-                store.timeline.note(name, format!("leads term {term}"));
+                store
+                    .timeline
+                    .note(name, format!("is the leader in term {term}"));
             }
             leader = leads;
         }

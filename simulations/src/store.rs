@@ -1,13 +1,12 @@
-//! A simulated store: its lanes' processes, its network and head office, and what its cashiers were
-//! told.
+//! A simulated store: its lane processes, network and head office, and the responses that its cashiers
+//! received.
 //!
-//! A lane's process is the real node code, `lane::Lane`, on simulated providers, its tasks a
-//! process of the [`Executor`]. It can be killed at any moment, at an await or a disk operation that
-//! was counted down to, with the power of its disk or without; it can be frozen; and its disk fails
-//! as [`SimDevice`] says. Whatever is asked of a lane that may spawn tasks is asked inside its
-//! process ([`SimProcess::propose`] and the like).
+//! Each lane runs the real `lane::Lane` on simulated providers, as a process of the [`Executor`]. A process
+//! can be killed immediately or after a number of polls or disk operations, with or without a power cut. It
+//! can also be frozen, and its disk can fail as described in [`SimDevice`]. Any call that may spawn tasks
+//! must run inside the lane's process, for example through [`SimProcess::propose`].
 
-mod again;
+mod recovery;
 mod sales;
 mod slot;
 
@@ -16,7 +15,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use anyhow::anyhow;
-use lane::{CardTerminal, Code, Identity, JoinParts, Lane, LaneParts, join, leave_behind};
+use lane::{
+    CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, join, reset_for_rejoin,
+};
 use ledger::{LaneId, Outcome, Proposal, Seq, StoreId};
 use providers::{Discovery, PeerId, Providers, SharedDisk};
 use sale::Receipt;
@@ -26,90 +27,91 @@ use tokio::time::{Instant, timeout};
 use wire::LaneContact;
 
 use crate::accounts::Accounts;
-use crate::checks::{Admission, Check, Copied, Gone, History};
+use crate::checks::{Admission, Check, CloneStatus, History, LostLane};
 use crate::clock::SimClock;
 use crate::customers::Customers;
 use crate::discovery::Announcements;
 use crate::disk::{SimDevice, SimDisk, Workers};
 use crate::executor::{Executor, ProcessId};
-use crate::given::GivenOut;
-use crate::goods;
+use crate::fixtures;
+use crate::head_office::{SimHeadOffice, SimHqLink};
 use crate::network::{Fabric, SimNet};
-use crate::office::{Office, OfficeLink};
 use crate::peripherals::SimPeripherals;
-use crate::random::{Dice, SimRandom};
+use crate::random::{SimRandom, SimRng};
+use crate::redemptions::RedemptionLog;
 use crate::scenario::Scenario;
 use crate::terminal::{SimTerminal, Terminals};
 use crate::timeline::Timeline;
 
-use slot::Begun;
-pub use slot::{SimProcess, Slot};
+use slot::ProcessHandles;
+pub use slot::{LaneSlot, SimProcess};
 
-/// The longest a lane may take to start, alone or not.
+/// How long a lane may take to start, even when offline.
 const START_MAX: Duration = Duration::from_secs(5);
-/// The longest a lane may take to close in good order.
+/// How long a lane may take to shut down cleanly.
 const CLOSE_MAX: Duration = Duration::from_secs(10);
-/// How long a closed process may take over its last writes.
-const LAST_WRITES: Duration = Duration::from_millis(50);
-/// How long a lane may still be stopped once its disk is good again.
-const STOPPED_MAX: Duration = Duration::from_secs(5);
-/// Between two attempts to start a lane whose disk is bad.
-const START_AGAIN_AFTER: Duration = Duration::from_secs(1);
-/// How long a new lane looks for the store.
-const JOIN_FOR: Duration = Duration::from_secs(30);
+/// How long a closed process is given to finish its last writes.
+const FLUSH_DELAY: Duration = Duration::from_millis(50);
+/// How long a lane may remain stopped after its disk recovers.
+const DISK_RECOVERY_MAX: Duration = Duration::from_secs(5);
+/// The delay between attempts to start a lane on a faulty disk.
+const START_RETRY_DELAY: Duration = Duration::from_secs(1);
+/// How long a new lane searches for the store.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A sale that a cashier was told is done.
+/// A sale that a lane confirmed to its cashier.
 #[derive(Clone, Debug)]
-pub struct Acknowledged {
+pub struct AcknowledgedSale {
     pub lane: LaneId,
-    /// Its entry in that lane's journal.
+    /// The sequence number of the sale in that lane's journal.
     pub seq: Seq,
     pub receipt: Receipt,
 }
 
-/// What the cashiers did, in numbers.
+/// Statistics collected during a run.
 #[derive(Clone, Debug, Default)]
-pub struct Counts {
+pub struct RunCounters {
     pub commands: u64,
-    /// The longest that a command was held, in virtual milliseconds.
-    pub held_ms_max: u64,
-    /// The longest that an entry waited for its commit while most lanes worked, in virtual milliseconds.
+    /// The highest latency of a command, in virtual milliseconds.
+    pub latency_ms_max: u64,
+    /// The longest that an entry waited to be committed while a majority was healthy, in virtual
+    /// milliseconds.
     pub stalled_ms_max: u64,
-    /// Sales of which the first store does not keep the books.
+    /// The number of sales in a two-store run, which are tracked separately from the first store's.
     pub sales_in_chain: u64,
     pub kills: u64,
-    /// Commands that a lane did not take because its disk was bad.
-    pub stopped: u64,
+    /// The number of commands rejected because the lane's disk was faulty.
+    pub rejected_commands: u64,
     pub restarts: u64,
     pub joined: u64,
-    /// Sales at machines with a copy of a lane's disk that became lanes of their own.
-    pub sales_at_copies: u64,
-    /// From each loss of a leader to the next committed fact, where the scenario asks for it.
+    /// The number of sales on clones that later joined as new lanes.
+    pub clone_sales: u64,
+    /// The time from each loss of a leader to the next committed fact, if the scenario measures it.
     pub failovers_ms: Vec<u64>,
 }
 
-/// How a process ends.
+/// The way in which a process crashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Death {
-    /// What it had written is there for the next one.
+pub enum CrashKind {
+    /// The process is killed, and everything it wrote survives.
     Killed,
-    /// Of what it had not synced, any part is lost.
+    /// The power fails, and any part of the unsynced data may be lost.
     PowerCut,
-    /// Of each write that it had not synced, some sectors are lost and others are not.
+    /// The power fails, and every unsynced write loses some of its sectors.
     TornPowerCut,
 }
 
-/// Whether a process has started.
+/// The outcome of an attempt to start a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Started {
-    /// It has, or never will.
+enum StartOutcome {
+    /// The process either started or failed permanently.
     Done,
-    /// Not on this disk as it is now.
-    DiskIsBad,
+    /// The process failed to start because of a disk fault, so the attempt should be retried.
+    DiskFaulty,
 }
 
-/// What a process is begun with.
-struct World {
+/// The simulated environment of one process.
+struct ProcessEnv {
     id: ProcessId,
     run: u32,
     providers: Providers,
@@ -117,168 +119,178 @@ struct World {
     discovery: Arc<dyn Discovery>,
 }
 
-/// The store and everything around it.
+/// A simulated store and its environment.
 pub struct Store {
     pub timeline: Arc<Timeline>,
     pub fabric: Arc<Fabric>,
-    pub office: Arc<Office>,
+    pub office: Arc<SimHeadOffice>,
     pub id: StoreId,
-    /// The number in the name of its first lane.
+    /// The number in the first lane's name.
     first_lane: usize,
-    board: Arc<Announcements>,
+    announcements: Arc<Announcements>,
     executor: Executor,
-    dice: Dice,
+    rng: SimRng,
     pub scenario: Scenario,
-    slots: Mutex<Vec<Arc<Slot>>>,
-    /// Machines that work with a copy of a lane's disk.
-    copies: Mutex<Vec<Arc<Slot>>>,
-    /// Those that became lanes of their own, as they were before.
-    adopted: Mutex<Vec<Copied>>,
-    /// Lanes that were not there when the store was told to go on without them.
+    slots: Mutex<Vec<Arc<LaneSlot>>>,
+    /// Machines that run a clone of a lane's disk.
+    clones: Mutex<Vec<Arc<LaneSlot>>>,
+    /// The last status of each clone that later joined as a new lane.
+    adopted: Mutex<Vec<CloneStatus>>,
+    /// Lanes that were absent when the store was recovered.
     missing: Mutex<BTreeSet<LaneId>>,
-    /// Lanes whose disks are no more.
-    gone: Mutex<Vec<Gone>>,
-    told: Mutex<Told>,
-    /// What customers carry from lane to lane.
+    /// Lanes whose disks were lost.
+    lost_lanes: Mutex<Vec<LostLane>>,
+    observations: Mutex<Observations>,
+    /// The tickets, returns and credit that customers carry between lanes.
     pub customers: Customers,
-    /// What was given of promotions that are given only so often.
-    pub given: GivenOut,
-    /// What customers had a claim to, and what they were given of it.
+    /// The redemptions of limited promotions.
+    pub redemptions: RedemptionLog,
+    /// The balances and payouts of limited resources, as customers observed them.
     pub accounts: Arc<Accounts>,
-    /// By the names of their lanes.
+    /// The card terminals, by lane name.
     terminals: Arc<Terminals>,
     peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
-    /// Held while a lane is down for a take-over: one at a time.
-    pub rescue: tokio::sync::Mutex<()>,
+    /// Held while a lane is down for a takeover, so that only one takeover runs at a time.
+    pub takeover_lock: tokio::sync::Mutex<()>,
 }
 
 #[derive(Default)]
-struct Told {
-    receipts: Vec<Acknowledged>,
-    /// Receipts of copies: nobody but their own disks has to have them.
-    at_copies: Vec<Acknowledged>,
+struct Observations {
+    receipts: Vec<AcknowledgedSale>,
+    /// Sales made on clones. They only have to exist on the clone's own disk.
+    clone_receipts: Vec<AcknowledgedSale>,
     history: History,
-    counts: Counts,
+    counts: RunCounters,
 }
 
 impl Store {
-    /// A store with nothing in it yet.
+    /// Creates a store with no lanes.
     pub fn new(
         scenario: &Scenario,
-        dice: Dice,
+        rng: SimRng,
         executor: Executor,
         timeline: Arc<Timeline>,
     ) -> anyhow::Result<Arc<Store>> {
-        let office_clock = SimClock::new(timeline.begun(), 0, 0, Duration::ZERO);
-        let office = Office::open(office_clock, (&scenario.wan).into(), dice.fork("wan"));
-        let office = office.map_err(|reason| anyhow!("head office did not open: {reason}"))?;
-        Ok(Store::of(office, scenario, dice, (executor, timeline), 1))
+        let office_clock = SimClock::new(timeline.started_at(), 0, 0, Duration::ZERO);
+        let office = SimHeadOffice::open(office_clock, (&scenario.wan).into(), rng.fork("wan"));
+        let office = office.map_err(|reason| anyhow!("head office did not start: {reason}"))?;
+        Ok(Store::with_office(
+            office,
+            scenario,
+            rng,
+            (executor, timeline),
+            1,
+        ))
     }
 
-    /// Another store of the same head office, with nothing in it yet. Its lanes are called `lane-101` and up.
+    /// Creates a second store with the same head office and no lanes. Its lanes are numbered from `lane-101`.
     pub fn second(&self) -> Arc<Store> {
         let world = (self.executor.clone(), self.timeline.clone());
-        Store::of(
+        Store::with_office(
             self.office.clone(),
             &self.scenario,
-            self.dice.fork("second store"),
+            self.rng.fork("second store"),
             world,
             101,
         )
     }
 
-    fn of(
-        office: Arc<Office>,
+    fn with_office(
+        office: Arc<SimHeadOffice>,
         scenario: &Scenario,
-        dice: Dice,
+        rng: SimRng,
         (executor, timeline): (Executor, Arc<Timeline>),
         first_lane: usize,
     ) -> Arc<Store> {
-        let fabric = Fabric::new(dice.fork("network"), scenario.network.delay_ms);
-        let board = Announcements::new(fabric.clone(), dice.fork("discovery"));
+        let fabric = Fabric::new(rng.fork("network"), scenario.network.delay_ms);
+        let announcements = Announcements::new(fabric.clone(), rng.fork("discovery"));
         let mut id = [0; 16];
-        providers::Random::fill(&SimRandom::new(dice.fork("store id")), &mut id);
+        providers::Random::fill(&SimRandom::new(rng.fork("store id")), &mut id);
         Arc::new(Store {
             first_lane,
             timeline,
             fabric,
             office,
             id: StoreId(id),
-            board,
+            announcements,
             executor,
-            dice,
+            rng,
             scenario: scenario.clone(),
             slots: Mutex::default(),
-            copies: Mutex::default(),
+            clones: Mutex::default(),
             adopted: Mutex::default(),
             missing: Mutex::default(),
-            gone: Mutex::default(),
-            told: Mutex::default(),
+            lost_lanes: Mutex::default(),
+            observations: Mutex::default(),
             customers: Customers::default(),
-            given: GivenOut::default(),
-            accounts: Arc::new(Accounts::of(scenario)),
+            redemptions: RedemptionLog::default(),
+            accounts: Arc::new(Accounts::new(scenario)),
             terminals: Arc::default(),
             peripherals: Mutex::default(),
-            rescue: Default::default(),
+            takeover_lock: Default::default(),
         })
     }
 
-    fn slots_lock(&self) -> MutexGuard<'_, Vec<Arc<Slot>>> {
+    fn slots_lock(&self) -> MutexGuard<'_, Vec<Arc<LaneSlot>>> {
         self.slots.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
+    fn observations(&self) -> MutexGuard<'_, Observations> {
+        self.observations
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Every lane that was ever begun, in order, but for those that are gone.
-    pub fn slots(&self) -> Vec<Arc<Slot>> {
+    /// Returns all lanes in creation order, except those that were lost.
+    pub fn slots(&self) -> Vec<Arc<LaneSlot>> {
         self.slots_lock().clone()
     }
 
-    /// The lane of that number, from 1, unless it is gone.
-    pub fn slot(&self, number: usize) -> Option<Arc<Slot>> {
+    /// Returns the lane with this number, starting from 1, unless it was lost.
+    pub fn slot(&self, number: usize) -> Option<Arc<LaneSlot>> {
         let slots = self.slots_lock();
         slots.iter().find(|slot| slot.number() == number).cloned()
     }
 
-    fn gone_lock(&self) -> MutexGuard<'_, Vec<Gone>> {
-        self.gone.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lost_lanes_lock(&self) -> MutexGuard<'_, Vec<LostLane>> {
+        self.lost_lanes
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Lanes whose disks are no more, in the order in which they went.
-    pub fn gone(&self) -> Vec<Gone> {
-        self.gone_lock().clone()
+    /// Returns the lanes whose disks were lost, in order of loss.
+    pub fn lost_lanes(&self) -> Vec<LostLane> {
+        self.lost_lanes_lock().clone()
     }
 
-    /// A lane's disk is lost with all that is on it, and the lane will not come back. Whether it was:
-    /// what cannot be read now could not be checked afterwards.
-    pub fn lose(&self, slot: &Arc<Slot>) -> bool {
-        let Some(gone) = Gone::of(self, slot) else {
+    /// Permanently destroys a lane and its disk. Returns false and does nothing if the lane's journal cannot
+    /// be read, because the loss could not be checked afterward.
+    pub fn destroy_lane(&self, slot: &Arc<LaneSlot>) -> bool {
+        let Some(gone) = LostLane::of(self, slot) else {
             return false;
         };
-        self.kill(slot, Death::Killed);
+        self.kill(slot, CrashKind::Killed);
         slot.device.wipe();
         slot.gone.send_replace(true);
-        self.timeline.note(&slot.name, gone.in_words());
+        self.timeline.note(&slot.name, gone.describe());
         self.slots_lock().retain(|other| !Arc::ptr_eq(other, slot));
-        let mut all = self.gone_lock();
+        let mut all = self.lost_lanes_lock();
         all.iter_mut()
-            .for_each(|earlier| earlier.forget(&slot.name));
+            .for_each(|earlier| earlier.forget_peer(&slot.name));
         all.push(gone);
         true
     }
 
-    /// Lanes with a process, and that process.
-    pub fn running(&self) -> Vec<(Arc<Slot>, SimProcess)> {
+    /// Returns each running lane with its process.
+    pub fn running(&self) -> Vec<(Arc<LaneSlot>, SimProcess)> {
         let slots = self.slots().into_iter();
         slots
             .filter_map(|slot| slot.process().map(|process| (slot, process)))
             .collect()
     }
 
-    /// The lane that leads, as far as it knows itself; of several the one with the highest term.
-    pub fn leader(&self) -> Option<(Arc<Slot>, SimProcess)> {
+    /// Returns the lane that believes it is the leader. If several do, returns the one with the highest term.
+    pub fn leader(&self) -> Option<(Arc<LaneSlot>, SimProcess)> {
         let term = |process: &SimProcess| {
             let view = process.lane.view();
             let status = &view.borrow().status;
@@ -290,84 +302,85 @@ impl Store {
             .max_by_key(|(_, process)| term(process))
     }
 
-    fn copies_lock(&self) -> MutexGuard<'_, Vec<Arc<Slot>>> {
-        self.copies.lock().unwrap_or_else(PoisonError::into_inner)
+    fn clones_lock(&self) -> MutexGuard<'_, Vec<Arc<LaneSlot>>> {
+        self.clones.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Machines that work with a copy of a lane's disk.
-    pub fn copies(&self) -> Vec<Arc<Slot>> {
-        self.copies_lock().clone()
+    /// Returns the machines that run a clone of a lane's disk.
+    pub fn clones(&self) -> Vec<Arc<LaneSlot>> {
+        self.clones_lock().clone()
     }
 
-    /// Machines that worked with a copy of a lane's disk beside it, and what each was told.
-    pub fn copies_met(&self) -> Vec<Copied> {
-        let copies = self.copies();
-        let mut copied: Vec<Copied> = copies.iter().filter_map(|c| Copied::of(c)).collect();
+    /// Returns the status of every clone that has run alongside its original.
+    pub fn clone_statuses(&self) -> Vec<CloneStatus> {
+        let clones = self.clones();
+        let mut copied: Vec<CloneStatus> =
+            clones.iter().filter_map(|c| CloneStatus::of(c)).collect();
         copied.extend(self.adopted_lock().iter().copied());
         copied
     }
 
-    fn adopted_lock(&self) -> MutexGuard<'_, Vec<Copied>> {
+    fn adopted_lock(&self) -> MutexGuard<'_, Vec<CloneStatus>> {
         self.adopted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Lanes that were not there when the store was told to go on without them.
+    /// Returns the lanes that were absent when the store was recovered.
     pub fn missing(&self) -> BTreeSet<LaneId> {
         let missing = self.missing.lock();
         missing.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Another machine begins to work with a copy of a lane's disk, as it is now.
-    pub async fn copy(self: &Arc<Self>, original: &Slot) -> Arc<Slot> {
-        let copy = self.copied(original);
+    /// Clones a lane's disk in its current state and starts a new machine on it.
+    pub async fn start_clone(self: &Arc<Self>, original: &LaneSlot) -> Arc<LaneSlot> {
+        let copy = self.create_clone(original);
         self.start(&copy).await;
         copy
     }
 
-    /// A machine that is to work with a copy of a lane's disk, as it is now, and is not started yet.
-    pub fn copied(&self, original: &Slot) -> Arc<Slot> {
-        let number = self.copies().len() + self.adopted_lock().len() + 1;
+    /// Clones a lane's disk in its current state onto a new machine, without starting it.
+    pub fn create_clone(&self, original: &LaneSlot) -> Arc<LaneSlot> {
+        let number = self.clones().len() + self.adopted_lock().len() + 1;
         let name = format!("copy-{number}-of-{}", original.name);
         let clock = self.new_clock(&name);
-        let copy = Arc::new(Slot {
+        let copy = Arc::new(LaneSlot {
             peer: original.peer.clone(),
-            place: PeerId(format!("place-of-{name}")),
-            device: SimDevice::new(self.dice.fork(&format!("device of {name}"))),
+            location: PeerId(format!("place-of-{name}")),
+            device: SimDevice::new(self.rng.fork(&format!("device of {name}"))),
             name,
             clock: Arc::new(clock),
             process: watch::Sender::new(None),
             gone: watch::Sender::new(false),
-            apart: watch::Sender::new(false),
+            superseded: watch::Sender::new(false),
             state: Mutex::default(),
         });
-        copy.device.become_copy_of(&original.device);
-        self.copies_lock().push(copy.clone());
-        let what = format!("begins with a copy of the disk of {}", original.name);
-        self.timeline.note(&copy.name, what);
+        copy.device.clone_from_device(&original.device);
+        self.clones_lock().push(copy.clone());
+        let message = format!("starts with a clone of {}'s disk", original.name);
+        self.timeline.note(&copy.name, message);
         copy
     }
 
-    /// What managers changed and read so far.
+    /// Returns the history of managers' changes and reads so far.
     pub fn history(&self) -> History {
-        self.told().history.clone()
+        self.observations().history.clone()
     }
 
     pub fn record<T>(&self, record: impl FnOnce(&mut History) -> T) -> T {
-        record(&mut self.told().history)
+        record(&mut self.observations().history)
     }
 
-    pub fn count(&self, count: impl FnOnce(&mut Counts)) {
-        count(&mut self.told().counts);
+    pub fn count(&self, count: impl FnOnce(&mut RunCounters)) {
+        count(&mut self.observations().counts);
     }
 
-    pub fn counts(&self) -> Counts {
-        self.told().counts.clone()
+    pub fn counts(&self) -> RunCounters {
+        self.observations().counts.clone()
     }
 
-    /// Creates the store on its first lane and gives it something to sell.
-    pub async fn create(self: &Arc<Self>) -> anyhow::Result<Arc<Slot>> {
+    /// Creates the store on its first lane and loads the initial reference data.
+    pub async fn create(self: &Arc<Self>) -> anyhow::Result<Arc<LaneSlot>> {
         let slot = self.new_slot();
-        let random = SimRandom::new(self.dice.fork("first lane"));
+        let random = SimRandom::new(self.rng.fork("first lane"));
         let identity = Identity {
             format: 1,
             store: self.id,
@@ -392,38 +405,40 @@ impl Store {
         let command = Proposal::Reference {
             at_ms: 0,
             author: "simulation".to_owned(),
-            records: goods::everything(&self.scenario),
+            records: fixtures::initial_records(&self.scenario),
         };
         match process.propose(command).await? {
             Outcome::Changed { .. } => Ok(slot),
-            other => Err(anyhow!("the goods were not taken: {other:?}")),
+            other => Err(anyhow!(
+                "the initial reference data was rejected: {other:?}"
+            )),
         }
     }
 
-    fn new_slot(&self) -> Arc<Slot> {
+    fn new_slot(&self) -> Arc<LaneSlot> {
         self.new_slot_on(None)
     }
 
-    /// A lane that is to be, on a machine of its own, or on that of a lane that was.
-    fn new_slot_on(&self, machine: Option<&Slot>) -> Arc<Slot> {
-        let gone = self.gone_lock().len();
+    /// Creates the slot for a new lane, either on a new machine or on the machine of a former lane.
+    fn new_slot_on(&self, machine: Option<&LaneSlot>) -> Arc<LaneSlot> {
+        let gone = self.lost_lanes_lock().len();
         let mut slots = self.slots_lock();
         let name = format!("lane-{}", slots.len() + gone + self.first_lane);
         let clock = machine.map(|machine| machine.clock.clone());
         let clock = clock.unwrap_or_else(|| Arc::new(self.new_clock(&name)));
         let device = machine.map(|machine| machine.device.clone());
-        let dice = || self.dice.fork(&format!("device of {name}"));
-        let device = device.unwrap_or_else(|| SimDevice::new(dice()));
+        let rng = || self.rng.fork(&format!("device of {name}"));
+        let device = device.unwrap_or_else(|| SimDevice::new(rng()));
         let peer = PeerId(format!("peer-of-{name}"));
-        let slot = Arc::new(Slot {
-            place: peer.clone(),
+        let slot = Arc::new(LaneSlot {
+            location: peer.clone(),
             peer,
             device,
             name,
             clock,
             process: watch::Sender::new(None),
             gone: watch::Sender::new(false),
-            apart: watch::Sender::new(false),
+            superseded: watch::Sender::new(false),
             state: Mutex::default(),
         });
         slots.push(slot.clone());
@@ -431,26 +446,26 @@ impl Store {
     }
 
     fn new_clock(&self, name: &str) -> SimClock {
-        let mut dice = self.dice.fork(&format!("clock of {name}"));
+        let mut rng = self.rng.fork(&format!("clock of {name}"));
         let offset_max = self.scenario.clocks.offset_ms_max;
         let drift_max = self.scenario.clocks.drift_ppm_max;
-        let mut around_zero = |max: u64| dice.between(0, 2 * max) as i64 - max as i64;
+        let mut around_zero = |max: u64| rng.between(0, 2 * max) as i64 - max as i64;
         let (offset_ms, drift_ppm) = (around_zero(offset_max), around_zero(drift_max));
-        let up_for = Duration::from_secs(dice.between(0, 1_000_000));
-        SimClock::new(self.timeline.begun(), offset_ms, drift_ppm, up_for)
+        let up_for = Duration::from_secs(rng.between(0, 1_000_000));
+        SimClock::new(self.timeline.started_at(), offset_ms, drift_ppm, up_for)
     }
 
-    /// The simulated world for a lane's next process.
-    fn begin(self: &Arc<Self>, slot: &Arc<Slot>) -> World {
+    /// Creates the simulated environment for a lane's next process.
+    fn prepare_process(self: &Arc<Self>, slot: &Arc<LaneSlot>) -> ProcessEnv {
         let run = {
             let mut state = slot.state();
-            state.runs += 1;
-            state.runs
+            state.incarnations += 1;
+            state.incarnations
         };
         let (store, died) = (Arc::downgrade(self), Arc::downgrade(slot));
         let id = self.executor.new_process(move || {
             if let (Some(store), Some(slot)) = (store.upgrade(), Weak::upgrade(&died)) {
-                store.end(&slot, "dies at a disk operation or an await");
+                store.terminate(&slot, "crashes at a disk operation or await point");
             }
         });
         let executor = self.executor.clone();
@@ -460,14 +475,16 @@ impl Store {
             Workers::Process(executor.clone(), id),
             move || executor.kill_from_within(id),
         ));
-        slot.state().begun = Some(Begun {
+        slot.state().handles = Some(ProcessHandles {
             id,
             disk: disk.clone(),
         });
-        let plugged_in = self.fabric.plug_in(slot.place.clone(), slot.peer.clone());
+        let plugged_in = self
+            .fabric
+            .plug_in(slot.location.clone(), slot.peer.clone());
         let network = Arc::new(plugged_in);
-        let random = self.dice.fork(&format!("{} {run}", slot.name));
-        World {
+        let random = self.rng.fork(&format!("{} {run}", slot.name));
+        ProcessEnv {
             id,
             run,
             providers: Providers {
@@ -477,33 +494,32 @@ impl Store {
                 disk,
             },
             network,
-            discovery: Arc::new(self.board.join(slot.place.clone())),
+            discovery: Arc::new(self.announcements.join(slot.location.clone())),
         }
     }
 
-    /// Starts a lane's next process on its disk; again and again while the disk is bad.
-    pub async fn start(self: &Arc<Self>, slot: &Arc<Slot>) {
-        // Two faults that overlap may both want the lane they struck to run again, or one of them may
-        // have ended it for good.
-        while slot.state().begun.is_none() && !*slot.gone.borrow() {
-            let world = self.begin(slot);
+    /// Starts a lane's next process, retrying for as long as its disk is faulty.
+    pub async fn start(self: &Arc<Self>, slot: &Arc<LaneSlot>) {
+        // Overlapping faults may both try to restart the lane, or one of them may have destroyed it.
+        while slot.state().handles.is_none() && !*slot.gone.borrow() {
+            let world = self.prepare_process(slot);
             match self.start_in(slot, world).await {
-                Started::Done => return,
-                Started::DiskIsBad => tokio::time::sleep(START_AGAIN_AFTER).await,
+                StartOutcome::Done => return,
+                StartOutcome::DiskFaulty => tokio::time::sleep(START_RETRY_DELAY).await,
             }
         }
     }
 
-    async fn start_in(&self, slot: &Arc<Slot>, world: World) -> Started {
-        let World {
+    async fn start_in(&self, slot: &Arc<LaneSlot>, world: ProcessEnv) -> StartOutcome {
+        let ProcessEnv {
             id,
             run,
             providers,
             network,
             discovery,
         } = world;
-        let link = OfficeLink::new(self.office.clone(), network.end().clone());
-        let parts = LaneParts {
+        let link = SimHqLink::new(self.office.clone(), network.end().clone());
+        let parts = LaneDeps {
             providers,
             discovery,
             hq: Some(Arc::new(link) as Arc<dyn HqLink>),
@@ -511,7 +527,7 @@ impl Store {
             pin_check: Arc::new(|employee, pin| employee.pin_hash == pin.0),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
-            supports: self.release_of(slot),
+            supports: self.supported_version(slot),
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
             scale: None,
@@ -520,19 +536,19 @@ impl Store {
         };
         let started_at = Instant::now();
         let Some(started) = self.executor.call(id, Lane::start(parts)).await else {
-            return Started::Done;
+            return StartOutcome::Done;
         };
         let took = started_at.elapsed();
-        let excused = slot.was_held_up_since(started_at) || slot.device.was_bad_within(took);
+        let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
         if took > START_MAX && !excused {
-            let what = format!("P2: it took {took:?} to start");
-            self.timeline.violation(Check::Starts, &slot.name, what);
+            let message = format!("P2: it took {took:?} to start");
+            self.timeline.violation(Check::Starts, &slot.name, message);
         }
         match started {
             Ok(lane) => {
                 slot.state().lane = Some(lane.identity().lane);
                 self.timeline
-                    .note(&slot.name, format!("runs, process {run}"));
+                    .note(&slot.name, format!("is running as process {run}"));
                 let executor = self.executor.clone();
                 slot.process.send_replace(Some(SimProcess {
                     lane,
@@ -541,12 +557,12 @@ impl Store {
                     executor,
                 }));
             }
-            Err(error) if slot.device.was_bad_within(took) => {
-                self.end(slot, &format!("does not start on a bad disk: {error}"));
-                return Started::DiskIsBad;
+            Err(error) if slot.device.was_faulty_within(took) => {
+                self.terminate(slot, &format!("cannot start on a faulty disk: {error}"));
+                return StartOutcome::DiskFaulty;
             }
             Err(error) => {
-                self.end(slot, "gives up");
+                self.terminate(slot, "gives up");
                 self.timeline.violation(
                     Check::Starts,
                     &slot.name,
@@ -554,10 +570,10 @@ impl Store {
                 );
             }
         }
-        Started::Done
+        StartOutcome::Done
     }
 
-    fn peripherals_of(&self, slot: &Slot) -> Option<Arc<SimPeripherals>> {
+    fn peripherals_of(&self, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {
         let mut all = self
             .peripherals
             .lock()
@@ -565,7 +581,7 @@ impl Store {
         let new = || {
             Arc::new(SimPeripherals::new(
                 &slot.name,
-                &self.dice,
+                &self.rng,
                 self.timeline.clone(),
             ))
         };
@@ -574,26 +590,26 @@ impl Store {
             .then(|| all.entry(slot.name.clone()).or_insert_with(new).clone())
     }
 
-    /// A receipt that has yet to be printed or signed, where lanes do that.
+    /// Describes a receipt that has yet to be printed or signed, if lanes have peripherals.
     pub fn unfinished_receipt(&self) -> Option<String> {
         let all = self
             .peripherals
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        let told = self.told();
-        let mut receipts = told
+        let observations = self.observations();
+        let mut receipts = observations
             .receipts
             .iter()
             .map(|sale| &sale.receipt)
             .filter(|_| !all.is_empty());
         let unfinished =
             receipts.find(|receipt| !all.values().any(|lane| lane.has_finished(receipt)));
-        unfinished.map(|receipt| format!("receipt {} is not printed and signed", receipt.id))
+        unfinished.map(|receipt| format!("receipt {} has not been printed and signed", receipt.id))
     }
 
-    /// The card terminal at a lane, where the store takes cards.
-    fn terminal_of(&self, slot: &Slot) -> Option<Arc<dyn CardTerminal>> {
-        if !self.scenario.every_tender {
+    /// Returns a lane's card terminal, if the scenario uses cards.
+    fn terminal_of(&self, slot: &LaneSlot) -> Option<Arc<dyn CardTerminal>> {
+        if !self.scenario.all_tenders {
             return None;
         }
         let terminals = self.terminals.lock();
@@ -602,7 +618,7 @@ impl Store {
             let (timeline, accounts) = (self.timeline.clone(), self.accounts.clone());
             Arc::new(SimTerminal::new(
                 &slot.name,
-                &self.dice,
+                &self.rng,
                 timeline,
                 accounts,
                 Arc::downgrade(&self.terminals),
@@ -611,101 +627,106 @@ impl Store {
         Some(terminal.clone())
     }
 
-    /// The version that the release supports with which a lane starts now. Version 0 is made up: what a store
-    /// would keep to whose lanes were installed before the first release.
-    fn release_of(&self, slot: &Slot) -> u16 {
+    /// Returns the cluster version that the lane's next process supports. Version 0 is fictional, and stands
+    /// for lanes installed before the first release.
+    fn supported_version(&self, slot: &LaneSlot) -> u16 {
         let was_started = std::mem::replace(&mut slot.state().was_started, true);
-        match self.scenario.older_release && !was_started {
+        match self.scenario.starts_on_old_release && !was_started {
             true => ledger::CLUSTER_VERSION - 1,
             false => ledger::CLUSTER_VERSION,
         }
     }
 
-    /// Ends a lane's process, running or starting, at once.
-    pub fn kill(&self, slot: &Arc<Slot>, death: Death) {
-        let told = match death {
-            Death::Killed => "is killed",
-            Death::PowerCut => "loses its power",
-            Death::TornPowerCut => "loses its power while it writes",
+    /// Immediately kills a lane's process, whether it is running or still starting.
+    pub fn kill(&self, slot: &Arc<LaneSlot>, death: CrashKind) {
+        let message = match death {
+            CrashKind::Killed => "is killed",
+            CrashKind::PowerCut => "loses power",
+            CrashKind::TornPowerCut => "loses power while writing",
         };
-        if self.end(slot, told) {
+        if self.terminate(slot, message) {
             self.count(|counts| counts.kills += 1);
         }
-        slot.device.after(death);
+        slot.device.apply_crash(death);
     }
 
-    /// Kills a lane's process before its `polls`-th next step, at whatever await that is.
-    pub fn kill_after_polls(&self, slot: &Slot, polls: u64) {
-        if let Some(begun) = &slot.state().begun {
+    /// Kills a lane's process after `polls` more polls, at an arbitrary await point.
+    pub fn kill_after_polls(&self, slot: &LaneSlot, polls: u64) {
+        if let Some(begun) = &slot.state().handles {
             self.executor.kill_after_polls(begun.id, polls);
         }
     }
 
-    /// The process stands still: it does, answers and notices nothing until it thaws.
-    pub fn freeze(&self, slot: &Slot) {
+    /// Pauses a lane's process, so that it does nothing until it is thawed.
+    pub fn freeze(&self, slot: &LaneSlot) {
         let mut state = slot.state();
-        if let Some(begun) = &state.begun {
+        if let Some(begun) = &state.handles {
             self.executor.freeze(begun.id);
             state.frozen_at.get_or_insert_with(Instant::now);
             self.timeline.note(&slot.name, "is frozen");
         }
     }
 
-    /// A frozen process goes on, as if nothing had been.
-    pub fn thaw(&self, slot: &Slot) {
+    /// Resumes a frozen process.
+    pub fn thaw(&self, slot: &LaneSlot) {
         let mut state = slot.state();
         if state.thaw() {
-            self.timeline.note(&slot.name, "goes on");
-            if let Some(begun) = &state.begun {
+            self.timeline.note(&slot.name, "is thawed");
+            if let Some(begun) = &state.handles {
                 self.executor.thaw(begun.id);
             }
         }
     }
 
-    /// Takes the process away from everything; whether there was one.
-    fn end(&self, slot: &Slot, told: &str) -> bool {
+    /// Terminates a process and disconnects it from its disk and the network. Returns whether there was a
+    /// process.
+    fn terminate(&self, slot: &LaneSlot, message: &str) -> bool {
         let begun = {
             let mut state = slot.state();
             state.thaw();
-            state.begun.take()
+            state.handles.take()
         };
         let Some(begun) = begun else {
             return false;
         };
         begun.disk.die();
         self.executor.kill(begun.id);
-        self.wall_off(slot);
-        self.timeline.note(&slot.name, told);
+        self.disconnect(slot);
+        self.timeline.note(&slot.name, message);
         slot.process.send_replace(None);
         true
     }
 
-    /// Closes a lane in good order.
-    pub async fn close(&self, slot: &Arc<Slot>) {
+    /// Shuts a lane down cleanly.
+    pub async fn close(&self, slot: &Arc<LaneSlot>) {
         let Some(process) = slot.process.send_replace(None) else {
             return;
         };
         self.timeline.note(&slot.name, "closes");
         self.count(|counts| counts.restarts += 1);
-        let closing = process.within(async |lane: Lane| lane.close().await);
+        let closing = process.run_in_process(async |lane: Lane| lane.close().await);
         let closed = timeout(CLOSE_MAX, closing).await;
         if closed.is_err() && !slot.is_frozen() {
-            let what = format!("did not close within {CLOSE_MAX:?}");
-            self.timeline.violation(Check::Starts, &slot.name, what);
+            let message = format!("did not close within {CLOSE_MAX:?}");
+            self.timeline.violation(Check::Starts, &slot.name, message);
         }
-        // Whatever it still had to write it writes when its last handle goes.
+        // The process flushes its remaining writes when its last handle is dropped.
         drop(process);
-        tokio::time::sleep(LAST_WRITES).await;
-        self.end(slot, "is closed");
+        tokio::time::sleep(FLUSH_DELAY).await;
+        self.terminate(slot, "is closed");
     }
 
-    fn wall_off(&self, slot: &Slot) {
-        self.fabric.unplug(&slot.place);
-        self.board.leave(&slot.place);
+    fn disconnect(&self, slot: &LaneSlot) {
+        self.fabric.unplug(&slot.location);
+        self.announcements.leave(&slot.location);
     }
 
-    /// A new lane joins, invited by `inviter`. Not getting in is no fault where lanes cannot agree.
-    pub async fn join(self: &Arc<Self>, inviter: &(Arc<Slot>, SimProcess)) -> Option<Arc<Slot>> {
+    /// Adds a new lane, invited by `inviter`. Failing to join is not a violation, since the store may have no
+    /// quorum.
+    pub async fn join(
+        self: &Arc<Self>,
+        inviter: &(Arc<LaneSlot>, SimProcess),
+    ) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
         let code = match process.invite().await {
             Ok(code) => code,
@@ -719,42 +740,42 @@ impl Store {
         self.join_as(slot, inviter, code).await
     }
 
-    /// A machine joins with what there is on its disk, which is no lane's any more.
+    /// Joins a machine to the store as a new lane. Its disk may still hold a former lane's data.
     async fn join_as(
         self: &Arc<Self>,
-        slot: Arc<Slot>,
-        inviter: &(Arc<Slot>, SimProcess),
-        code: Code,
-    ) -> Option<Arc<Slot>> {
+        slot: Arc<LaneSlot>,
+        inviter: &(Arc<LaneSlot>, SimProcess),
+        code: InvitationCode,
+    ) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
         self.timeline
             .note(&slot.name, format!("joins, invited by {}", host.name));
-        let world = self.begin(&slot);
+        let world = self.prepare_process(&slot);
         let contact = LaneContact {
             peer: host.peer.0.clone(),
             addresses: process.lane.providers().network.local_addresses(),
         };
-        let parts = JoinParts {
+        let parts = JoinDeps {
             providers: world.providers.clone(),
             discovery: world.discovery.clone(),
             code,
             lane_name: slot.name.clone(),
-            known: vec![contact],
-            limit: JOIN_FOR,
+            known_lanes: vec![contact],
+            limit: JOIN_TIMEOUT,
         };
         let disk = world.providers.disk.clone();
-        let asked_us = self.timeline.elapsed_us();
+        let requested_us = self.timeline.elapsed_us();
         let joined = async move {
-            leave_behind(&disk).map_err(|error| error.to_string())?;
+            reset_for_rejoin(&disk).map_err(|error| error.to_string())?;
             join(parts).await.map_err(|error| error.to_string())
         };
         match self.executor.call(world.id, joined).await {
             Some(Ok(joined)) => {
                 let identity = joined.identity;
                 self.record(|history| {
-                    history.admitted(Admission {
-                        asked_us,
-                        answered_us: self.timeline.elapsed_us(),
+                    history.record_admission(Admission {
+                        requested_us,
+                        responded_us: self.timeline.elapsed_us(),
                         epoch: identity.epoch,
                         number: identity.number,
                         node: identity.node,
@@ -769,15 +790,15 @@ impl Store {
                 let why = why.unwrap_or_else(|| "it was killed".to_owned());
                 self.timeline
                     .note(&slot.name, format!("did not join: {why}"));
-                self.end(&slot, "gives up");
+                self.terminate(&slot, "gives up");
                 self.slots_lock().retain(|other| !Arc::ptr_eq(other, &slot));
                 None
             }
         }
     }
 
-    /// Announces all lanes again, as happens when a network heals.
+    /// Repeats all discovery announcements, as happens when a network recovers.
     pub fn announce_again(&self) {
-        self.board.repeat();
+        self.announcements.repeat();
     }
 }

@@ -1,4 +1,4 @@
-//! Many seeds of many scenarios, several at once, each in a thread of its own.
+//! Runs many seeds of many scenarios in parallel, one simulation per thread.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -15,40 +15,40 @@ use crate::scenario::Scenario;
 use crate::simulation::{Options, RunReport, replay, simulate};
 use crate::timeline::Violation;
 
-/// A simulation that takes longer than this, by the machine's clock, does not end at all.
-const ENDS_WITHIN: Duration = Duration::from_secs(300);
-/// Failures after which a sweep ends even if it was to go on.
+/// A simulation that takes longer than this in real time is assumed to be stuck.
+const SIMULATION_TIMEOUT: Duration = Duration::from_secs(300);
+/// The number of failures after which a sweep stops, even with `keep_going`.
 const FAILURES_MAX: usize = 100;
 
 /// The rare branches that the product marks with `sometimes!`.
-pub const MARKS: &[&str] = &[
-    "a command stops waiting for a right",
-    "a lane is away with a sale or rights",
+pub const COVERAGE_MARKS: &[&str] = &[
+    "a command stops waiting for a reservation",
+    "a lane is away with a sale or reservations",
     "a lane learns that its sale was taken over",
     "a leader that cannot write hands over",
-    "a right is denied",
+    "a reservation is denied",
     "a share is returned",
     "a share is topped up",
     "a stray charge is reversed",
     "a terminal is not asked for a sale that was taken over",
 ];
 
-/// What is swept.
+/// The scenarios, seeds and limits of a sweep.
 #[derive(Clone)]
 pub struct Sweep {
     pub scenarios: Vec<Scenario>,
-    /// From the first to the last, both included.
+    /// The inclusive range of seeds.
     pub seeds: (u64, u64),
-    /// No simulation begins later than this.
+    /// The time after which no new simulation is started.
     pub within: Option<Duration>,
-    /// Whether it goes on after a failure.
+    /// Whether to continue after a failure.
     pub keep_going: bool,
     pub jobs: usize,
-    /// Whether each seed runs twice, and the traces must be equal.
+    /// Whether to run each seed twice and check that the traces are identical.
     pub twice: bool,
 }
 
-/// A scenario's part of a sweep.
+/// The aggregated results of one scenario in a sweep.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct SweepRow {
     pub scenario: String,
@@ -57,12 +57,12 @@ pub struct SweepRow {
     pub sales: u64,
     pub commands: u64,
     pub kills: u64,
-    pub held_ms_max: u64,
+    pub latency_ms_max: u64,
     pub stalled_ms_max: u64,
     pub settled_ms_max: u64,
     pub lost: u64,
-    pub double: u64,
-    /// What was given beyond what there was, in cents: in all, and the most of one simulation.
+    pub duplicated: u64,
+    /// The total overpayment across all runs, in cents.
     pub overpaid_minor: i64,
     pub overpaid_minor_max: i64,
     pub false_exceptions: u64,
@@ -70,7 +70,7 @@ pub struct SweepRow {
 }
 
 impl SweepRow {
-    /// A row for all scenarios together.
+    /// Creates the row that aggregates all scenarios.
     pub fn all() -> SweepRow {
         SweepRow {
             scenario: "all".to_owned(),
@@ -84,12 +84,12 @@ impl SweepRow {
         self.sales += report.sales;
         self.commands += report.commands;
         self.kills += report.kills;
-        self.held_ms_max = self.held_ms_max.max(report.held_ms_max);
+        self.latency_ms_max = self.latency_ms_max.max(report.latency_ms_max);
         self.stalled_ms_max = self.stalled_ms_max.max(report.stalled_ms_max);
         let settled_ms = report.settled_after_ms.unwrap_or(0);
         self.settled_ms_max = self.settled_ms_max.max(settled_ms);
         self.lost += report.lost;
-        self.double += report.double;
+        self.duplicated += report.duplicated;
         self.overpaid_minor += report.overpaid_minor;
         self.overpaid_minor_max = self.overpaid_minor_max.max(report.overpaid_minor);
         self.false_exceptions += report.false_exceptions;
@@ -97,35 +97,34 @@ impl SweepRow {
     }
 }
 
-/// How a sweep went.
+/// The results of a sweep.
 #[derive(Clone, Debug, Serialize)]
-pub struct Swept {
+pub struct SweepReport {
     pub ok: bool,
     pub seeds: (u64, u64),
     /// The last seed that was run.
     pub last_seed: u64,
-    /// Whether time or a failure ended it before all seeds were run.
-    pub cut_short: bool,
+    /// Whether the time limit or a failure ended the sweep before all seeds were run.
+    pub stopped_early: bool,
     pub real_seconds: f64,
     pub rows: Vec<SweepRow>,
     pub failures: Vec<RunReport>,
-    /// The [`MARKS`] that no simulation reached.
+    /// The [`COVERAGE_MARKS`] that no simulation reached.
     pub unreached: Vec<&'static str>,
 }
 
-/// What a sweep's threads share.
-struct Work {
+/// The state shared by a sweep's threads.
+struct SweepState {
     sweep: Sweep,
-    /// How many simulations were begun; they are numbered seed by seed, and within a seed in the
-    /// order of the scenarios.
-    begun: AtomicU64,
+    /// The number of simulations started. They are ordered by seed, then by scenario.
+    started: AtomicU64,
     stop: AtomicBool,
     began_at: Instant,
-    /// The commands that repeat those that run now.
+    /// The replay commands of the simulations that are currently running.
     running: Mutex<Vec<String>>,
 }
 
-impl Work {
+impl SweepState {
     fn nth(&self, number: u64) -> Option<(&Scenario, u64)> {
         let kinds = self.sweep.scenarios.len() as u64;
         let (first, last) = self.sweep.seeds;
@@ -142,21 +141,21 @@ impl Work {
         if !in_time || self.stop.load(Ordering::Relaxed) {
             return None;
         }
-        self.nth(self.begun.fetch_add(1, Ordering::Relaxed))
+        self.nth(self.started.fetch_add(1, Ordering::Relaxed))
     }
 
     fn running(&self) -> MutexGuard<'_, Vec<String>> {
         self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Errors name the command that shows them again, also where the simulator itself panicked.
+    /// Runs one simulation. Errors, including panics in the simulator itself, contain the replay command.
     fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
-        let replay = replay(scenario.called(), seed);
+        let replay = replay(scenario.cli_name(), seed);
         self.running().push(replay.clone());
         let ended = catch_unwind(AssertUnwindSafe(|| self.report(scenario, seed)));
         self.running().retain(|other| *other != replay);
         let report = ended.unwrap_or_else(|_| Err(anyhow!("the simulator panicked")));
-        report.with_context(|| format!("again: {replay}"))
+        report.with_context(|| format!("replay: {replay}"))
     }
 
     fn report(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
@@ -166,10 +165,10 @@ impl Work {
             if again.trace_hash != report.trace_hash {
                 report.ok = false;
                 report.violations.push(Violation {
-                    check: Check::TraceRepeats,
+                    check: Check::Deterministic,
                     at_ms: report.virtual_ms,
-                    who: "simulator".to_owned(),
-                    what: "run twice, the seed gave two traces".to_owned(),
+                    source: "simulator".to_owned(),
+                    message: "two runs of the same seed produced different traces".to_owned(),
                 });
             }
         }
@@ -177,12 +176,12 @@ impl Work {
     }
 }
 
-/// Runs every seed of every scenario; `each` is told as they end. Ends early after a failure, or
-/// when the time is over; what has begun is brought to its end.
-pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<Swept> {
-    let work = Arc::new(Work {
+/// Runs every seed of every scenario and calls `each` with each report. After a failure or the time limit, it
+/// finishes the running simulations and stops.
+pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<SweepReport> {
+    let work = Arc::new(SweepState {
         sweep: sweep.clone(),
-        begun: AtomicU64::new(0),
+        started: AtomicU64::new(0),
         stop: AtomicBool::new(false),
         began_at: Instant::now(),
         running: Mutex::default(),
@@ -194,9 +193,9 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
             ..SweepRow::default()
         });
     }
-    let (mut failures, mut unreached) = (Vec::new(), MARKS.to_vec());
+    let (mut failures, mut unreached) = (Vec::new(), COVERAGE_MARKS.to_vec());
     let mut last_seed = sweep.seeds.0;
-    // Nobody waits for these threads: one in which time stands still would never end.
+    // These threads are never joined, because a stuck simulation would never finish.
     let (done, reports) = channel();
     for _ in 0..sweep.jobs.max(1) {
         let (done, work) = (done.clone(), work.clone());
@@ -215,7 +214,7 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
         unreached.retain(|mark| !report.reached.contains(mark));
         last_seed = last_seed.max(report.seed);
         let row = rows.iter_mut().find(|row| row.scenario == report.scenario);
-        row.ok_or_else(|| anyhow!("a report of no scenario"))?
+        row.ok_or_else(|| anyhow!("received a report for an unknown scenario"))?
             .add(&report);
         if !report.ok {
             let go_on = sweep.keep_going && failures.len() < FAILURES_MAX;
@@ -224,11 +223,11 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
         }
     }
     let simulations: u64 = rows.iter().map(|row| row.seeds).sum();
-    Ok(Swept {
+    Ok(SweepReport {
         ok: failures.is_empty(),
         seeds: sweep.seeds,
         last_seed,
-        cut_short: work.nth(simulations).is_some(),
+        stopped_early: work.nth(simulations).is_some(),
         real_seconds: work.began_at.elapsed().as_secs_f64(),
         rows,
         failures,
@@ -236,16 +235,17 @@ pub fn sweep(sweep: &Sweep, mut each: impl FnMut(&RunReport)) -> anyhow::Result<
     })
 }
 
-/// The next report; `None` after the last.
+/// Returns the next report, or `None` after the last one.
 fn next_report(
     reports: &Receiver<anyhow::Result<RunReport>>,
-    work: &Work,
+    work: &SweepState,
 ) -> anyhow::Result<Option<RunReport>> {
-    match reports.recv_timeout(ENDS_WITHIN) {
+    match reports.recv_timeout(SIMULATION_TIMEOUT) {
         Ok(report) => report.map(Some),
         Err(RecvTimeoutError::Disconnected) => Ok(None),
         Err(RecvTimeoutError::Timeout) => bail!(
-            "no simulation ended within {ENDS_WITHIN:?}, so time stands still in one of these:\n  {}",
+            "no simulation finished within {SIMULATION_TIMEOUT:?}, so one of these is \
+             stuck:\n  {}",
             work.running().join("\n  ")
         ),
     }
@@ -259,7 +259,7 @@ mod tests {
     #[test]
     fn a_simulator_that_panics_ends_the_sweep_and_names_the_seed() {
         let mut scenarios = scenario::named("calm").unwrap();
-        // No number of lanes is between these.
+        // An invalid lane range makes the simulator panic.
         scenarios[0].set_lanes((5, 2));
         let plan = Sweep {
             scenarios,
@@ -270,7 +270,7 @@ mod tests {
             twice: false,
         };
         let error = sweep(&plan, |_| {}).unwrap_err();
-        let words = format!("{error:#}");
-        assert!(words.contains("--scenario calm --seed 7"), "{words}");
+        let message = format!("{error:#}");
+        assert!(message.contains("--scenario calm --seed 7"), "{message}");
     }
 }

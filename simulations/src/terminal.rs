@@ -1,115 +1,120 @@
-//! The card terminal at a lane. It outlives the lane's processes: each question has a number, it does what
-//! a question asks once, and says the same of it whenever it is asked again.
+//! A lane's simulated card terminal, which persists across lane restarts. Requests are idempotent: each has a
+//! number, is executed once, and gets the same response when repeated.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use devices::nexo::TerminalStyle;
+use devices::nexo::TerminalPreferences;
 use futures::future::{BoxFuture, ready};
-use lane::{CardTerminal, TerminalReach};
-use sale::{CardAnswer, CardApproval, CardAsk, CardStored, CardTransaction, CardWork};
+use lane::{CardTerminal, DeliveryState};
+use sale::{
+    CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction, OfflineCardPayment,
+};
 use tokio::time::sleep;
 
 use crate::accounts::Accounts;
-use crate::random::Dice;
+use crate::random::SimRng;
 use crate::timeline::Timeline;
 
-/// Cards that are not good for the amount.
+/// The fraction of payments that are declined.
 const DECLINED_PERMILLE: u64 = 60;
-/// Answers that are lost between the terminal and the lane.
+/// The fraction of responses that are lost between the terminal and the lane.
 const LOST_PERMILLE: u64 = 60;
-/// How long a customer looks for the card, in milliseconds.
-const TAKES_MS: (u64, u64) = (100, 3_000);
+/// How long a customer takes to present a card, in milliseconds.
+const RESPONSE_MS: (u64, u64) = (100, 3_000);
 
-/// The terminals of a store, by the names of their lanes.
+/// A store's terminals, by lane name.
 pub type Terminals = Mutex<BTreeMap<String, Arc<SimTerminal>>>;
 
 pub struct SimTerminal {
     all: Weak<Terminals>,
     name: String,
-    dice: Dice,
+    rng: SimRng,
     timeline: Arc<Timeline>,
     accounts: Arc<Accounts>,
-    /// By the number of the question.
-    answers: Mutex<BTreeMap<u64, CardAnswer>>,
+    /// Responses by request number.
+    responses: Mutex<BTreeMap<u64, CardResponse>>,
 }
 
 impl SimTerminal {
     pub fn new(
         lane_name: &str,
-        dice: &Dice,
+        rng: &SimRng,
         timeline: Arc<Timeline>,
         accounts: Arc<Accounts>,
         all: Weak<Terminals>,
     ) -> SimTerminal {
         let name = format!("terminal-of-{lane_name}");
         SimTerminal {
-            dice: dice.fork(&name),
+            rng: rng.fork(&name),
             name,
             timeline,
             accounts,
-            answers: Mutex::default(),
+            responses: Mutex::default(),
             all,
         }
     }
 
-    fn answer(&self, ask: &CardAsk, heard: TerminalReach) -> BoxFuture<'static, CardAnswer> {
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(answer) = answers.get(&ask.number) {
+    fn respond(&self, ask: &CardRequest, reach: DeliveryState) -> BoxFuture<'static, CardResponse> {
+        let mut responses = self
+            .responses
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if let Some(answer) = responses.get(&ask.number) {
             return Box::pin(ready(answer.clone()));
         }
-        let mut dice = self.dice.fork(&ask.number.to_string());
-        let answer = match heard {
-            TerminalReach::Never => self.carry_out(ask, &mut dice),
-            TerminalReach::Perhaps => CardAnswer::Declined {
-                reason: "the terminal was not asked".to_owned(),
+        let mut rng = self.rng.fork(&ask.number.to_string());
+        let answer = match reach {
+            DeliveryState::NotSent => self.execute(ask, &mut rng),
+            DeliveryState::MaybeSent => CardResponse::Declined {
+                reason: "the terminal never received the request".to_owned(),
             },
         };
-        answers.insert(ask.number, answer.clone());
-        let takes = Duration::from_millis(dice.between(TAKES_MS.0, TAKES_MS.1));
-        let is_lost = dice.chance(LOST_PERMILLE);
+        responses.insert(ask.number, answer.clone());
+        let takes = Duration::from_millis(rng.between(RESPONSE_MS.0, RESPONSE_MS.1));
+        let is_lost = rng.chance(LOST_PERMILLE);
         Box::pin(async move {
             sleep(takes).await;
             match is_lost {
-                true => CardAnswer::Doubtful {
-                    reason: "the line to the terminal broke".to_owned(),
+                true => CardResponse::Unknown {
+                    reason: "the connection to the terminal was lost".to_owned(),
                 },
                 false => answer,
             }
         })
     }
 
-    /// Does what is asked for the first time.
-    fn carry_out(&self, ask: &CardAsk, dice: &mut Dice) -> CardAnswer {
+    /// Executes a request that has not been seen before.
+    fn execute(&self, ask: &CardRequest, rng: &mut SimRng) -> CardResponse {
         let transaction = CardTransaction {
             id: format!("{}/{}", self.name, ask.number),
             time: self.timeline.elapsed_ms().to_string(),
         };
-        match &ask.work {
-            CardWork::Pay { .. } if dice.chance(DECLINED_PERMILLE) => {
-                return CardAnswer::Declined {
-                    reason: "not enough money".to_owned(),
+        match &ask.operation {
+            CardOperation::Pay { .. } if rng.chance(DECLINED_PERMILLE) => {
+                return CardResponse::Declined {
+                    reason: "insufficient funds".to_owned(),
                 };
             }
-            CardWork::Pay { amount, .. } | CardWork::Refund { amount, .. } => {
+            CardOperation::Pay { amount, .. } | CardOperation::Refund { amount, .. } => {
                 let at_ms = self.timeline.elapsed_ms();
-                (self.accounts).charged(&transaction.id, amount.minor(), &self.name, at_ms);
+                (self.accounts).record_charge(&transaction.id, amount.minor(), &self.name, at_ms);
             }
-            CardWork::Reverse { original, .. }
+            CardOperation::Reverse { original, .. }
                 if !original
                     .id
                     .starts_with(ask.route.as_ref().unwrap_or(&self.name)) =>
             {
-                return CardAnswer::Declined {
+                return CardResponse::Declined {
                     reason: "another terminal made this charge".to_owned(),
                 };
             }
-            CardWork::Reverse { original, .. } => self.accounts.charge_taken_back(&original.id),
+            CardOperation::Reverse { original, .. } => self.accounts.record_reversal(&original.id),
         }
-        CardAnswer::Approved {
+        CardResponse::Approved {
             approval: Box::new(CardApproval {
-                amount: ask.work.amount(),
+                amount: ask.operation.amount(),
                 tip: None,
                 transaction,
                 brand: Some("visa".to_owned()),
@@ -135,40 +140,40 @@ impl CardTerminal for SimTerminal {
         self.name.clone()
     }
 
-    fn ask(
+    fn send_request(
         &self,
-        ask: &CardAsk,
-        heard: TerminalReach,
-        _style: TerminalStyle,
-    ) -> BoxFuture<'static, CardAnswer> {
+        ask: &CardRequest,
+        reach: DeliveryState,
+        _style: TerminalPreferences,
+    ) -> BoxFuture<'static, CardResponse> {
         if let Some((first, all)) = ask.inherited.as_ref().zip(self.all.upgrade()) {
             let all = all.lock().unwrap_or_else(PoisonError::into_inner);
             let there = all
                 .values()
                 .find(|other| Some(&other.name) == ask.route.as_ref())
-                .expect("a route leads to a terminal");
-            return there.answer(
-                &CardAsk {
+                .expect("the route names a known terminal");
+            return there.respond(
+                &CardRequest {
                     number: first.number,
                     ..ask.clone()
                 },
-                heard,
+                reach,
             );
         }
-        self.answer(ask, heard)
+        self.respond(ask, reach)
     }
 
     fn show(&self, _rows: Vec<String>) -> BoxFuture<'static, bool> {
         Box::pin(ready(false))
     }
 
-    /// It reaches the acquirer always, so that no card is left to be charged later.
-    fn charge(&self, _stored: &CardStored) -> BoxFuture<'static, CardAnswer> {
-        Box::pin(ready(CardAnswer::Declined {
-            reason: "the terminal has read no such card".to_owned(),
+    /// Always declines. The simulated terminal is never offline, so it has no stored payments to charge.
+    fn charge(&self, _stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
+        Box::pin(ready(CardResponse::Declined {
+            reason: "the terminal has no such stored payment".to_owned(),
         }))
     }
 
-    /// The customers here are quick enough.
-    fn give_up(&self, _number: u64) {}
+    /// Does nothing, because simulated customers never take long enough to need canceling.
+    fn abort(&self, _number: u64) {}
 }

@@ -1,5 +1,5 @@
-//! What happened in a simulation, in order, for whoever has to understand a failure: words for
-//! reading, and marks (faults, leaders, sales, samples of every lane) for drawing.
+//! Records what happened in a simulation, in order, to help diagnose failures. It holds text events for
+//! reading, and structured data (faults, leaders, sales and lane samples) for the timeline page.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,35 +8,41 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::accounts::things_touched;
+use crate::accounts::resources_touched;
 use crate::checks::Check;
 use crate::customers::{JournalEnds, JournalPosition};
 use crate::log;
 use crate::trace::{self, TraceKind};
 
-/// Happenings kept; the later ones of a run that has more are only counted.
-const HAPPENINGS_MAX: usize = 50_000;
-/// Violations kept; the first ones matter.
+/// The maximum number of events kept. Later events are only counted.
+const EVENTS_MAX: usize = 50_000;
+/// The maximum number of violations kept. The first ones matter most.
 const VIOLATIONS_MAX: usize = 20;
-/// Samples kept of each lane.
+/// The maximum number of samples kept per lane.
 const SAMPLES_MAX: usize = 20_000;
 
-/// One thing that happened.
+/// One line of the timeline.
 #[derive(Clone, Debug, Serialize)]
-pub struct Happening {
+pub struct TimelineEvent {
     /// Virtual milliseconds since the simulation began.
     pub at_ms: u64,
-    pub who: String,
-    pub what: String,
+    pub source: String,
+    pub message: String,
 }
 
-impl fmt::Display for Happening {
+impl fmt::Display for TimelineEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}  {:<8}  {}", Seconds(self.at_ms), self.who, self.what)
+        write!(
+            f,
+            "{}  {:<8}  {}",
+            Seconds(self.at_ms),
+            self.source,
+            self.message
+        )
     }
 }
 
-/// Milliseconds, shown as seconds.
+/// Milliseconds that are displayed as seconds.
 struct Seconds(u64);
 
 impl fmt::Display for Seconds {
@@ -45,13 +51,13 @@ impl fmt::Display for Seconds {
     }
 }
 
-/// A promise that was broken, and the check that saw it.
+/// A violated guarantee and the check that detected it.
 #[derive(Clone, Debug, Serialize)]
 pub struct Violation {
     pub check: Check,
     pub at_ms: u64,
-    pub who: String,
-    pub what: String,
+    pub source: String,
+    pub message: String,
 }
 
 impl fmt::Display for Violation {
@@ -61,43 +67,44 @@ impl fmt::Display for Violation {
             f,
             "{} ({}), {}, at {}: {}",
             self.check,
-            self.check.promise(),
-            self.who,
+            self.check.guarantee(),
+            self.source,
             at.trim(),
-            self.what
+            self.message
         )
     }
 }
 
-/// A fault as it struck: which lanes, which links (by lane number, from and to), from when to when.
+/// One occurrence of a fault: the lanes and links it affected, and its start and end times. Links are (from,
+/// to) pairs of lane numbers.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Strike {
-    pub what: String,
-    /// Which of the scenario's faults it was.
-    pub part: usize,
+pub struct InjectedFault {
+    pub kind: String,
+    /// The index of the fault's spec in the scenario.
+    pub spec_index: usize,
     pub from_ms: u64,
-    /// `None` while it lasts, and for what has no length.
+    /// `None` while the fault is active, and for instantaneous faults.
     pub to_ms: Option<u64>,
     pub lanes: Vec<usize>,
     pub links: Vec<(usize, usize)>,
-    /// By how much a clock was set.
+    /// The size of the clock jump, if any.
     pub by_ms: Option<i64>,
 }
 
-/// How a lane stood at a moment.
+/// A lane's status at one moment.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Sample {
-    /// `down`, or the mode that its cashier is shown.
+    /// The mode shown to the cashier, or `down`.
     pub mode: &'static str,
-    pub leads: bool,
+    pub is_leader: bool,
     pub term: u64,
     pub applied: u64,
-    pub unshared_sales: u64,
-    pub unshared_entries: u64,
+    pub unreplicated_sales: u64,
+    pub unreplicated_entries: u64,
     pub hq_lag: u64,
 }
 
-/// A receipt as it was printed.
+/// A completed sale on the timeline.
 #[derive(Clone, Debug, Serialize)]
 pub struct SaleMark {
     pub at_ms: u64,
@@ -105,50 +112,50 @@ pub struct SaleMark {
     pub receipt: String,
     pub lines: usize,
     pub total: String,
-    /// The scarce things that it makes or spends, in words.
-    pub things: Vec<String>,
-    /// When each lane was first seen to hold it.
+    /// Descriptions of the limited resources that the sale creates or spends.
+    pub resources: Vec<String>,
+    /// When each lane was first seen to have the sale.
     pub known_ms: BTreeMap<String, u64>,
     #[serde(skip)]
     place: JournalPosition,
 }
 
-/// Everything a picture is drawn from.
+/// The data that the timeline page is drawn from.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct TimelineMarks {
-    /// When the store opened for its cashiers.
+    /// When the cashiers started selling.
     pub opened_ms: u64,
-    /// Lanes at that moment.
+    /// The number of lanes when the store opened.
     pub lanes_at_opening: u64,
     /// When the last fault ended.
-    pub calm_ms: Option<u64>,
-    pub strikes: Vec<Strike>,
+    pub faults_ended_ms: Option<u64>,
+    pub faults: Vec<InjectedFault>,
     pub sales: Vec<SaleMark>,
-    /// By lane: when it came to stand like that.
+    /// Each lane's status changes, with their times.
     pub samples: BTreeMap<String, Vec<(u64, Sample)>>,
 }
 
-/// The happenings of one simulation.
+/// The event log of one simulation.
 pub struct Timeline {
-    begun: Instant,
+    started_at: Instant,
     inner: Mutex<Inner>,
 }
 
 #[derive(Default)]
 struct Inner {
-    happenings: Vec<Happening>,
-    left_out: usize,
-    /// By lane: how many sales were looked at, and those of them that it does not hold.
+    events: Vec<TimelineEvent>,
+    dropped: usize,
+    /// For each lane, the number of sales checked so far and the indexes of those it does not have yet.
     awaited: BTreeMap<String, (usize, Vec<usize>)>,
     violations: Vec<Violation>,
     marks: TimelineMarks,
 }
 
 impl Timeline {
-    /// Begins now, in virtual time.
+    /// Starts a timeline at the current virtual time.
     pub fn begin() -> Timeline {
         Timeline {
-            begun: Instant::now(),
+            started_at: Instant::now(),
             inner: Mutex::default(),
         }
     }
@@ -157,50 +164,50 @@ impl Timeline {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn begun(&self) -> Instant {
-        self.begun
+    pub fn started_at(&self) -> Instant {
+        self.started_at
     }
 
     pub fn elapsed_ms(&self) -> u64 {
-        u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX)
+        u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Virtual microseconds since it began.
+    /// Returns the virtual microseconds since the timeline started.
     pub fn elapsed_us(&self) -> u64 {
-        u64::try_from(self.begun.elapsed().as_micros()).unwrap_or(u64::MAX)
+        u64::try_from(self.started_at.elapsed().as_micros()).unwrap_or(u64::MAX)
     }
 
-    pub fn note(&self, who: &str, what: impl Into<String>) {
+    pub fn note(&self, source: &str, message: impl Into<String>) {
         let at_ms = self.elapsed_ms();
-        let what = what.into();
-        // The log is there on demand, and must not make another trace of the same run.
-        if who != log::WHO {
-            trace::record_text(TraceKind::Note, &format!("{who} {what}"));
+        let message = message.into();
+        // Logging is optional, so it must not affect the trace.
+        if source != log::SOURCE {
+            trace::record_text(TraceKind::Note, &format!("{source} {message}"));
         }
         let mut inner = self.lock();
-        if inner.happenings.len() >= HAPPENINGS_MAX {
-            inner.left_out += 1;
+        if inner.events.len() >= EVENTS_MAX {
+            inner.dropped += 1;
             return;
         }
-        inner.happenings.push(Happening {
+        inner.events.push(TimelineEvent {
             at_ms,
-            who: who.to_owned(),
-            what,
+            source: source.to_owned(),
+            message,
         });
     }
 
-    /// Notes that a promise was broken, as `check` saw it.
-    pub fn violation(&self, check: Check, who: &str, what: impl Into<String>) {
-        let what = what.into();
-        self.note(who, format!("VIOLATION of {check}: {what}"));
+    /// Records a violation detected by `check`.
+    pub fn violation(&self, check: Check, source: &str, message: impl Into<String>) {
+        let message = message.into();
+        self.note(source, format!("VIOLATION of {check}: {message}"));
         let at_ms = self.elapsed_ms();
         let mut inner = self.lock();
         if inner.violations.len() < VIOLATIONS_MAX {
             inner.violations.push(Violation {
                 check,
                 at_ms,
-                who: who.to_owned(),
-                what,
+                source: source.to_owned(),
+                message,
             });
         }
     }
@@ -209,52 +216,53 @@ impl Timeline {
         self.lock().violations.clone()
     }
 
-    /// The cashiers of so many lanes begin.
-    pub fn opened(&self, lanes: usize) {
+    /// Records that the store opened with the given number of lanes.
+    pub fn record_opening(&self, lanes: usize) {
         let now_ms = self.elapsed_ms();
         let marks = &mut self.lock().marks;
         marks.opened_ms = now_ms;
         marks.lanes_at_opening = lanes as u64;
     }
 
-    /// The last fault has ended.
-    pub fn calm(&self) {
-        self.lock().marks.calm_ms = Some(self.elapsed_ms());
+    /// Records that the last fault has ended.
+    pub fn record_faults_ended(&self) {
+        self.lock().marks.faults_ended_ms = Some(self.elapsed_ms());
     }
 
-    /// A fault strikes; what to end it with.
-    pub fn strike(&self, strike: Strike) -> usize {
+    /// Records the start of a fault and returns the index to pass to [`Timeline::end_fault`].
+    pub fn begin_fault(&self, fault: InjectedFault) -> usize {
         let from_ms = self.elapsed_ms();
-        let strikes = &mut self.lock().marks.strikes;
-        strikes.push(Strike { from_ms, ..strike });
-        strikes.len() - 1
+        let faults = &mut self.lock().marks.faults;
+        faults.push(InjectedFault { from_ms, ..fault });
+        faults.len() - 1
     }
 
-    /// Whether a fault is going on, or ended within this time. A change of prices is none.
-    pub fn was_struck_within(&self, ms: u64) -> bool {
-        let strikes = self.strikes_within(std::time::Duration::from_millis(ms));
-        strikes.iter().any(|strike| strike.what != "new-prices")
+    /// Returns whether a fault is active or ended within the last `ms` milliseconds. Price changes do not
+    /// count as faults.
+    pub fn had_fault_within(&self, ms: u64) -> bool {
+        let faults = self.faults_within(std::time::Duration::from_millis(ms));
+        faults.iter().any(|fault| fault.kind != "new-prices")
     }
 
-    /// The faults that last, or did until less than so long ago.
-    pub fn strikes_within(&self, last: std::time::Duration) -> Vec<Strike> {
+    /// Returns the faults that are active or ended within the last `last`.
+    pub fn faults_within(&self, last: std::time::Duration) -> Vec<InjectedFault> {
         let since = self.elapsed_ms().saturating_sub(last.as_millis() as u64);
-        let strikes = &self.lock().marks.strikes;
-        strikes
+        let faults = &self.lock().marks.faults;
+        faults
             .iter()
-            .filter(|strike| strike.to_ms.is_none_or(|to| to >= since))
+            .filter(|fault| fault.to_ms.is_none_or(|to| to >= since))
             .cloned()
             .collect()
     }
 
-    /// Whether cashiers sell and faults happen.
+    /// Returns whether the selling period is in progress.
     pub fn is_open(&self) -> bool {
         let marks = &self.lock().marks;
-        marks.lanes_at_opening > 0 && marks.calm_ms.is_none()
+        marks.lanes_at_opening > 0 && marks.faults_ended_ms.is_none()
     }
 
-    /// Notes which receipts a lane holds by now.
-    pub fn holds(&self, lane: &str, held: &JournalEnds) {
+    /// Records which sales a lane has replicated so far.
+    pub fn record_replicas(&self, lane: &str, held: &JournalEnds) {
         let at_ms = self.elapsed_ms();
         let inner = &mut *self.lock();
         let (listed, awaited) = inner.awaited.entry(lane.to_owned()).or_default();
@@ -269,14 +277,14 @@ impl Timeline {
         });
     }
 
-    pub fn strike_over(&self, number: usize) {
+    pub fn end_fault(&self, number: usize) {
         let now_ms = self.elapsed_ms();
-        if let Some(strike) = self.lock().marks.strikes.get_mut(number) {
-            strike.to_ms = Some(now_ms);
+        if let Some(fault) = self.lock().marks.faults.get_mut(number) {
+            fault.to_ms = Some(now_ms);
         }
     }
 
-    pub fn sale(&self, lane: &str, receipt: &sale::Receipt, place: JournalPosition) {
+    pub fn record_sale(&self, lane: &str, receipt: &sale::Receipt, place: JournalPosition) {
         let at_ms = self.elapsed_ms();
         let mark = SaleMark {
             at_ms,
@@ -284,14 +292,14 @@ impl Timeline {
             receipt: receipt.id.clone(),
             lines: receipt.lines.len(),
             total: receipt.totals.total.to_string(),
-            things: things_touched(receipt),
+            resources: resources_touched(receipt),
             known_ms: BTreeMap::new(),
             place,
         };
         self.lock().marks.sales.push(mark);
     }
 
-    /// Keeps how a lane stands, where that has changed.
+    /// Records a lane's status if it has changed.
     pub fn sample(&self, lane: &str, sample: Sample) {
         let at_ms = self.elapsed_ms();
         let samples = &mut self.lock().marks.samples;
@@ -305,17 +313,17 @@ impl Timeline {
         self.lock().marks.clone()
     }
 
-    /// Everything that was noted.
-    pub fn happenings(&self) -> Vec<Happening> {
+    /// Returns all recorded events.
+    pub fn events(&self) -> Vec<TimelineEvent> {
         let inner = self.lock();
-        let mut happenings = inner.happenings.clone();
-        if inner.left_out > 0 {
-            happenings.push(Happening {
+        let mut events = inner.events.clone();
+        if inner.dropped > 0 {
+            events.push(TimelineEvent {
                 at_ms: self.elapsed_ms(),
-                who: "timeline".to_owned(),
-                what: format!("{} more were not kept", inner.left_out),
+                source: "timeline".to_owned(),
+                message: format!("{} more events were dropped", inner.dropped),
             });
         }
-        happenings
+        events
     }
 }

@@ -1,17 +1,17 @@
-//! The trace of a simulation: everything that happens, in order, as a running hash and, where it was
-//! asked for, as text.
+//! The trace of a simulation: a running hash of every event in order, and optionally their text.
 //!
-//! Invariant: one seed and one commit give one trace, byte for byte; what is recorded may depend on
-//! nothing outside the simulation (no address, no time of the machine, no order of a hash map).
+//! Invariant: a given seed and commit always produce the same trace, byte for byte. Recorded data must not
+//! depend on anything outside the simulation, such as memory addresses, real time or hash map order.
 //!
-//! A simulation has one thread, so the trace hangs on the thread; without one nothing is recorded.
+//! A simulation runs on one thread, so the trace is thread-local. Nothing is recorded unless a trace has been
+//! started.
 
 use std::cell::RefCell;
 use std::fmt::Write as _;
 
 use tokio::time::Instant;
 
-/// What happened.
+/// The kind of a trace event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TraceKind {
     Spawn,
@@ -21,12 +21,13 @@ pub enum TraceKind {
     Note,
 }
 
-/// How much is kept besides the hash.
+/// How much of a trace is kept.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Keep {
+pub enum TraceDetail {
     #[default]
     HashOnly,
-    /// Every event as a line of text: some hundred bytes each, and millions of them in an hour.
+    /// Also keeps every event as a line of text. Lines are around a hundred bytes, and a virtual hour
+    /// produces millions.
     Text,
 }
 
@@ -35,15 +36,15 @@ pub enum Keep {
 pub struct Trace {
     pub hash: u64,
     pub events: u64,
-    /// Empty unless it was kept.
+    /// Empty unless [`TraceDetail::Text`] was requested.
     pub text: String,
 }
 
 struct Recorder {
     begun: Instant,
-    /// Virtual microseconds since then; time passes between polls of all that is ready only.
+    /// Virtual microseconds since the trace began. Time advances only when no task is ready.
     at_us: u64,
-    keep: Keep,
+    detail: TraceDetail,
     trace: Trace,
 }
 
@@ -51,18 +52,18 @@ thread_local! {
     static RECORDER: RefCell<Option<Recorder>> = const { RefCell::new(None) };
 }
 
-/// Begins a trace on this thread, now in virtual time.
-pub fn begin(keep: Keep) {
+/// Starts a trace on this thread at the current virtual time.
+pub fn begin(detail: TraceDetail) {
     RECORDER.set(Some(Recorder {
         begun: Instant::now(),
         at_us: 0,
-        keep,
+        detail,
         trace: Trace::default(),
     }));
 }
 
-/// Looks at the virtual clock for the events to come.
-pub fn time_has_passed() {
+/// Reads the virtual clock to timestamp the events that follow.
+pub fn update_time() {
     RECORDER.with_borrow_mut(|recorder| {
         if let Some(recorder) = recorder {
             let elapsed = recorder.begun.elapsed().as_micros();
@@ -78,7 +79,7 @@ pub fn end() -> Trace {
         .map_or_else(Trace::default, |recorder| recorder.trace)
 }
 
-/// Adds an event: `fields` to the hash, `text` where text is kept.
+/// Records an event. `fields` are added to the hash, and `text` is called only if text is being kept.
 pub fn record(kind: TraceKind, fields: &[u64], text: impl FnOnce() -> String) {
     RECORDER.with_borrow_mut(|recorder| {
         let Some(recorder) = recorder else {
@@ -91,7 +92,7 @@ pub fn record(kind: TraceKind, fields: &[u64], text: impl FnOnce() -> String) {
         for field in fields {
             trace.hash = mix(trace.hash, *field);
         }
-        if recorder.keep == Keep::Text {
+        if recorder.detail == TraceDetail::Text {
             let text = text();
             // Writing to a string does not fail.
             let _ = writeln!(trace.text, "{at_us:>12} {kind:?} {text}");
@@ -99,13 +100,13 @@ pub fn record(kind: TraceKind, fields: &[u64], text: impl FnOnce() -> String) {
     });
 }
 
-/// Adds an event that is text.
+/// Records an event that consists only of text.
 pub fn record_text(kind: TraceKind, text: &str) {
     record(kind, &[hash_of(text.as_bytes())], || text.to_owned());
 }
 
-/// The hash of some bytes, for `fields`. Every frame passes here: it is quick, and no more than
-/// different contents need.
+/// Hashes bytes for use in `fields`. Every frame is hashed, so this favors speed and only needs to tell
+/// different contents apart.
 pub fn hash_of(bytes: &[u8]) -> u64 {
     const ODD: u64 = 0xf135_7aea_2e62_a9c5;
     let words = bytes.chunks(8).map(|chunk| {
@@ -119,8 +120,8 @@ pub fn hash_of(bytes: &[u8]) -> u64 {
     mix(sum, ODD)
 }
 
-/// One step of a running hash: each bit of both sides reaches every bit of the outcome (the
-/// finaliser of SplitMix64).
+/// One step of the running hash. It uses the SplitMix64 finalizer, so every input bit affects every output
+/// bit.
 fn mix(hash: u64, value: u64) -> u64 {
     let mut z = hash.rotate_left(5) ^ value.wrapping_add(0x9e37_79b9_7f4a_7c15);
     z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -128,8 +129,7 @@ fn mix(hash: u64, value: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// Where two texts part: the first line that differs, with the lines before it; `None` if they are
-/// equal.
+/// Returns the first line at which two traces differ, with preceding context, or `None` if they are equal.
 pub fn first_difference(one: &Trace, other: &Trace) -> Option<String> {
     const LINES_BEFORE: usize = 12;
     if one == other {
@@ -138,13 +138,13 @@ pub fn first_difference(one: &Trace, other: &Trace) -> Option<String> {
     let lines = |trace: &Trace| -> Vec<String> { trace.text.lines().map(str::to_owned).collect() };
     let (one, other) = (lines(one), lines(other));
     let place = (0..one.len().max(other.len())).find(|n| one.get(*n) != other.get(*n))?;
-    let mut told = format!("event {place} differs\n");
+    let mut output = format!("event {place} differs\n");
     for line in &one[place.saturating_sub(LINES_BEFORE)..place.min(one.len())] {
-        let _ = writeln!(told, "      {line}");
+        let _ = writeln!(output, "      {line}");
     }
     for (mark, lines) in [("one  ", &one), ("other", &other)] {
-        let line = lines.get(place).map_or("(its end)", String::as_str);
-        let _ = writeln!(told, "{mark} {line}");
+        let line = lines.get(place).map_or("(end of trace)", String::as_str);
+        let _ = writeln!(output, "{mark} {line}");
     }
-    Some(told)
+    Some(output)
 }

@@ -1,26 +1,27 @@
-//! Escrow, checked by stateright in every order of a bounded number of moves, and in random orders beyond that.
+//! Checks escrow exhaustively with stateright for a bounded number of moves, and with random move sequences
+//! beyond that.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use simulations::reduced::{Contest, Move, ReducedStore};
 use stateright::{Checker, Model, Property};
 
-/// Two lanes that both have a sale ready for the one thing.
+/// Two lanes that each have a sale ready to spend the same resource.
 struct Race {
     contest: Contest,
-    /// How many crashes, leaps of a clock and customers who leave there may be.
-    mishaps: u8,
+    /// The maximum number of crashes, clock jumps and abandoned sales.
+    faults: u8,
 }
 
 #[derive(Clone, Debug)]
 struct State {
     store: ReducedStore,
-    mishaps: u8,
+    faults: u8,
 }
 
 impl Hash for State {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
-        (&self.store, self.mishaps).hash(hasher);
+        (&self.store, self.faults).hash(hasher);
     }
 }
 
@@ -45,10 +46,10 @@ impl Model for Race {
     fn init_states(&self) -> Vec<State> {
         let mut store = self.contest.start(LANES.len());
         for lane in LANES {
-            store.make(Move::MakeDo(lane));
-            store.make(Move::Ingest(lane, usize::MAX));
+            store.apply_move(Move::StopWaiting(lane));
+            store.apply_move(Move::Ingest(lane, usize::MAX));
         }
-        vec![State { store, mishaps: 0 }]
+        vec![State { store, faults: 0 }]
     }
 
     fn actions(&self, state: &State, moves: &mut Vec<Move>) {
@@ -60,7 +61,7 @@ impl Model for Race {
                 },
                 Move::Ingest(lane, 2),
             ]);
-            if state.mishaps < self.mishaps {
+            if state.faults < self.faults {
                 moves.extend([
                     Move::Crash(lane),
                     Move::Review(lane, 60_000),
@@ -70,14 +71,14 @@ impl Model for Race {
         }
         moves.extend(
             (0..state.store.requests())
-                .flat_map(|index| [Move::Commit(index), Move::Answer(index)]),
+                .flat_map(|index| [Move::Commit(index), Move::Respond(index)]),
         );
     }
 
     fn next_state(&self, state: &State, next: Move) -> Option<State> {
         let mut state = state.clone();
-        state.store.make(next);
-        state.mishaps += u8::from(matches!(
+        state.store.apply_move(next);
+        state.faults += u8::from(matches!(
             next,
             Move::Crash(_) | Move::Review(..) | Move::Leave(_)
         ));
@@ -87,18 +88,19 @@ impl Model for Race {
     fn properties(&self) -> Vec<Property<Race>> {
         vec![
             Property::always(
-                "no more is given than there is",
-                |race: &Race, state: &State| state.store.given <= race.contest.supply(),
+                "payouts never exceed the supply",
+                |race: &Race, state: &State| state.store.paid_out <= race.contest.supply(),
             ),
-            Property::sometimes("all of it is given", |race: &Race, state: &State| {
-                state.store.given == race.contest.supply()
-            }),
+            Property::sometimes(
+                "the whole supply is paid out",
+                |race: &Race, state: &State| state.store.paid_out == race.contest.supply(),
+            ),
         ]
     }
 }
 
-fn check(contest: Contest, mishaps: u8) {
-    let checker = Race { contest, mishaps }.checker().spawn_dfs().join();
+fn check(contest: Contest, faults: u8) {
+    let checker = Race { contest, faults }.checker().spawn_dfs().join();
     println!("{contest:?}: {} states", checker.unique_state_count());
     checker.assert_properties();
 }
@@ -109,12 +111,12 @@ fn no_order_of_moves_spends_a_gift_card_twice() {
 }
 
 #[test]
-fn nor_refunds_a_receipt_twice() {
+fn no_order_of_moves_refunds_a_receipt_twice() {
     check(Contest::Refund, 1);
 }
 
 #[test]
-fn exactly_what_there_is_is_given() {
+fn random_runs_pay_out_exactly_the_supply() {
     for contest in Contest::ALL {
         let start = contest.start(contest.lanes());
         for seed in 0..20 {

@@ -1,29 +1,31 @@
-//! One seed gives one trace, byte for byte, in every scenario.
+//! Checks that every scenario produces the same trace, byte for byte, from the same seed.
 
 use std::thread;
 
 use simulations::scenario::{self, Scenario};
-use simulations::trace::{Keep, Trace, first_difference};
+use simulations::trace::{Trace, TraceDetail, first_difference};
 use simulations::{Options, simulate};
 
-/// How long cashiers sell and faults happen, in virtual seconds.
+/// The length of the selling period, in virtual seconds.
 const SELLING_S: u64 = 8;
 
 fn shorten(scenario: &mut Scenario) {
     scenario.shorten(SELLING_S * 1_000);
 }
 
-fn trace(scenario: &Scenario, seed: u64, keep: Keep) -> Trace {
+fn trace(scenario: &Scenario, seed: u64, trace_detail: TraceDetail) -> Trace {
     let options = Options {
-        keep,
+        trace_detail,
         ..Options::default()
     };
-    simulate(scenario, seed, options).expect("it runs").trace
+    simulate(scenario, seed, options)
+        .expect("the simulation runs")
+        .trace
 }
 
 fn check(scenario: &Scenario, seed: u64) {
-    let one = trace(scenario, seed, Keep::HashOnly);
-    let other = trace(scenario, seed, Keep::HashOnly);
+    let one = trace(scenario, seed, TraceDetail::HashOnly);
+    let other = trace(scenario, seed, TraceDetail::HashOnly);
     assert!(
         one.events > 1_000,
         "{} {seed}: {}",
@@ -31,22 +33,22 @@ fn check(scenario: &Scenario, seed: u64) {
         one.events
     );
     if one != other {
-        let one = trace(scenario, seed, Keep::Text);
-        let other = trace(scenario, seed, Keep::Text);
+        let one = trace(scenario, seed, TraceDetail::Text);
+        let other = trace(scenario, seed, TraceDetail::Text);
         let difference = first_difference(&one, &other);
-        let difference = difference.unwrap_or("equal when tried again".to_owned());
+        let difference = difference.unwrap_or("the traces matched on a second attempt".to_owned());
         panic!("{} with seed {seed}: {difference}", scenario.name);
     }
 }
 
 #[test]
-fn one_seed_gives_one_trace() {
-    let mut scenarios = scenario::named("all").expect("sound scenarios");
+fn the_same_seed_produces_the_same_trace() {
+    let mut scenarios = scenario::named("all").expect("the scenarios are valid");
     scenarios.iter_mut().for_each(shorten);
     let scenarios = &scenarios;
-    // A seed for each.
+    // Use a different seed for each scenario.
     let seeds = scenarios.len() as u64;
-    // Two at once, so that what threads share would show, too.
+    // Run two threads at once to expose any state shared between threads.
     thread::scope(|scope| {
         for half in 0..2 {
             scope.spawn(move || {
@@ -59,10 +61,10 @@ fn one_seed_gives_one_trace() {
 }
 
 #[test]
-fn another_seed_gives_another_trace() {
-    let scenarios = scenario::named("calm").expect("it ships");
+fn different_seeds_produce_different_traces() {
+    let scenarios = scenario::named("calm").expect("the scenario is built in");
     let mut scenario = scenarios[0].clone();
     shorten(&mut scenario);
-    let one = trace(&scenario, 1, Keep::HashOnly);
-    assert_ne!(one.hash, trace(&scenario, 2, Keep::HashOnly).hash);
+    let one = trace(&scenario, 1, TraceDetail::HashOnly);
+    assert_ne!(one.hash, trace(&scenario, 2, TraceDetail::HashOnly).hash);
 }

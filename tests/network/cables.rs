@@ -1,4 +1,4 @@
-//! Interfaces that go down, cables that are pulled, addresses that change.
+//! Tests interfaces going down, unplugged cables and changing addresses.
 
 use api::{LaneStatus, Mode};
 
@@ -6,12 +6,13 @@ use crate::robots::Robots;
 use crate::store::{Lane, Store, runtime};
 
 const SALES: usize = 5;
-/// The first three numbers of the addresses that a new router gives out.
+/// The /24 prefix that a new router assigns.
 const NEXT_NETWORK: &str = "10.78.0";
 
-async fn wait_alone(lane: &Lane) {
-    let is_alone = |status: &LaneStatus| matches!(status.mode, Mode::Alone { .. });
-    lane.wait("the lane sees that it is alone", is_alone).await;
+async fn wait_offline(lane: &Lane) {
+    let is_offline = |status: &LaneStatus| matches!(status.mode, Mode::Offline { .. });
+    lane.wait("the lane detects that it is offline", is_offline)
+        .await;
 }
 
 #[test]
@@ -21,34 +22,34 @@ fn an_interface_goes_down_and_comes_back() {
             return;
         };
         let robots = Robots::start(&store);
-        let led = store.leader().await;
-        // The leader's, and then that of a lane that follows.
-        for cut_off in [led, store.others(&[led])[0]] {
-            let lane = &store.lanes[cut_off];
+        let leader_index = store.leader().await;
+        // Take down the leader's interface first, and then a follower's.
+        for disconnected in [leader_index, store.others(&[leader_index])[0]] {
+            let lane = &store.lanes[disconnected];
             lane.host.interface_down();
-            store.leader_among(&store.others(&[cut_off])).await;
-            wait_alone(lane).await;
+            store.leader_among(&store.others(&[disconnected])).await;
+            wait_offline(lane).await;
             robots.wait_sold(&[0, 1, 2], SALES).await;
             lane.host.interface_up();
-            store.wait_together().await;
+            store.wait_connected().await;
         }
         store.assert_all_counted(robots).await;
     });
 }
 
 #[test]
-fn every_cable_is_pulled() {
+fn lanes_keep_selling_with_every_cable_unplugged() {
     runtime().block_on(async {
         let Some(store) = Store::start(3).await else {
             return;
         };
         let robots = Robots::start(&store);
-        // With all cables pulled nobody can agree, and everybody sells.
+        // With all cables unplugged, nothing can be committed but every lane keeps selling.
         for lane in &store.lanes {
             lane.host.unplug();
         }
         for lane in &store.lanes {
-            wait_alone(lane).await;
+            wait_offline(lane).await;
         }
         robots.wait_sold(&[0, 1, 2], SALES).await;
         for lane in &store.lanes {
@@ -58,10 +59,10 @@ fn every_cable_is_pulled() {
     });
 }
 
-/// Every address there was is gone, so what the lanes know of each other is of no use: only a
-/// multicast that tells the new ones brings them together.
+/// All previously known addresses become invalid, so the lanes can reconnect only by announcing their new
+/// addresses over multicast.
 #[test]
-fn every_lane_gets_another_address() {
+fn lanes_reconnect_after_all_addresses_change() {
     runtime().block_on(async {
         let Some(store) = Store::start(3).await else {
             return;
@@ -71,16 +72,16 @@ fn every_lane_gets_another_address() {
             lane.host.interface_down();
         }
         for lane in &store.lanes {
-            wait_alone(lane).await;
+            wait_offline(lane).await;
         }
         for lane in &store.lanes {
             lane.host.set_network(NEXT_NETWORK);
             lane.host.interface_up();
-            // Head office stays where it is.
+            // Head office keeps its address.
             lane.host.route_to(&store.hq_host);
         }
-        store.hq_host.also_in_network(NEXT_NETWORK);
-        store.wait_together().await;
+        store.hq_host.add_network(NEXT_NETWORK);
+        store.wait_connected().await;
         robots.wait_sold(&[0, 1, 2], SALES).await;
         store.assert_all_counted(robots).await;
     });

@@ -1,12 +1,13 @@
-//! Faults around the core: a full leader, a dead clock, a replaced lane, a copied disk, changes on both sides of a split.
+//! Tests assorted faults: a leader with a full disk, a wrong clock, a replaced lane, a cloned disk, and
+//! changes on both sides of a partition.
 
 use std::process::Command;
 use std::time::Instant;
 
 use api::Mode;
 
-use crate::store::{LIMIT, LOOK_EVERY, Lane, Store, runtime, text};
-use crate::till::listed;
+use crate::cashier::count_exceptions;
+use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, path_str, runtime};
 
 fn run(program: &str, arguments: &[&str]) {
     let status = Command::new(program).args(arguments).status();
@@ -17,7 +18,7 @@ fn run(program: &str, arguments: &[&str]) {
 }
 
 #[test]
-fn a_leader_that_cannot_write_hands_over() {
+fn a_leader_that_cannot_write_steps_down() {
     runtime().block_on(async {
         let Some(mut store) = Store::with_kettles().await else {
             return;
@@ -34,20 +35,25 @@ fn a_leader_that_cannot_write_hands_over() {
         );
         run("prlimit", &["--pid", &pid, "--fsize=1:"]);
         let other = &store.lanes[rest[0]];
-        other.sells("scan kettle / cash").await;
+        other.complete_sale("scan kettle / cash").await;
         store.leader_among(&rest).await;
-        other.imports("items", "item_id,price\nkettle,8.00\n").await;
+        other.import("items", "item_id,price\nkettle,8.00\n").await;
         assert_eq!(
-            other.sells("scan kettle / cash").await.totals.total.minor(),
+            other
+                .complete_sale("scan kettle / cash")
+                .await
+                .totals
+                .total
+                .minor(),
             800
         );
         run("prlimit", &["--pid", &pid, "--fsize=unlimited:"]);
-        store.assert_sound().await;
+        store.assert_consistent().await;
     });
 }
 
 #[test]
-fn a_lane_with_a_dead_battery_sells_on_the_right_day_and_says_so() {
+fn a_lane_with_a_wrong_clock_uses_the_right_date_and_reports_it() {
     let library = format!(
         "/usr/lib/{}-linux-gnu/faketime/libfaketimeMT.so.1",
         std::env::consts::ARCH
@@ -72,11 +78,14 @@ fn a_lane_with_a_dead_battery_sells_on_the_right_day_and_says_so() {
             ];
             store.lanes[index].open_with(&variables, &[]).await;
             store.lanes[0]
-                .is_told(&format!("The computer of lane {} said", index + 1))
+                .wait_for_exception(&format!("The computer at register {} showed", index + 1))
                 .await;
-            let right = store.lanes[0].sells("scan kettle / cash").await.priced_at;
+            let right = store.lanes[0]
+                .complete_sale("scan kettle / cash")
+                .await
+                .priced_at;
             let sold = store.lanes[index]
-                .sells("scan kettle / cash")
+                .complete_sale("scan kettle / cash")
                 .await
                 .priced_at;
             assert!(
@@ -88,7 +97,7 @@ fn a_lane_with_a_dead_battery_sells_on_the_right_day_and_says_so() {
 }
 
 #[test]
-fn changes_on_both_sides_of_a_split_are_settled_in_the_open() {
+fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     runtime().block_on(async {
         let Some(store) = Store::with_kettles().await else {
             return;
@@ -99,34 +108,41 @@ fn changes_on_both_sides_of_a_split_are_settled_in_the_open() {
             &Vec::from_iter(store.lanes.iter().map(|lane| &lane.host)),
         );
         store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
-        one.imports("items", "item_id,price,stock\nkettle,8.00,1\n")
+        one.import("items", "item_id,price,stock\nkettle,8.00,1\n")
             .await;
         store.settle().await;
-        store.cut(2);
-        store.wait_apart(2).await;
-        one.sells("edit customer 500002 phone=555-0001 name=Amir_King / scan kettle / cash")
-            .await;
+        store.partition(2);
+        store.wait_partitioned(2).await;
+        one.complete_sale(
+            "edit customer 500002 phone=555-0001 name=Amir_King / scan kettle / cash",
+        )
+        .await;
         other
-            .sells(
+            .complete_sale(
                 "edit customer 500002 phone=555-0002 email=amir@example.org / scan kettle / cash",
             )
             .await;
         store.lan.heal();
-        one.is_told("head office sent a price of 12.00, and 101 had set 8.00 here")
+        one.wait_for_exception("head office sent a price of 12.00, and 101 had set 8.00 here")
             .await;
-        store.assert_sound().await;
-        let told = one.to_look_at().await;
+        store.assert_consistent().await;
+        let exceptions = one.open_exceptions().await;
         assert!(
-            told.contains("Lanes 1 and 3 both changed the phone of customer 500002"),
-            "{told}"
+            exceptions.contains("Registers 1 and 3 both changed the phone of customer 500002"),
+            "{exceptions}"
         );
         assert!(
-            told.contains("The last Kettle (item kettle) was sold twice"),
-            "{told}"
+            exceptions.contains("The last Kettle (item kettle) was sold twice"),
+            "{exceptions}"
         );
-        assert_eq!(listed(&told), 3, "{told}");
+        assert_eq!(count_exceptions(&exceptions), 3, "{exceptions}");
         assert_eq!(
-            other.sells("scan kettle / cash").await.totals.total.minor(),
+            other
+                .complete_sale("scan kettle / cash")
+                .await
+                .totals
+                .total
+                .minor(),
             800
         );
         let customer = one.json("/v1/customers/500002").await.to_string();
@@ -140,43 +156,44 @@ fn changes_on_both_sides_of_a_split_are_settled_in_the_open() {
 }
 
 #[test]
-fn a_copy_of_a_disk_loses_to_its_original_and_a_new_lane_exports_every_receipt() {
+fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
     runtime().block_on(async {
         let Some(mut store) = Store::with_kettles().await else {
             return;
         };
-        let mut receipts = vec![store.lanes[2].sells("scan kettle / cash").await.id];
+        let mut receipts = vec![store.lanes[2].complete_sale("scan kettle / cash").await.id];
         store.lanes[2].close();
         let (original, copy) = (
-            store.lanes[2].folder.clone(),
-            store.lanes[2].folder.with_file_name("copy"),
+            store.lanes[2].dir.clone(),
+            store.lanes[2].dir.with_file_name("copy"),
         );
-        run("cp", &["-a", text(&original), text(&copy)]);
+        run("cp", &["-a", path_str(&original), path_str(&copy)]);
         let host = store.lan.plug_in();
-        // The copy starts as soon as the original has sold something.
+        // Start the clone right after the original has made a sale.
         store.lanes[2].open().await;
-        receipts.push(store.lanes[2].sells("scan kettle / cash").await.id);
-        let twin = Lane::start(host, 3, copy, &["--moved"]).await;
-        twin.wait("the copy is stopped", |status| {
-            matches!(status.mode, Mode::Stop { .. })
-        })
-        .await;
-        receipts.push(store.lanes[2].sells("scan kettle / cash").await.id);
-        drop(twin);
+        receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
+        let clone_lane = Lane::start(host, 3, copy, &["--moved"]).await;
+        clone_lane
+            .wait("the clone is stopped", |status| {
+                matches!(status.mode, Mode::Stopped { .. })
+            })
+            .await;
+        receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
+        drop(clone_lane);
         store.settle().await;
 
-        // The lane is lost for good, and the one that replaces it never had a copy of its journal.
+        // The lane is permanently lost, and its replacement never had a replica of its journal.
         store.lanes.pop();
         store.leader().await;
         store.join(4).await;
         let (new, started) = (&store.lanes[2], Instant::now());
         while new.receipts_applied().await.get(&3) != Some(&3) {
             assert!(
-                started.elapsed() < LIMIT,
+                started.elapsed() < TIMEOUT,
                 "the new lane counts the receipts"
             );
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        assert_eq!(store.journalled(new), receipts);
+        assert_eq!(store.journaled_receipts(new), receipts);
     });
 }

@@ -1,5 +1,4 @@
-//! A lane that stops where it stands, as a machine does that hangs, and wakes up later believing
-//! that no time has gone by.
+//! Tests a lane that freezes, like a hung machine, and later resumes as if no time had passed.
 
 use std::time::Duration;
 
@@ -7,38 +6,38 @@ use crate::robots::Robots;
 use crate::store::{Store, runtime};
 
 const SALES: usize = 5;
-/// Longer than any time-out of the mesh and of Raft.
+/// Longer than any mesh or Raft timeout.
 const FROZEN_FOR: Duration = Duration::from_secs(6);
 
 #[test]
 fn a_frozen_lane_wakes_up() {
-    frozen(|store, leader| store.others(&[leader])[0]);
+    check_freeze(|store, leader| store.others(&[leader])[0]);
 }
 
 #[test]
-fn a_frozen_leader_wakes_up_and_leads_no_more() {
-    frozen(|_, leader| leader);
+fn a_frozen_leader_steps_down_when_it_wakes_up() {
+    check_freeze(|_, leader| leader);
 }
 
-fn frozen(choose: impl Fn(&Store, usize) -> usize) {
+fn check_freeze(choose: impl Fn(&Store, usize) -> usize) {
     runtime().block_on(async {
         let Some(store) = Store::start(3).await else {
             return;
         };
         let robots = Robots::start(&store);
         robots.wait_sold(&[0, 1, 2], SALES).await;
-        let frozen = choose(&store, store.leader().await);
-        let rest = store.others(&[frozen]);
-        store.lanes[frozen].freeze();
+        let frozen_index = choose(&store, store.leader().await);
+        let rest = store.others(&[frozen_index]);
+        store.lanes[frozen_index].freeze();
         store.leader_among(&rest).await;
         robots.wait_sold(&rest, SALES).await;
         tokio::time::sleep(FROZEN_FOR).await;
-        let leads = store.leader_among(&rest).await;
+        let leader_index = store.leader_among(&rest).await;
 
-        let term = store.lanes[leads].status().await.term;
-        store.lanes[frozen].thaw();
-        let woken = &store.lanes[frozen];
-        let what = "it follows whom the others elected";
+        let term = store.lanes[leader_index].status().await.term;
+        store.lanes[frozen_index].thaw();
+        let woken = &store.lanes[frozen_index];
+        let what = "the resumed lane follows the new leader";
         woken
             .wait(what, |status| status.term >= term && !status.is_leader)
             .await;

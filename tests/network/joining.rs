@@ -1,14 +1,14 @@
-//! Lanes find their store, and each other again, by multicast alone.
+//! Tests that lanes find their store, and reconnect to each other, using only multicast.
 
 use crate::robots::Robots;
 use crate::store::{Store, runtime};
 
 const SALES: usize = 5;
-/// What a lane keeps of where the others are, and of where it was itself.
-const ADDRESSES: [&str; 2] = ["contacts.json", "port"];
+/// The files in which a lane stores its peers' addresses and its own port.
+const ADDRESS_FILES: [&str; 2] = ["contacts.json", "port"];
 
-/// A lane that joins is told the code and no address; lanes that have forgotten every address find
-/// each other again.
+/// A joining lane is given the code but no address, and lanes that have lost all addresses find each other
+/// again.
 #[test]
 fn lanes_find_their_store_and_each_other() {
     runtime().block_on(async {
@@ -18,20 +18,20 @@ fn lanes_find_their_store_and_each_other() {
         let robots = Robots::start(&store);
         robots.wait_sold(&[0, 1], SALES).await;
         store.join(3).await;
-        store.wait_together().await;
+        store.wait_connected().await;
         robots.wait_sold(&[0, 1], SALES).await;
         let mut receipts = robots.finish().await;
 
         for lane in &mut store.lanes {
             lane.close();
-            for file in ADDRESSES {
-                std::fs::remove_file(lane.folder.join(file)).expect("it was kept");
+            for file in ADDRESS_FILES {
+                std::fs::remove_file(lane.dir.join(file)).expect("the file exists");
             }
         }
         for lane in &mut store.lanes {
             lane.open().await;
         }
-        store.wait_together().await;
+        store.wait_connected().await;
         let robots = Robots::start(&store);
         robots.wait_sold(&[0, 1, 2], SALES).await;
         receipts.extend(robots.finish().await);

@@ -1,7 +1,7 @@
-//! A local network made of namespaces: a switch, and hosts plugged into it.
+//! A local network built from network namespaces: a switch with hosts plugged into it.
 //!
-//! Invariant: nothing of it is outside its namespaces, and they are deleted with it, also after a
-//! panic. What a test run that was killed left behind is cleared by the next run.
+//! Invariant: the network exists only inside its namespaces, which are deleted when it is dropped, even after
+//! a panic. Namespaces left behind by a killed test run are cleaned up by the next run.
 
 use std::fs::File;
 use std::future::Future;
@@ -13,17 +13,17 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use nix::sched::{CloneFlags, setns};
 use tokio::runtime::{Builder, Runtime};
 
-/// How every namespace of these tests begins; the number of the test process follows.
+/// The prefix of every namespace in these tests. It is followed by the test's process id.
 const PREFIX: &str = "lanemesh";
 const NAMESPACES: &str = "/run/netns";
-/// The programs without which there is no such network, and the packages that have them.
+/// The programs that the network requires, and the packages that provide them.
 const TOOLS: [(&str, &str); 3] = [
     ("ip", "iproute2"),
     ("nft", "nftables"),
     ("iptables", "iptables"),
 ];
 
-/// Runs a program to its end and gives what it said, as an error when it failed.
+/// Runs a program to completion. Returns its stdout on success, or its stderr as the error.
 fn run(program: &str, arguments: &[&str]) -> Result<String, String> {
     let output = Command::new(program)
         .args(arguments)
@@ -31,23 +31,23 @@ fn run(program: &str, arguments: &[&str]) -> Result<String, String> {
         .output()
         .map_err(|error| format!("{program}: {error}"))?;
     let Output { status, .. } = output;
-    let said = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     match status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-        false => Err(format!("{program} {}: {said}", arguments.join(" "))),
+        false => Err(format!("{program} {}: {stderr}", arguments.join(" "))),
     }
 }
 
-fn done(program: &str, arguments: &[&str]) -> String {
+fn run_or_panic(program: &str, arguments: &[&str]) -> String {
     run(program, arguments).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// Runs `ip` with words that are separated by single spaces.
+/// Runs `ip` with arguments that are separated by single spaces.
 fn ip(line: &str) {
-    done("ip", &line.split(' ').collect::<Vec<_>>());
+    run_or_panic("ip", &line.split(' ').collect::<Vec<_>>());
 }
 
-/// A network namespace with a name.
+/// A named network namespace.
 struct Namespace {
     name: String,
 }
@@ -72,19 +72,19 @@ impl Drop for Namespace {
     }
 }
 
-/// Ends what runs in a namespace and deletes it.
+/// Kills all processes in a namespace and deletes it.
 fn remove(name: &str) {
     let pids = run("ip", &["netns", "pids", name]).unwrap_or_default();
     for pid in pids.split_whitespace() {
         let _ = run("kill", &["-KILL", pid]);
     }
     if let Err(error) = run("ip", &["netns", "delete", name]) {
-        eprintln!("a network namespace is left behind: {error}");
+        eprintln!("cannot delete a network namespace: {error}");
     }
 }
 
-/// Deletes the namespaces of test processes that are no more.
-fn clear_the_dead() {
+/// Deletes the namespaces of test processes that no longer exist.
+fn remove_stale_namespaces() {
     let names = std::fs::read_dir(NAMESPACES)
         .into_iter()
         .flatten()
@@ -99,22 +99,23 @@ fn clear_the_dead() {
     }
 }
 
-/// A network for a test; `None`, with a word why, where this machine can have none.
+/// Creates a network for a test. If this machine cannot support one, prints the reason and returns `None`.
 ///
 /// # Panics
-/// Where the variable `CI` is set and this machine can have none.
+///
+/// Panics instead of returning `None` if the `CI` environment variable is set.
 pub fn lan() -> Option<Lan> {
-    let why_not = match Lan::new() {
+    let reason = match Lan::new() {
         Ok(lan) => return Some(lan),
         Err(error) => error,
     };
-    let why_not = format!("no network of namespaces can be made: {why_not}");
-    assert!(std::env::var_os("CI").is_none(), "{why_not}");
-    eprintln!("skipped: {why_not}");
+    let reason = format!("cannot create network namespaces: {reason}");
+    assert!(std::env::var_os("CI").is_none(), "{reason}");
+    eprintln!("skipped: {reason}");
     None
 }
 
-/// A switch, and what is plugged into it.
+/// A switch and the hosts plugged into it.
 pub struct Lan {
     switch: Namespace,
     hosts: u8,
@@ -126,10 +127,10 @@ impl Lan {
         for (tool, package) in TOOLS {
             run(tool, &["-V"]).map_err(|error| format!("{error} (package {package})"))?;
         }
-        CLEARED.call_once(clear_the_dead);
+        CLEARED.call_once(remove_stale_namespaces);
         let switch = Namespace::add()?;
         let name = &switch.name;
-        // Without snooping the switch passes multicast on to everybody, as a plain one does.
+        // Without snooping, the bridge floods multicast to every port, like an unmanaged switch.
         let bridge = "link add lan type bridge mcast_snooping 0 forward_delay 0";
         let bridge = format!("-n {name} {bridge}");
         run("ip", &bridge.split(' ').collect::<Vec<_>>())?;
@@ -146,7 +147,7 @@ impl Lan {
         run("ip", &["netns", "exec", &self.switch.name, "nft", command])
     }
 
-    /// A host more, with an address of its own.
+    /// Adds a host with its own address.
     pub fn plug_in(&mut self) -> Host {
         self.hosts += 1;
         let number = self.hosts;
@@ -170,14 +171,14 @@ impl Lan {
         host
     }
 
-    /// Nothing gets from `from` to `to` any more; the other way stays open.
+    /// Blocks traffic from `from` to `to`, leaving the other direction open.
     pub fn cut_one_way(&self, from: &Host, to: &Host) {
         let pair = format!("{{ {} . {} }}", from.port, to.port);
         let added = self.nft(&format!("add element bridge lan cuts {pair}"));
         added.unwrap_or_else(|error| panic!("{error}"));
     }
 
-    /// Nothing gets from one group to the other any more, either way.
+    /// Blocks traffic between the two groups in both directions.
     pub fn split(&self, one: &[&Host], other: &[&Host]) {
         for (a, b) in one.iter().flat_map(|a| other.iter().map(move |b| (a, b))) {
             self.cut_one_way(a, b);
@@ -185,19 +186,19 @@ impl Lan {
         }
     }
 
-    /// Takes every cut back.
+    /// Removes all blocks.
     pub fn heal(&self) {
         let flushed = self.nft("flush set bridge lan cuts");
         flushed.unwrap_or_else(|error| panic!("{error}"));
     }
 }
 
-/// The first three numbers of every address at the beginning.
+/// The /24 prefix of all initial addresses.
 pub const FIRST_NETWORK: &str = "10.77.0";
 
 /// A machine on the network.
 pub struct Host {
-    /// Its threads are in the namespace, and so are the sockets they open.
+    /// A runtime whose threads run in the namespace, so that their sockets do too.
     runtime: Option<Runtime>,
     namespace: Namespace,
     switch: String,
@@ -222,19 +223,19 @@ fn enter(path: &Path) {
 }
 
 impl Host {
-    /// Its address in the network with these first three numbers.
+    /// Returns this host's address in the network with the given /24 prefix.
     pub fn address_in(&self, network: &str) -> String {
         format!("{network}.{}", self.number)
     }
 
-    /// A command that is run on this host.
+    /// Creates a command that runs on this host.
     pub fn command(&self, program: &str) -> Command {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.namespace.name, program]);
         command
     }
 
-    /// Does something on this host.
+    /// Runs a future on this host and waits for its result.
     pub async fn run<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,
@@ -242,16 +243,19 @@ impl Host {
         self.spawn(work).await.expect("no panic on the host")
     }
 
-    /// Begins something on this host.
+    /// Spawns a task on this host.
     pub fn spawn<T: Send + 'static>(
         &self,
         work: impl Future<Output = T> + Send + 'static,
     ) -> tokio::task::JoinHandle<T> {
-        let runtime = self.runtime.as_ref().expect("there until it is dropped");
+        let runtime = self
+            .runtime
+            .as_ref()
+            .expect("the runtime exists until the host is dropped");
         runtime.spawn(work)
     }
 
-    /// A thread of its own on this host.
+    /// Spawns a thread on this host.
     pub fn thread(&self, work: impl FnOnce() + Send + 'static) -> std::thread::JoinHandle<()> {
         let namespace = self.namespace.path();
         std::thread::spawn(move || {
@@ -260,34 +264,34 @@ impl Host {
         })
     }
 
-    /// Gives it an address in another network, and takes the old one away, as a new router would.
+    /// Replaces this host's address with one in another network, as a new router would.
     pub fn set_network(&self, network: &str) {
         ip(&format!(
             "-n {} address flush dev eth0",
             self.namespace.name
         ));
-        self.also_in_network(network);
+        self.add_network(network);
     }
 
-    /// Gives it one more address.
-    pub fn also_in_network(&self, network: &str) {
+    /// Adds an address in another network.
+    pub fn add_network(&self, network: &str) {
         let (name, address) = (&self.namespace.name, self.address_in(network));
         ip(&format!("-n {name} address add {address}/24 dev eth0"));
     }
 
-    /// Lets it reach the first address of another host from whatever network it is in.
+    /// Adds a route to another host's initial address, so that it is reachable from any network.
     pub fn route_to(&self, other: &Host) {
         let (name, address) = (&self.namespace.name, other.address_in(FIRST_NETWORK));
         ip(&format!("-n {name} route add {address}/32 dev eth0"));
     }
 
-    /// Changes its packet filter, as `iptables` with these words would.
-    pub fn filter(&self, words: &str) {
-        let exec = format!("netns exec {} iptables {words}", self.namespace.name);
+    /// Runs `iptables` on this host with the given arguments.
+    pub fn filter(&self, args: &str) {
+        let exec = format!("netns exec {} iptables {args}", self.namespace.name);
         ip(&exec);
     }
 
-    /// Switches its interface off.
+    /// Takes this host's interface down.
     pub fn interface_down(&self) {
         ip(&format!("-n {} link set eth0 down", self.namespace.name));
     }
@@ -296,7 +300,7 @@ impl Host {
         ip(&format!("-n {} link set eth0 up", self.namespace.name));
     }
 
-    /// Pulls the cable at the switch: the interface stays up, without a carrier.
+    /// Unplugs the cable at the switch. The interface stays up but loses its carrier.
     pub fn unplug(&self) {
         ip(&format!("-n {} link set {} down", self.switch, self.port));
     }

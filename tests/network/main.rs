@@ -1,25 +1,25 @@
-//! Whole processes on a network of their own: every lane and head office in a network namespace,
-//! on one switch, so that cables can be pulled and links cut for real.
+//! Tests with real processes on an isolated network. Every lane and head office runs in its own network
+//! namespace on one switch, so that cables can really be unplugged and links cut.
 //!
-//! Robots ring up on every lane all the time. Each test ends with the lanes together again, every
-//! receipt that a robot was given counted once, and `lanemesh verify` content.
+//! Robots sell continuously on every lane. Each test ends by checking that the lanes have reconnected, that
+//! every receipt given to a robot is counted exactly once, and that `lanemesh verify` passes.
 //!
-//! Needs Linux, root, iproute2, nftables and iptables. Where something is missing a test says what,
-//! and counts as passed, unless the variable `CI` is set.
+//! Requires Linux, root, iproute2, nftables and iptables. If any of these is missing, a test prints the
+//! reason and passes, unless the `CI` environment variable is set.
 
 #![cfg(target_os = "linux")]
 
-mod bad_line;
+mod attackers;
 mod cables;
+mod cashier;
 mod conflicts;
-mod dice;
 mod frozen;
 mod joining;
 mod lan;
-mod rights;
+mod lossy_link;
+mod partitions;
+mod reservations;
+mod rng;
 mod robots;
-mod splits;
 mod store;
-mod strangers;
-mod take_over;
-mod till;
+mod takeover;

@@ -1,9 +1,9 @@
-//! Cashiers that ring up all the time, one on each lane, and remember every receipt they were given.
+//! Simulated cashiers, one per lane, that sell continuously and record every receipt they are given.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use api::{CommandRequest, Done};
+use api::{CommandOutput, CommandRequest};
 use catalog::{EmployeeId, Role};
 use demo::sample;
 use lane_http::LaneClient;
@@ -11,39 +11,40 @@ use sale::{Command, Event, Pin};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use crate::store::{LIMIT, Lane, Store};
+use crate::store::{Lane, Store, TIMEOUT};
 
-/// Lines of a sale.
+/// The number of lines per sale.
 const SALE_LINES: usize = 3;
-/// Between two commands: far faster than a person, and yet leaving the machine to the lanes.
-const REST: Duration = Duration::from_millis(40);
-/// As a good cashier works.
-pub const HUMAN_REST: Duration = Duration::from_millis(400);
+/// The pause between commands. It is far shorter than a person needs, but leaves enough CPU time for the
+/// lanes.
+const PAUSE: Duration = Duration::from_millis(40);
+/// The pause between commands for a fast human cashier.
+pub const HUMAN_PAUSE: Duration = Duration::from_millis(400);
 const ITEMS: usize = 20;
 
-/// What a robot was told by its lane.
+/// The results that a robot has received from its lane.
 #[derive(Default)]
-struct Told {
+struct RobotLog {
     receipts: Vec<String>,
     longest_wait: Duration,
 }
 
-fn lock(told: &Mutex<Told>) -> MutexGuard<'_, Told> {
-    told.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(log: &Mutex<RobotLog>) -> MutexGuard<'_, RobotLog> {
+    log.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 struct Robot {
-    told: Arc<Mutex<Told>>,
+    log: Arc<Mutex<RobotLog>>,
     task: JoinHandle<()>,
 }
 
 impl Robot {
     fn sold(&self) -> usize {
-        lock(&self.told).receipts.len()
+        lock(&self.log).receipts.len()
     }
 }
 
-/// A robot on every lane, in the order of the lanes.
+/// One robot per lane, in lane order.
 pub struct Robots {
     robots: Vec<Robot>,
     stop: watch::Sender<bool>,
@@ -51,23 +52,25 @@ pub struct Robots {
 
 impl Robots {
     pub fn start(store: &Store) -> Robots {
-        Robots::start_resting(store, REST)
+        Robots::start_with_pause(store, PAUSE)
     }
 
-    /// Robots that rest for this long between two commands.
-    pub fn start_resting(store: &Store, rest: Duration) -> Robots {
+    /// Starts robots that pause for `pause` between commands.
+    pub fn start_with_pause(store: &Store, pause: Duration) -> Robots {
         let (stop, stopping) = watch::channel(false);
         let start = |lane: &Lane| {
-            let told = Arc::<Mutex<Told>>::default();
-            let work = ring(lane.client.clone(), told.clone(), rest, stopping.clone());
+            let log = Arc::<Mutex<RobotLog>>::default();
+            let work =
+                sell_until_stopped(lane.client.clone(), log.clone(), pause, stopping.clone());
             let task = lane.host.spawn(work);
-            Robot { told, task }
+            Robot { log, task }
         };
         let robots = store.lanes.iter().map(start).collect();
         Robots { robots, stop }
     }
 
-    /// Waits until each of these lanes has sold `count` more: they go on selling as things are.
+    /// Waits until each of these lanes has completed `count` more sales, which shows that it can sell under
+    /// the current conditions.
     pub async fn wait_sold(&self, indexes: &[usize], count: usize) {
         let wanted: Vec<(usize, usize)> = indexes
             .iter()
@@ -78,71 +81,71 @@ impl Robots {
             let robot = &self.robots[index];
             while robot.sold() < wanted {
                 assert!(
-                    started.elapsed() < LIMIT && !robot.task.is_finished(),
+                    started.elapsed() < TIMEOUT && !robot.task.is_finished(),
                     "the robot on lane {} does not sell",
                     index + 1
                 );
-                tokio::time::sleep(REST).await;
+                tokio::time::sleep(PAUSE).await;
             }
         }
     }
 
-    /// How much the robot on each lane has sold.
+    /// Returns the number of sales completed by each lane's robot.
     pub fn sold(&self) -> Vec<usize> {
         self.robots.iter().map(Robot::sold).collect()
     }
 
-    /// Lets every robot finish its sale; gives all receipts.
+    /// Lets every robot finish its current sale, and returns all receipts.
     pub async fn finish(self) -> Vec<String> {
         self.stop.send_replace(true);
         let mut receipts = Vec::new();
         for (index, robot) in self.robots.into_iter().enumerate() {
             robot.task.await.expect("the robot does not fail");
-            let mut told = lock(&robot.told);
+            let mut log = lock(&robot.log);
             println!(
-                "lane {}: {} receipts, the longest wait for an answer {:?}",
+                "lane {}: {} receipts, longest response time {:?}",
                 index + 1,
-                told.receipts.len(),
-                told.longest_wait
+                log.receipts.len(),
+                log.longest_wait
             );
-            receipts.append(&mut told.receipts);
+            receipts.append(&mut log.receipts);
         }
         receipts
     }
 }
 
-/// Signs in and rings up until it is told to stop, which it does between two sales.
-async fn ring(
+/// Signs in and sells until `stop` is set. Stops only between sales.
+async fn sell_until_stopped(
     client: LaneClient,
-    told: Arc<Mutex<Told>>,
-    rest: Duration,
+    log: Arc<Mutex<RobotLog>>,
+    pause: Duration,
     stop: watch::Receiver<bool>,
 ) {
-    let robot = AtLane { client, told };
+    let robot = RobotSession { client, log };
     robot.sign_in().await;
     let items = plain_items();
     let mut codes = items.iter().cycle();
     while !*stop.borrow() {
         for code in codes.by_ref().take(SALE_LINES) {
             robot.command(scan(code)).await;
-            tokio::time::sleep(rest).await;
+            tokio::time::sleep(pause).await;
         }
         let paid = robot.command(Command::TenderCash { amount: None }).await;
         for event in paid.events {
             if let Event::Completed { receipt, .. } = event {
-                lock(&robot.told).receipts.push(receipt.id);
+                lock(&robot.log).receipts.push(receipt.id);
             }
         }
-        tokio::time::sleep(rest).await;
+        tokio::time::sleep(pause).await;
     }
 }
 
-struct AtLane {
+struct RobotSession {
     client: LaneClient,
-    told: Arc<Mutex<Told>>,
+    log: Arc<Mutex<RobotLog>>,
 }
 
-impl AtLane {
+impl RobotSession {
     async fn sign_in(&self) {
         let people = sample::people();
         let person = people.iter().find(|p| p.role == Role::Supervisor);
@@ -157,16 +160,16 @@ impl AtLane {
         }
     }
 
-    async fn command(&self, command: Command) -> Done {
-        let shown = format!("{command:?}");
+    async fn command(&self, command: Command) -> CommandOutput {
+        let description = format!("{command:?}");
         let request = CommandRequest { id: None, command };
         let started = Instant::now();
-        let answer = self.client.command(&request).await;
+        let response = self.client.command(&request).await;
         let waited = started.elapsed();
-        let mut told = lock(&self.told);
-        told.longest_wait = told.longest_wait.max(waited);
-        let answer = answer.unwrap_or_else(|error| panic!("{shown}: {error}"));
-        answer.unwrap_or_else(|problem| panic!("{shown}: {problem:?}"))
+        let mut log = lock(&self.log);
+        log.longest_wait = log.longest_wait.max(waited);
+        let response = response.unwrap_or_else(|error| panic!("{description}: {error}"));
+        response.unwrap_or_else(|problem| panic!("{description}: {problem:?}"))
     }
 }
 
@@ -177,10 +180,10 @@ fn scan(code: &str) -> Command {
     }
 }
 
-/// Items of the sample store that can be scanned without a question.
+/// Returns sample items that can be scanned without a prompt.
 fn plain_items() -> Vec<String> {
     let items = sample::items(sample::text_of("items").as_bytes()).into_iter();
     let by_the_piece = items.filter(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
-    let plain = by_the_piece.filter(|item| item.selling.is_plain());
+    let plain = by_the_piece.filter(|item| item.selling.is_default());
     plain.take(ITEMS).map(|item| item.id.0).collect()
 }

@@ -1,4 +1,5 @@
-//! A store whose lanes and head office each have a machine of their own, found by multicast alone.
+//! A test store in which each lane and head office runs on its own host. Lanes discover each other by
+//! multicast only.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,23 +19,23 @@ use tempfile::TempDir;
 use crate::lan::{FIRST_NETWORK, Host, Lan, lan};
 use crate::robots::Robots;
 
-/// The longest that anything may take on a busy machine before a test gives up.
-pub const LIMIT: Duration = Duration::from_secs(90);
-pub const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// The timeout for any single wait, generous enough for a busy machine.
+pub const TIMEOUT: Duration = Duration::from_secs(90);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(50);
 const HQ_PORT: u16 = 7800;
 const LANEMESH: &str = env!("CARGO_BIN_EXE_lanemesh");
-/// The last lines of a lane's log that a failed test shows.
+/// The number of lines from the end of a lane's log to show when a test fails.
 const LOG_LINES_SHOWN: usize = 30;
 
-pub fn text(path: &Path) -> &str {
-    path.to_str().expect("temporary folders have plain names")
+pub fn path_str(path: &Path) -> &str {
+    path.to_str().expect("temporary paths are valid UTF-8")
 }
 
 pub fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Runtime::new().expect("a runtime")
 }
 
-fn checked(mut command: Command) -> Output {
+fn run_checked(mut command: Command) -> Output {
     let output = command
         .stdin(Stdio::null())
         .output()
@@ -43,82 +44,81 @@ fn checked(mut command: Command) -> Output {
     output
 }
 
-/// Runs `lanemesh`, which has no need of the network.
+/// Runs a `lanemesh` command that does not need the network.
 pub fn lanemesh(arguments: &[&str]) -> Output {
     let mut command = Command::new(LANEMESH);
     command.args(arguments);
-    checked(command)
+    run_checked(command)
 }
 
-/// Starts `lanemesh` on a host. It ends by itself when this process does.
-fn start(host: &Host, folder: &Path, arguments: &[&str]) -> Process {
+/// Starts `lanemesh` on a host. It exits automatically when this process does.
+fn start(host: &Host, dir: &Path, arguments: &[&str]) -> Process {
     let mut program = host.command(LANEMESH);
     program.args(arguments).arg("--until-stdin-closes");
-    Process::start(program, &folder.with_extension("out")).expect("the binary runs")
+    Process::start(program, &dir.with_extension("out")).expect("the binary runs")
 }
 
 fn send(process: &Process, signal: Signal) {
-    // `ip netns exec` becomes the program it runs: the child is the lane itself.
+    // `ip netns exec` execs the program, so the child process is the lane itself.
     let pid = i32::try_from(process.pid()).expect("a process id");
     kill(Pid::from_raw(pid), signal).expect("a child can be sent signals");
 }
 
 /// A running lane.
 pub struct Lane {
-    // Before the host, whose namespace it is in.
+    // Declared before `host`, so that the process is dropped before its namespace.
     pub process: Process,
     pub host: Host,
-    /// Its number in the store.
+    /// The lane's number in the store.
     pub number: u64,
-    pub folder: PathBuf,
-    /// For use on the host alone: the API listens on loopback.
+    pub dir: PathBuf,
+    /// Must be used on the lane's host, because the API listens on loopback.
     pub client: LaneClient,
 }
 
 impl Lane {
-    pub async fn start(host: Host, number: u64, folder: PathBuf, options: &[&str]) -> Lane {
-        let process = start(
-            &host,
-            &folder,
-            &[&["lane", text(&folder)], options].concat(),
-        );
-        let client = Lane::answering(&host, &folder, &process).await;
+    pub async fn start(host: Host, number: u64, dir: PathBuf, options: &[&str]) -> Lane {
+        let process = start(&host, &dir, &[&["lane", path_str(&dir)], options].concat());
+        let client = Lane::wait_for_api(&host, &dir, &process).await;
         Lane {
             process,
             host,
             number,
-            folder,
+            dir,
             client,
         }
     }
 
-    async fn answering(host: &Host, folder: &Path, process: &Process) -> LaneClient {
+    async fn wait_for_api(host: &Host, dir: &Path, process: &Process) -> LaneClient {
         let started = Instant::now();
         loop {
-            if let Ok(client) = LaneClient::of_folder(folder) {
-                let asked = client.clone();
-                if host.run(async move { asked.status().await }).await.is_ok() {
+            if let Ok(client) = LaneClient::from_dir(dir) {
+                let probe = client.clone();
+                if host.run(async move { probe.status().await }).await.is_ok() {
                     return client.authorized(sample::manager());
                 }
             }
             let waited = started.elapsed();
-            assert!(waited < LIMIT, "no answer: {}", process.said());
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(waited < TIMEOUT, "no response: {}", process.output());
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Closes the lane as for the night, and waits until it has ended.
+    /// Shuts the lane down cleanly and waits for it to exit.
     pub fn close(&mut self) {
         send(&self.process, Signal::SIGTERM);
         let started = Instant::now();
-        while self.process.end().is_none() {
-            let said = self.process.said();
-            assert!(started.elapsed() < LIMIT, "it did not end: {said}");
-            std::thread::sleep(LOOK_EVERY);
+        while self.process.exit_status().is_none() {
+            let output = self.process.output();
+            assert!(
+                started.elapsed() < TIMEOUT,
+                "the lane did not exit: {output}"
+            );
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// Stops it where it stands, as a machine does that hangs.
+    /// Suspends the process, simulating a hung machine.
     pub fn freeze(&self) {
         send(&self.process, Signal::SIGSTOP);
     }
@@ -127,29 +127,35 @@ impl Lane {
         send(&self.process, Signal::SIGCONT);
     }
 
-    /// Memory in use.
+    /// Returns the lane's resident memory.
     pub fn resident_bytes(&self) -> u64 {
         let bytes = self.process.resident_bytes();
         bytes.expect("the process runs")
     }
 
-    /// Starts the lane again after it was closed.
+    /// Restarts the lane after it was closed.
     pub async fn open(&mut self) {
         self.open_with(&[], &[]).await;
     }
 
-    /// The same with variables in its environment, as `NAME=value`, and options.
+    /// Like `open`, but with environment variables (`NAME=value`) and command-line options.
     pub async fn open_with(&mut self, variables: &[&str], options: &[&str]) {
-        let _ = std::fs::remove_file(self.folder.join(API_FILE));
-        // A file that may not grow fails to be written, and does not end the lane.
+        let _ = std::fs::remove_file(self.dir.join(API_FILE));
+        // Ignore SIGXFSZ, so that exceeding a file size limit makes the write fail instead of killing the
+        // lane.
         let mut program = self.host.command("env");
         program.arg("--ignore-signal=XFSZ").args(variables);
         program
-            .args([LANEMESH, "lane", text(&self.folder), "--until-stdin-closes"])
+            .args([
+                LANEMESH,
+                "lane",
+                path_str(&self.dir),
+                "--until-stdin-closes",
+            ])
             .args(options);
         self.process =
-            Process::start(program, &self.folder.with_extension("out")).expect("the binary runs");
-        self.client = Lane::answering(&self.host, &self.folder, &self.process).await;
+            Process::start(program, &self.dir.with_extension("out")).expect("the binary runs");
+        self.client = Lane::wait_for_api(&self.host, &self.dir, &self.process).await;
     }
 
     pub async fn status(&self) -> LaneStatus {
@@ -166,17 +172,17 @@ impl Lane {
                 return;
             }
             assert!(
-                started.elapsed() < LIMIT,
-                "not within {LIMIT:?}: {what}\n{status:#?}\n{}",
+                started.elapsed() < TIMEOUT,
+                "not within {TIMEOUT:?}: {what}\n{status:#?}\n{}",
                 self.log()
             );
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// The end of its log.
+    /// Returns the end of the lane's log.
     fn log(&self) -> String {
-        let files = std::fs::read_dir(self.folder.join("logs"))
+        let files = std::fs::read_dir(self.dir.join("logs"))
             .into_iter()
             .flatten()
             .flatten();
@@ -186,7 +192,7 @@ impl Lane {
         lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..].join("\n")
     }
 
-    /// Receipts of every lane as this one has applied them.
+    /// Returns the number of receipts that this lane has applied from each lane.
     pub async fn receipts_applied(&self) -> BTreeMap<u64, u64> {
         let client = self.client.clone();
         let totals = self.host.run(async move { client.totals().await }).await;
@@ -200,52 +206,52 @@ impl Lane {
     }
 }
 
-/// A store: lanes 1, 2, … and a head office, each on its own host.
+/// A store with lanes 1, 2, … and a head office, each on its own host.
 pub struct Store {
     pub lanes: Vec<Lane>,
     hq: Process,
     pub hq_host: Host,
     pub lan: Lan,
-    folder: TempDir,
+    dir: TempDir,
 }
 
 impl Store {
-    /// A store with the sample store's data whose lanes are together; `None` where this machine
-    /// cannot have such a network.
+    /// Starts a store with the sample data and waits until its lanes are connected. Returns `None` if this
+    /// machine cannot create the network.
     pub async fn start(count: usize) -> Option<Store> {
         let mut lan = lan()?;
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary folder");
         let hq_host = lan.plug_in();
-        let hq = start_hq(&hq_host, &folder.path().join("hq"));
+        let hq = start_hq(&hq_host, &dir.path().join("hq"));
         let mut store = Store {
             lanes: Vec::new(),
             hq,
             hq_host,
             lan,
-            folder,
+            dir,
         };
         store.create().await;
         for number in 2..=count as u64 {
             store.join(number).await;
         }
-        store.wait_together().await;
+        store.wait_connected().await;
         Some(store)
     }
 
-    fn lane_folder(&self, number: u64) -> PathBuf {
-        self.folder.path().join(format!("lane-{number}"))
+    fn lane_dir(&self, number: u64) -> PathBuf {
+        self.dir.path().join(format!("lane-{number}"))
     }
 
-    /// The first lane, with the sample data.
+    /// Creates the first lane and imports the sample data.
     async fn create(&mut self) {
-        let folder = self.lane_folder(1);
+        let dir = self.lane_dir(1);
         let address = self.hq_host.address_in(FIRST_NETWORK);
         let url = format!("http://{address}:{HQ_PORT}");
-        let token = self.folder.path().join("hq").join("hq-token");
-        let create = ["store", "create", text(&folder), "--name", "Test store"];
-        let hq = ["--hq", &url, "--hq-token-file", text(&token)];
+        let token = self.dir.path().join("hq").join("hq-token");
+        let create = ["store", "create", path_str(&dir), "--name", "Test store"];
+        let hq = ["--hq", &url, "--hq-token-file", path_str(&token)];
         lanemesh(&[&create[..], &hq].concat());
-        let lane = Lane::start(self.lan.plug_in(), 1, folder, &[]).await;
+        let lane = Lane::start(self.lan.plug_in(), 1, dir, &[]).await;
         for file in sample::FILES {
             let client = lane.client.clone();
             let bytes = file.text.as_bytes().to_vec();
@@ -262,17 +268,23 @@ impl Store {
     /// Publishes a file at head office.
     pub fn publish(&self, name: &str, content: &str) {
         let (file, token) = (
-            self.folder.path().join(name),
-            self.folder.path().join("hq/hq-token"),
+            self.dir.path().join(name),
+            self.dir.path().join("hq/hq-token"),
         );
         std::fs::write(&file, content).expect("the folder can be written");
         let mut publish = self.hq_host.command(LANEMESH);
-        publish.args(["hq", "publish", text(&file), "--token-file", text(&token)]);
+        publish.args([
+            "hq",
+            "publish",
+            path_str(&file),
+            "--token-file",
+            path_str(&token),
+        ]);
         publish.args(["--to", &format!("http://127.0.0.1:{HQ_PORT}")]);
-        checked(publish);
+        run_checked(publish);
     }
 
-    /// Opens an invitation; gives its code.
+    /// Creates an invitation and returns its code.
     pub async fn invite(&self) -> String {
         let first = &self.lanes[0];
         let client = first.client.clone();
@@ -280,29 +292,28 @@ impl Store {
         invited.await.expect("a code").code
     }
 
-    /// The name under which its lanes announce the store.
-    pub async fn announced(&self) -> String {
+    /// Returns the name under which the lanes announce the store.
+    pub async fn announced_name(&self) -> String {
         let first = &self.lanes[0];
         let client = first.client.clone();
         let view = first.host.run(async move { client.view().await });
         view.await.expect("the lane answers").store.short()
     }
 
-    /// One more lane, which is told the code and nothing else.
+    /// Adds a lane, giving it only the invitation code.
     pub async fn join(&mut self, number: u64) {
-        let folder = self.lane_folder(number);
+        let dir = self.lane_dir(number);
         let code = self.invite().await;
         let host = self.lan.plug_in();
         let mut join = host.command(LANEMESH);
-        join.args(["join", text(&folder), "--code", &code]);
+        join.args(["join", path_str(&dir), "--code", &code]);
         join.args(["--lane-name", &format!("Lane {number}")]);
-        checked(join);
-        self.lanes
-            .push(Lane::start(host, number, folder, &[]).await);
+        run_checked(join);
+        self.lanes.push(Lane::start(host, number, dir, &[]).await);
     }
 
-    /// Waits until every lane reaches every other and they agree.
-    pub async fn wait_together(&self) {
+    /// Waits until every lane can reach every peer and has a quorum.
+    pub async fn wait_connected(&self) {
         let count = self.lanes.len();
         let voters = match count {
             0..=2 => 1,
@@ -310,8 +321,8 @@ impl Store {
             _ => 5,
         };
         for lane in &self.lanes {
-            lane.wait("the lanes are together", |status| {
-                status.mode == Mode::Together
+            lane.wait("the lanes are connected", |status| {
+                status.mode == Mode::Connected
                     && status.lanes.len() == count
                     && status.lanes.iter().all(|lane| lane.reachable)
                     && status.lanes.iter().filter(|lane| lane.voter).count() == voters
@@ -322,46 +333,51 @@ impl Store {
         }
     }
 
-    /// The index of the lane that leads.
+    /// Returns the index of the leader.
     pub async fn leader(&self) -> usize {
         let all: Vec<usize> = (0..self.lanes.len()).collect();
         self.leader_among(&all).await
     }
 
-    /// Waits until one of these lanes leads a quorum; gives its index.
+    /// Waits until one of these lanes is a leader with a quorum, and returns its index.
     pub async fn leader_among(&self, indexes: &[usize]) -> usize {
         let started = Instant::now();
         loop {
             for index in indexes {
                 let status = self.lanes[*index].status().await;
-                if status.is_leader && status.mode == Mode::Together {
+                if status.is_leader && status.mode == Mode::Connected {
                     return *index;
                 }
             }
-            assert!(started.elapsed() < LIMIT, "none of {indexes:?} leads");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(
+                started.elapsed() < TIMEOUT,
+                "none of {indexes:?} is the leader"
+            );
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// The indexes of all lanes but these.
-    pub fn others(&self, than: &[usize]) -> Vec<usize> {
+    /// Returns the indexes of all lanes except those in `excluded`.
+    pub fn others(&self, excluded: &[usize]) -> Vec<usize> {
         let all = 0..self.lanes.len();
-        all.filter(|index| !than.contains(index)).collect()
+        all.filter(|index| !excluded.contains(index)).collect()
     }
 
-    /// The end of every test: the faults are over, the robots go home, the lanes come together,
-    /// and each receipt that a robot was given is in the journal, the totals and head office once.
+    /// The final check of every test, after the faults have ended. Stops the robots, waits for the lanes to
+    /// reconnect, and asserts that each of the robots' receipts appears exactly once in the journal, in the
+    /// totals and at head office.
     pub async fn assert_all_counted(&self, robots: Robots) {
         self.assert_counted(robots.finish().await).await;
     }
 
-    /// The same for receipts that robots were given before.
+    /// Like `assert_all_counted`, but for receipts that were already collected from the robots.
     pub async fn assert_counted(&self, mut receipts: Vec<String>) {
         receipts.sort();
-        self.wait_together().await;
+        self.wait_connected().await;
         for lane in &self.lanes {
-            let what = "the store has all of this lane";
-            lane.wait(what, |status| status.unshared_entries == 0).await;
+            let what = "the store has all of this lane's entries";
+            lane.wait(what, |status| status.unreplicated_entries == 0)
+                .await;
         }
         let leader = &self.lanes[self.leader().await];
         let what = "head office has everything";
@@ -370,20 +386,25 @@ impl Store {
         let counted: u64 = leader.receipts_applied().await.values().sum();
         assert_eq!(counted, receipts.len() as u64, "receipts in the totals");
         for lane in &self.lanes {
-            // A copy comes beside what is agreed on, and after a fault later than that.
+            // Journal replicas are sent separately from the Raft log, and can lag behind it after a fault.
             let started = Instant::now();
-            while self.journalled(lane) != receipts && started.elapsed() < LIMIT {
-                tokio::time::sleep(LOOK_EVERY).await;
+            while self.journaled_receipts(lane) != receipts && started.elapsed() < TIMEOUT {
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
-            assert_eq!(self.journalled(lane), receipts, "{}", lane.folder.display());
+            assert_eq!(
+                self.journaled_receipts(lane),
+                receipts,
+                "{}",
+                lane.dir.display()
+            );
         }
         println!("{} receipts, each counted once", receipts.len());
     }
 
     pub fn assert_verified(&self) {
-        let hq = self.folder.path().join("hq");
-        let mut arguments = vec!["verify", "--json", "--hq", text(&hq)];
-        arguments.extend(self.lanes.iter().map(|lane| text(&lane.folder)));
+        let hq = self.dir.path().join("hq");
+        let mut arguments = vec!["verify", "--json", "--hq", path_str(&hq)];
+        arguments.extend(self.lanes.iter().map(|lane| path_str(&lane.dir)));
         let mut verify = Command::new(LANEMESH);
         let output = verify.args(arguments).output().expect("the binary runs");
         let report = serde_json::from_slice::<Value>(&output.stdout).expect("JSON");
@@ -391,10 +412,10 @@ impl Store {
         assert!(output.status.success(), "{output:?}");
     }
 
-    /// The receipts of all lanes in the journals that a lane holds, sorted.
-    pub fn journalled(&self, lane: &Lane) -> Vec<String> {
-        let out = lane.folder.with_extension("jsonl");
-        lanemesh(&["export", text(&lane.folder), "--out", text(&out)]);
+    /// Returns the sorted receipts of all lanes, as found in the journals that `lane` holds.
+    pub fn journaled_receipts(&self, lane: &Lane) -> Vec<String> {
+        let out = lane.dir.with_extension("jsonl");
+        lanemesh(&["export", path_str(&lane.dir), "--out", path_str(&out)]);
         let journal = std::fs::read_to_string(out).expect("the export is text");
         let mut receipts: Vec<String> = journal
             .lines()
@@ -412,25 +433,25 @@ impl Store {
 impl Drop for Store {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.folder.disable_cleanup(true);
-            eprintln!("the store is kept: {}", self.folder.path().display());
-            eprintln!("head office said: {}", self.hq.said());
+            self.dir.disable_cleanup(true);
+            eprintln!("the store is kept: {}", self.dir.path().display());
+            eprintln!("head office output: {}", self.hq.output());
         }
     }
 }
 
-fn start_hq(host: &Host, folder: &Path) -> Process {
+fn start_hq(host: &Host, dir: &Path) -> Process {
     let listen = format!("0.0.0.0:{HQ_PORT}");
     let process = start(
         host,
-        folder,
-        &["hq", text(folder), "--listen", &listen, "--json"],
+        dir,
+        &["hq", path_str(dir), "--listen", &listen, "--json"],
     );
     let started = Instant::now();
-    while !process.said().contains("\"running\":true") {
+    while !process.output().contains("\"running\":true") {
         let waited = started.elapsed();
-        assert!(waited < LIMIT, "no head office: {}", process.said());
-        std::thread::sleep(LOOK_EVERY);
+        assert!(waited < TIMEOUT, "no head office: {}", process.output());
+        std::thread::sleep(POLL_INTERVAL);
     }
     process
 }

@@ -1,38 +1,38 @@
-//! Payments by card: a lane, its terminal, and what happens to either.
+//! Tests card payments, including failures of the lane and of its terminal.
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
-use devices::nexo::{Behaviour, Script, Simulator};
-use sale::{Command, Event, PayWith, Receipt, Tender};
+use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
+use sale::{Command, Event, PaymentMethod, Receipt, Tender};
 
-use crate::common::{LIMIT, Lane, Store, lanemesh, plain_items, runtime};
+use crate::common::{Lane, Store, TIMEOUT, lanemesh, plain_items, runtime};
 
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 fn with_card() -> Command {
     Command::Tender {
-        with: PayWith::Card { tip: None },
+        with: PaymentMethod::Card { tip: None },
         amount: None,
     }
 }
 
-/// What the terminal does with one payment after the other; then it approves.
-fn simulator(behaviours: Vec<Behaviour>) -> Simulator {
-    let script: Script = Box::new(move |before| {
-        let place = usize::try_from(before).unwrap_or(usize::MAX);
-        *behaviours.get(place).unwrap_or(&Behaviour::Approve)
+/// Starts a terminal that applies `behaviors` to successive payments, and approves all later ones.
+fn simulator(behaviors: Vec<PaymentBehavior>) -> Simulator {
+    let script: PaymentScript = Box::new(move |before| {
+        let index = usize::try_from(before).unwrap_or(usize::MAX);
+        *behaviors.get(index).unwrap_or(&PaymentBehavior::Approve)
     });
     Simulator::start(0, script).expect("a free port")
 }
 
-/// The first lane of a store, started again with a terminal that listens there.
+/// Restarts a store's first lane with the terminal at `address`.
 async fn with_terminal(store: &mut Store, address: &str) {
-    start_again(&mut store.lanes[0], address).await;
+    restart_with_terminal(&mut store.lanes[0], address).await;
 }
 
-async fn start_again(lane: &mut Lane, address: &str) {
+async fn restart_with_terminal(lane: &mut Lane, address: &str) {
     lane.stop();
     start_with_terminal(lane, address).await;
     lane.sign_in().await;
@@ -40,12 +40,12 @@ async fn start_again(lane: &mut Lane, address: &str) {
 
 async fn start_with_terminal(lane: &mut Lane, address: &str) {
     let terminal = format!("POI-1@{address}");
-    *lane = Lane::start_with(&lane.folder.clone(), &["--terminal", &terminal]).await;
+    *lane = Lane::start_with(&lane.dir.clone(), &["--terminal", &terminal]).await;
 }
 
-/// Rings up enough for the sample store to take a card.
+/// Rings up enough to reach the sample store's minimum card payment.
 async fn scan_for_a_card(lane: &Lane) {
-    lane.done(Command::Scan {
+    lane.execute(Command::Scan {
         code: plain_items(1).remove(0),
         quantity: Some("5".to_owned()),
     })
@@ -57,17 +57,17 @@ async fn register(lane: &Lane) -> sale::Register {
     serde_json::from_value(view["register"].clone()).expect("a register")
 }
 
-/// Waits until the register has so many receipts; gives the last.
+/// Waits until the register has this many receipts, and returns the last one.
 async fn receipt(lane: &Lane, receipts: u64) -> Receipt {
     let started = Instant::now();
     loop {
         let register = register(lane).await;
         if register.receipts >= receipts {
-            assert!(register.cards.open.is_none());
-            return *register.last_receipt.expect("there is one");
+            assert!(register.cards.in_flight.is_none());
+            return *register.last_receipt.expect("there is a receipt");
         }
-        assert!(started.elapsed() < LIMIT, "{:?}", register.cards);
-        tokio::time::sleep(LOOK_EVERY).await;
+        assert!(started.elapsed() < TIMEOUT, "{:?}", register.cards);
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -85,8 +85,8 @@ fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
         let (secure, config) =
-            adyen::simulate(0, "POI-1", Box::new(|_| Behaviour::Approve)).unwrap();
-        let key = store.folder.path().join("adyen.toml");
+            adyen::simulate(0, "POI-1", Box::new(|_| PaymentBehavior::Approve)).unwrap();
+        let key = store.dir.path().join("adyen.toml");
         std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
         let terminal = format!("POI-1@{}", secure.address());
         let options = [
@@ -97,18 +97,18 @@ fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
         ];
         let lane = &mut store.lanes[0];
         lane.stop();
-        *lane = Lane::start_with(&lane.folder.clone(), &options).await;
+        *lane = Lane::start_with(&lane.dir.clone(), &options).await;
         lane.sign_in().await;
         scan_for_a_card(lane).await;
-        lane.done(with_card()).await;
+        lane.execute(with_card()).await;
         assert_paid_by_card(&receipt(lane, 1).await);
 
-        let slow = simulator(vec![Behaviour::Delay(LIMIT)]);
+        let slow = simulator(vec![PaymentBehavior::Delay(TIMEOUT)]);
         lane.stop();
         start_with_terminal(lane, &slow.address().to_string()).await;
         scan_for_a_card(lane).await;
-        lane.done(with_card()).await;
-        lane.shown("the prompt", |view| {
+        lane.execute(with_card()).await;
+        lane.wait_for_view("the prompt", |view| {
             view.terminal_prompt.as_deref() == Some("Waiting for the PIN")
         })
         .await;
@@ -116,82 +116,85 @@ fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
 }
 
 #[test]
-fn a_lane_without_a_terminal_refuses_cards_alone() {
+fn a_lane_without_a_terminal_refuses_only_cards() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;
         let lane = &store.lanes[0];
         lane.sign_in().await;
         lane.scan(&plain_items(1)[0]).await;
-        let refused = lane.try_do(with_card()).await.expect_err("no terminal");
-        let said = serde_json::to_value(&refused).expect("it is JSON");
-        assert_eq!(said["code"], "no-terminal", "{said}");
+        let refused = lane
+            .try_execute(with_card())
+            .await
+            .expect_err("no terminal");
+        let output = serde_json::to_value(&refused).expect("it is JSON");
+        assert_eq!(output["code"], "no-terminal", "{output}");
         lane.pay().await;
     });
 }
 
 #[test]
-fn a_card_pays_once_whatever_happens() {
-    // Declined at first, then the answer is lost, then the lane crashes while the customer waits.
+fn a_card_is_charged_once_despite_failures() {
+    // The first payment is declined, the second loses its response, and during the third the lane crashes.
     let simulator = simulator(vec![
-        Behaviour::Decline,
-        Behaviour::DropAfter,
-        Behaviour::Delay(Duration::from_secs(20)),
+        PaymentBehavior::Decline,
+        PaymentBehavior::DisconnectAfterCharge,
+        PaymentBehavior::Delay(Duration::from_secs(20)),
     ]);
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
         with_terminal(&mut store, &simulator.address().to_string()).await;
         let lane = &mut store.lanes[0];
         scan_for_a_card(lane).await;
-        let asked = lane.done(with_card()).await;
-        let is_asked = |event: &Event| matches!(event, Event::CardAsked { .. });
-        assert!(asked.events.iter().any(is_asked), "{asked:?}");
+        let requested = lane.execute(with_card()).await;
+        let is_request = |event: &Event| matches!(event, Event::CardRequested { .. });
+        assert!(requested.events.iter().any(is_request), "{requested:?}");
         let started = Instant::now();
-        while register(lane).await.cards.open.is_some() {
-            assert!(started.elapsed() < LIMIT, "the terminal declines");
-            tokio::time::sleep(LOOK_EVERY).await;
+        while register(lane).await.cards.in_flight.is_some() {
+            assert!(started.elapsed() < TIMEOUT, "the terminal declines");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         assert_eq!(simulator.charges(), []);
 
-        lane.done(with_card()).await;
+        lane.execute(with_card()).await;
         assert_paid_by_card(&receipt(lane, 1).await);
         assert_eq!(simulator.charges().len(), 1);
 
         scan_for_a_card(lane).await;
-        lane.done(with_card()).await;
+        lane.execute(with_card()).await;
         let started = Instant::now();
         while simulator.charges().len() < 2 {
-            assert!(started.elapsed() < LIMIT, "the terminal charges");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(started.elapsed() < TIMEOUT, "the terminal charges");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         lane.process.kill();
         let terminal = format!("POI-1@{}", simulator.address());
-        *lane = Lane::start_with(&lane.folder.clone(), &["--terminal", &terminal]).await;
+        *lane = Lane::start_with(&lane.dir.clone(), &["--terminal", &terminal]).await;
         let paid = receipt(lane, 2).await;
         assert_paid_by_card(&paid);
         assert_eq!(simulator.charges().len(), 2);
         let path = format!("/v1/receipts/{}?format=text", paid.id);
-        let paper = lane.client.paper(&path).await.expect("a receipt");
-        assert!(paper.contains("VISA **** 0119"), "{paper}");
+        let document = lane.client.text(&path).await.expect("a receipt");
+        assert!(document.contains("VISA **** 0119"), "{document}");
         let path = format!("/v1/receipts/{}?format=html", paid.id);
-        let page = lane.client.paper(&path).await.expect("a page");
+        let page = lane.client.text(&path).await.expect("a page");
         let title = format!("<title>Receipt {}</title>", paid.id);
         assert!(
             page.contains(&title) && page.contains("VISA **** 0119"),
             "{page}"
         );
-        let path = format!("/v1/receipts/{}?paper=card-slip", paid.id);
-        let slip = lane.client.paper(&path).await.expect("a slip");
+        let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
+        let slip = lane.client.text(&path).await.expect("a slip");
         assert!(
             slip.contains("CARD SLIP") && slip.contains("VISA **** 0119"),
             "{slip}"
         );
         let path = format!("/v1/receipts/{}?format=paper", paid.id);
-        assert!(lane.client.paper(&path).await.is_err());
+        assert!(lane.client.text(&path).await.is_err());
     });
 }
 
 #[test]
-fn a_card_taken_without_the_acquirer_is_charged_once_though_its_lane_is_dead() {
+fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     let (read_by, other) = (simulator(Vec::new()), simulator(Vec::new()));
     read_by.set_unreachable(true);
     runtime().block_on(async {
@@ -200,36 +203,39 @@ fn a_card_taken_without_the_acquirer_is_charged_once_though_its_lane_is_dead() {
         let client = &store.lanes[0].client;
         let report = client.import(Some("settings"), settings, &mut |_| ()).await;
         assert_eq!(report.expect("settings")["problem_count"], 0);
-        start_again(&mut store.lanes[0], &other.address().to_string()).await;
-        start_again(&mut store.lanes[1], &read_by.address().to_string()).await;
-        store.wait_together().await;
+        restart_with_terminal(&mut store.lanes[0], &other.address().to_string()).await;
+        restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
+        store.wait_connected().await;
         store.lanes[1].wait_applied(&store.lanes[0]).await;
 
         let lane = &store.lanes[1];
         scan_for_a_card(lane).await;
-        lane.done(with_card()).await;
+        lane.execute(with_card()).await;
         let paid = receipt(lane, 1).await;
         assert_paid_by_card(&paid);
         let path = format!("/v1/receipts/{}?format=text", paid.id);
-        let paper = lane.client.paper(&path).await.expect("a receipt");
-        assert!(paper.contains("charged later"), "{paper}");
-        lane.wait_shared().await;
+        let document = lane.client.text(&path).await.expect("a receipt");
+        assert!(document.contains("charged later"), "{document}");
+        lane.wait_replicated().await;
         store.lanes[1].process.kill();
         assert_eq!(read_by.charges(), []);
 
-        // The acquirer is back, and only the other lane is there to say so.
+        // The acquirer is reachable again, and only the other lane is running to charge the payment.
         read_by.set_unreachable(false);
         let started = Instant::now();
         while read_by.charges().is_empty() {
-            assert!(started.elapsed() < LIMIT, "nobody charges the card");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(started.elapsed() < TIMEOUT, "nobody charges the card");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         start_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
         let lane = &store.lanes[1];
         let started = Instant::now();
-        while !register(lane).await.cards.stored.is_empty() {
-            assert!(started.elapsed() < LIMIT, "its own lane asks, too");
-            tokio::time::sleep(LOOK_EVERY).await;
+        while !register(lane).await.cards.uncharged.is_empty() {
+            assert!(
+                started.elapsed() < TIMEOUT,
+                "the original lane also resolves the payment"
+            );
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         let charges = read_by.charges();
         let amounts: Vec<&str> = charges.iter().map(|c| c.amount.as_str()).collect();
@@ -240,33 +246,33 @@ fn a_card_taken_without_the_acquirer_is_charged_once_though_its_lane_is_dead() {
 }
 
 #[test]
-fn all_lanes_together_take_no_more_without_the_acquirer_than_the_store_allows() {
+fn offline_card_payments_on_all_lanes_share_the_store_limit() {
     let terminals = [simulator(Vec::new()), simulator(Vec::new())];
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
-        // Without risks, a grant that comes late cannot let the second card through.
-        let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[cut_off.rules]\noffline-cards = 'refuse'\n";
+        // Refuse risks, so that a late grant cannot let the second card through.
+        let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
         let report = store.lanes[0].client.import(Some("settings"), settings.into(), &mut |_| ()).await;
         assert_eq!(report.expect("settings")["problem_count"], 0);
         for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
             terminal.set_unreachable(true);
-            start_again(lane, &terminal.address().to_string()).await;
+            restart_with_terminal(lane, &terminal.address().to_string()).await;
         }
-        store.wait_together().await;
+        store.wait_connected().await;
         store.lanes[1].wait_applied(&store.lanes[0]).await;
-        // Whether the lane takes a card for 6.00, within a few tries.
-        let takes = async |lane: &Lane| {
+        // Returns whether the lane accepts a card payment of 6.00 within a few tries.
+        let accepts_card = async |lane: &Lane| {
             if register(lane).await.cart.is_none() {
                 scan_for_a_card(lane).await;
                 scan_for_a_card(lane).await;
             }
             for _ in 0..5 {
-                let (with, amount) = (PayWith::Card { tip: None }, Some("6.00".to_owned()));
-                lane.done(Command::Tender { with, amount }).await;
+                let (with, amount) = (PaymentMethod::Card { tip: None }, Some("6.00".to_owned()));
+                lane.execute(Command::Tender { with, amount }).await;
                 let started = Instant::now();
-                while register(lane).await.cards.open.is_some() {
-                    assert!(started.elapsed() < LIMIT, "the terminal answers");
-                    tokio::time::sleep(LOOK_EVERY).await;
+                while register(lane).await.cards.in_flight.is_some() {
+                    assert!(started.elapsed() < TIMEOUT, "the terminal answers");
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
                 if !register(lane).await.cart.expect("a sale").tenders.is_empty() {
                     return true;
@@ -274,39 +280,42 @@ fn all_lanes_together_take_no_more_without_the_acquirer_than_the_store_allows() 
             }
             false
         };
-        assert!(takes(&store.lanes[0]).await);
-        assert!(!takes(&store.lanes[1]).await, "an open sale holds the first 6.00");
-        store.lanes[0].done(Command::TenderCash { amount: None }).await;
-        assert!(!takes(&store.lanes[1]).await, "and then a receipt");
+        assert!(accepts_card(&store.lanes[0]).await);
+        assert!(!accepts_card(&store.lanes[1]).await, "an open sale holds the first 6.00");
+        store.lanes[0].execute(Command::TenderCash { amount: None }).await;
+        assert!(!accepts_card(&store.lanes[1]).await, "the receipt still holds the first 6.00");
     });
 }
 
-/// A child that does not outlive its test.
-struct Killed(Child);
+/// A child process that is killed when the test ends.
+struct KillOnDrop(Child);
 
-impl Drop for Killed {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // The child may have exited already.
         let _ = self.0.kill();
         let _ = self.0.wait();
     }
 }
 
 #[test]
-fn a_terminal_without_cards_does_what_it_is_told() {
+fn the_simulated_terminal_follows_its_commands() {
     let child = lanemesh()
         .args(["terminal", "--port", "0", "--json"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn();
-    let mut terminal = Killed(child.expect("the binary runs"));
+    let mut terminal = KillOnDrop(child.expect("the binary runs"));
     let child = &mut terminal.0;
-    let mut words = child.stdin.take().expect("it is piped");
-    let mut said = BufReader::new(child.stderr.take().expect("it is piped")).lines();
-    // What it says next under a name.
+    let mut input = child.stdin.take().expect("it is piped");
+    let mut output = BufReader::new(child.stderr.take().expect("it is piped")).lines();
+    // Returns the next value that the terminal prints under the given JSON key.
     let mut next = |name: &str| loop {
-        let line = said.next().expect("it says more").expect("it is text");
+        let line = output
+            .next()
+            .expect("the terminal prints another line")
+            .expect("it is text");
         let line: serde_json::Value = serde_json::from_str(&line).expect("it is JSON");
         if let Some(text) = line[name].as_str() {
             return text.to_owned();
@@ -317,34 +326,34 @@ fn a_terminal_without_cards_does_what_it_is_told() {
         let mut store = Store::start(1, false).await;
         with_terminal(&mut store, &address).await;
         let lane = &store.lanes[0];
-        writeln!(words, "give me money").expect("it listens");
-        assert_eq!(next("not_understood"), "give me money");
-        writeln!(words, "decline").expect("it listens");
-        assert_eq!(next("told"), "decline");
+        writeln!(input, "give me money").expect("the terminal reads its input");
+        assert_eq!(next("unknown_command"), "give me money");
+        writeln!(input, "decline").expect("the terminal reads its input");
+        assert_eq!(next("mode"), "decline");
         scan_for_a_card(lane).await;
-        lane.done(with_card()).await;
+        lane.execute(with_card()).await;
         let started = Instant::now();
-        while register(lane).await.cards.open.is_some() {
-            assert!(started.elapsed() < LIMIT, "the terminal declines");
-            tokio::time::sleep(LOOK_EVERY).await;
+        while register(lane).await.cards.in_flight.is_some() {
+            assert!(started.elapsed() < TIMEOUT, "the terminal declines");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-        // The answer is lost, and asked for again.
-        writeln!(words, "drop-after").expect("it listens");
-        assert_eq!(next("told"), "drop-after");
-        lane.done(with_card()).await;
+        // The response is lost, so the lane queries the outcome.
+        writeln!(input, "drop-after").expect("the terminal reads its input");
+        assert_eq!(next("mode"), "drop-after");
+        lane.execute(with_card()).await;
         let paid = receipt(lane, 1).await;
         assert_paid_by_card(&paid);
         assert_eq!(next("charged"), paid.totals.total.to_string());
     });
     let pid = child.id().to_string();
-    let asked = std::process::Command::new("kill")
+    let requested = std::process::Command::new("kill")
         .args(["-TERM", &pid])
         .status();
-    assert!(asked.expect("kill runs").success());
+    assert!(requested.expect("kill runs").success());
     let mut report = String::new();
     let mut printed = child.stdout.take().expect("it is piped");
     printed.read_to_string(&mut report).expect("it is text");
     let report: serde_json::Value = serde_json::from_str(&report).expect("it is JSON");
-    let told = (report["ok"].as_bool(), report["charges"].as_u64());
-    assert_eq!(told, (Some(true), Some(1)));
+    let summary = (report["ok"].as_bool(), report["charges"].as_u64());
+    assert_eq!(summary, (Some(true), Some(1)));
 }

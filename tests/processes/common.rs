@@ -1,10 +1,10 @@
-//! A store of real processes in a temporary folder, driven through the lanes' own API.
+//! A test store of real processes in a temporary directory, driven through the lanes' API.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
-use api::{CommandRequest, Done, LaneStatus, LaneView, Mode, Problem};
+use api::{CommandOutput, CommandRequest, LaneProblem, LaneStatus, LaneView, Mode};
 use catalog::{EmployeeId, Role};
 use demo::processes::{LaneProcess, Process};
 use demo::sample;
@@ -13,16 +13,16 @@ use sale::Pin;
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// The longest that anything may take on a busy machine before a test gives up.
-pub const LIMIT: Duration = Duration::from_secs(60);
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// The timeout for any single wait, generous enough for a busy machine.
+pub const TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// The binary under test.
+/// Returns a command for the binary under test.
 pub fn lanemesh() -> Command {
     Command::new(env!("CARGO_BIN_EXE_lanemesh"))
 }
 
-/// Runs a command to its end.
+/// Runs a command to completion.
 pub fn run(arguments: &[&str]) -> Output {
     lanemesh()
         .args(arguments)
@@ -31,23 +31,24 @@ pub fn run(arguments: &[&str]) -> Output {
         .expect("the binary runs")
 }
 
-/// Runs a command with `--json` and gives its exit code and the object it printed.
+/// Runs a command with `--json`, and returns its exit code and the object that it printed.
 pub fn run_json(arguments: &[&str]) -> (i32, Value) {
     let output = run(&[arguments, &["--json"]].concat());
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let value = serde_json::from_str(&text).unwrap_or_else(|error| {
-        let said = String::from_utf8_lossy(&output.stderr);
-        panic!("{arguments:?} printed no JSON ({error}): {text}\n{said}")
+    let stdout = String::from_utf8_lossy(&output.stdout).into_owned();
+    let value = serde_json::from_str(&stdout).unwrap_or_else(|error| {
+        let printed = String::from_utf8_lossy(&output.stderr);
+        panic!("{arguments:?} printed no JSON ({error}): {stdout}\n{printed}")
     });
     (output.status.code().unwrap_or(-1), value)
 }
 
-/// Adds the sample store's first manager to a command whose second word is a lane's folder.
+/// Adds the credentials of the sample store's first manager to a command whose second argument is a lane's
+/// data directory.
 pub fn as_manager<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
     let file = Path::new(arguments[1]).with_extension("manager-pin");
     let manager = sample::people().swap_remove(0);
     std::fs::write(&file, manager.pin).expect("the temporary folder can be written");
-    let (number, file): (&str, &str) = (manager.number.leak(), text(&file).to_owned().leak());
+    let (number, file): (&str, &str) = (manager.number.leak(), path_str(&file).to_owned().leak());
     [arguments, &["--manager", number, "--pin-file", file]].concat()
 }
 
@@ -55,89 +56,90 @@ pub fn runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Runtime::new().expect("a runtime")
 }
 
-pub fn text(path: &Path) -> &str {
-    path.to_str().expect("temporary folders have plain names")
+pub fn path_str(path: &Path) -> &str {
+    path.to_str().expect("temporary paths are valid UTF-8")
 }
 
-/// Starts `lanemesh`; what it prints goes to `FOLDER.out`.
-pub fn start(folder: &Path, arguments: &[&str]) -> Process {
+/// Starts `lanemesh`, writing its output to `<dir>.out`.
+pub fn start(dir: &Path, arguments: &[&str]) -> Process {
     let mut program = lanemesh();
     program.args(arguments);
-    Process::start(program, &folder.with_extension("out")).expect("the binary runs")
+    Process::start(program, &dir.with_extension("out")).expect("the binary runs")
 }
 
-/// SIGTERM, and waits for the end.
+/// Sends SIGTERM and waits for the process to exit.
 pub fn stop(process: &mut Process) {
     let pid = process.pid().to_string();
     let _ = Command::new("kill").args(["-TERM", &pid]).status();
-    wait_for_end(process);
+    wait_for_exit(process);
 }
 
-pub fn wait_for_end(process: &mut Process) {
+pub fn wait_for_exit(process: &mut Process) {
     let started = Instant::now();
-    while process.end().is_none() {
+    while process.exit_status().is_none() {
         let pid = process.pid();
-        assert!(started.elapsed() < LIMIT, "{pid}: {}", process.said());
-        std::thread::sleep(LOOK_EVERY);
+        assert!(started.elapsed() < TIMEOUT, "{pid}: {}", process.output());
+        std::thread::sleep(POLL_INTERVAL);
     }
 }
 
 /// A running lane.
 pub struct Lane {
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     pub process: Process,
     pub client: LaneClient,
 }
 
 impl Lane {
-    pub async fn start(folder: &Path) -> Lane {
-        Lane::start_with(folder, &[]).await
+    pub async fn start(dir: &Path) -> Lane {
+        Lane::start_with(dir, &[]).await
     }
 
-    pub async fn start_with(folder: &Path, options: &[&str]) -> Lane {
-        Lane::started(lanemesh(), folder, options).await
+    pub async fn start_with(dir: &Path, options: &[&str]) -> Lane {
+        Lane::started(lanemesh(), dir, options).await
     }
 
-    /// Starts a lane that is not ended by the signal which comes with a file that is too large.
-    pub async fn start_where_files_may_be_limited(folder: &Path, options: &[&str]) -> Lane {
+    /// Starts a lane that ignores SIGXFSZ, so that exceeding a file size limit does not kill it.
+    pub async fn start_ignoring_file_size_signal(dir: &Path, options: &[&str]) -> Lane {
         let mut shell = Command::new("sh");
         shell.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\""]);
         shell.arg(env!("CARGO_BIN_EXE_lanemesh"));
-        Lane::started(shell, folder, options).await
+        Lane::started(shell, dir, options).await
     }
 
-    async fn started(program: Command, folder: &Path, options: &[&str]) -> Lane {
-        let started = LaneProcess::start(program, folder, options, LIMIT).await;
+    async fn started(program: Command, dir: &Path, options: &[&str]) -> Lane {
+        let started = LaneProcess::start(program, dir, options, TIMEOUT).await;
         let LaneProcess {
-            folder,
+            dir,
             process,
             client,
             ..
         } = started.expect("the lane starts");
         Lane {
-            folder,
+            dir,
             process,
             client,
         }
     }
 
-    /// SIGTERM, and waits for the end.
+    /// Sends SIGTERM and waits for the lane to exit.
     pub fn stop(&mut self) {
         stop(&mut self.process);
     }
 
-    /// SIGKILL and a new start.
+    /// Kills the lane with SIGKILL and restarts it.
     pub async fn crash_and_restart(&mut self) {
         self.process.kill();
-        *self = Lane::start(&self.folder.clone()).await;
+        *self = Lane::start(&self.dir.clone()).await;
     }
 
     pub async fn status(&self) -> LaneStatus {
         self.client.status().await.expect("the lane answers")
     }
 
-    /// Tries again where the lane's hint says so: on a busy machine a right may come late.
-    pub async fn try_do(&self, command: sale::Command) -> Result<Done, Problem> {
+    /// Sends a command, retrying for as long as its reservation is not yet confirmed. On a busy machine, a
+    /// grant may arrive late.
+    pub async fn try_execute(&self, command: sale::Command) -> Result<CommandOutput, LaneProblem> {
         let (request, started) = (CommandRequest { id: None, command }, Instant::now());
         loop {
             match self
@@ -146,55 +148,59 @@ impl Lane {
                 .await
                 .expect("the lane answers")
             {
-                Err(Problem::Refused {
+                Err(LaneProblem::Refused {
                     refusal: sale::Refusal::NotConfirmed { .. },
                     ..
-                }) if started.elapsed() < LIMIT => {}
-                answer => return answer,
+                }) if started.elapsed() < TIMEOUT => {}
+                response => return response,
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    pub async fn done(&self, command: sale::Command) -> Done {
-        let shown = format!("{command:?}");
+    pub async fn execute(&self, command: sale::Command) -> CommandOutput {
+        let description = format!("{command:?}");
         let started = Instant::now();
         loop {
-            match self.try_do(command.clone()).await {
-                // On a busy machine a lane may miss its leader for a moment.
-                Err(Problem::Refused {
-                    refusal: sale::Refusal::RiskNeeded { .. } | sale::Refusal::CutOff { .. },
+            match self.try_execute(command.clone()).await {
+                // On a busy machine, a lane may briefly lose contact with its leader.
+                Err(LaneProblem::Refused {
+                    refusal: sale::Refusal::RiskNeeded { .. } | sale::Refusal::Offline { .. },
                     ..
-                }) if started.elapsed() < LIMIT => tokio::time::sleep(LOOK_EVERY).await,
-                answer => return answer.unwrap_or_else(|problem| panic!("{shown}: {problem:?}")),
+                }) if started.elapsed() < TIMEOUT => tokio::time::sleep(POLL_INTERVAL).await,
+                response => {
+                    return response.unwrap_or_else(|problem| panic!("{description}: {problem:?}"));
+                }
             }
         }
     }
 
-    /// Signs the sample store's first supervisor in.
+    /// Signs in the sample store's first supervisor.
     pub async fn sign_in(&self) {
         self.sign_in_as(Role::Supervisor).await;
     }
 
-    /// Signs the first of the sample store's people with this role in.
+    /// Signs in the first sample employee with this role.
     pub async fn sign_in_as(&self, role: Role) {
         let people = sample::people();
         let person = people.iter().find(|p| p.role == role);
-        let person = person.expect("the sample store has somebody with each role");
-        self.done(sale::Command::SignIn {
+        let person = person.expect("the sample store has an employee with each role");
+        self.execute(sale::Command::SignIn {
             employee: EmployeeId(person.number.clone()),
             pin: Pin(person.pin.clone()),
         })
         .await;
     }
 
-    pub async fn scan(&self, code: &str) -> Done {
-        self.done(scan(code)).await
+    pub async fn scan(&self, code: &str) -> CommandOutput {
+        self.execute(scan(code)).await
     }
 
-    /// Pays with what is due; gives the number of the receipt's entry.
+    /// Pays the exact amount due in cash, and returns the sequence number of the receipt's journal entry.
     pub async fn pay(&self) -> u64 {
-        let paid = self.done(sale::Command::TenderCash { amount: None }).await;
+        let paid = self
+            .execute(sale::Command::TenderCash { amount: None })
+            .await;
         paid.seq
     }
 
@@ -211,36 +217,41 @@ impl Lane {
             if settled(&status) {
                 return;
             }
-            assert!(started.elapsed() < LIMIT, "{what}: {status:#?}");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(started.elapsed() < TIMEOUT, "{what}: {status:#?}");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// What the lane shows once it shows that.
-    pub async fn shown(&self, what: &str, is_it: impl Fn(&LaneView) -> bool) -> LaneView {
+    /// Waits until the lane's view satisfies `condition`, and returns that view.
+    pub async fn wait_for_view(
+        &self,
+        what: &str,
+        condition: impl Fn(&LaneView) -> bool,
+    ) -> LaneView {
         let started = Instant::now();
         loop {
             let view = self.client.view().await.expect("the lane answers");
-            if is_it(&view) {
+            if condition(&view) {
                 return view;
             }
-            assert!(started.elapsed() < LIMIT, "{what}: {view:#?}");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(started.elapsed() < TIMEOUT, "{what}: {view:#?}");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Waits until this lane has applied as much as the other one.
     pub async fn wait_applied(&self, other: &Lane) {
         let index = other.status().await.applied_index;
-        let what = "the lane has applied what the other has";
+        let what = "the lane has caught up with the other lane";
         self.wait(what, |status| status.applied_index >= index)
             .await;
     }
 
-    /// Waits until the store has everything of this lane.
-    pub async fn wait_shared(&self) {
-        let what = "the store has all of this lane";
-        self.wait(what, |status| status.unshared_entries == 0).await;
+    /// Waits until the store has all of this lane's entries.
+    pub async fn wait_replicated(&self) {
+        let what = "the store has all of this lane's entries";
+        self.wait(what, |status| status.unreplicated_entries == 0)
+            .await;
     }
 }
 
@@ -251,27 +262,27 @@ pub fn scan(code: &str) -> sale::Command {
     }
 }
 
-/// Items of the sample store that can be scanned without a question.
+/// Returns sample items that can be scanned without a prompt.
 pub fn plain_items(count: usize) -> Vec<String> {
     let items = sample::items(sample::text_of("items").as_bytes()).into_iter();
     let by_the_piece = items.filter(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
-    let plain = by_the_piece.filter(|item| item.selling.is_plain());
+    let plain = by_the_piece.filter(|item| item.selling.is_default());
     plain.take(count).map(|item| item.id.0).collect()
 }
 
-/// A store in a temporary folder.
+/// A store in a temporary directory.
 pub struct Store {
-    pub folder: TempDir,
+    pub dir: TempDir,
     pub hq: Option<(Process, String)>,
     pub lanes: Vec<Lane>,
 }
 
 impl Store {
-    /// A store of `count` lanes with the sample store's data, all of them together.
+    /// Starts a store of `count` lanes with the sample data, and waits until they are connected.
     pub async fn start(count: usize, with_hq: bool) -> Store {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let dir = tempfile::tempdir().expect("a temporary folder");
         let mut store = Store {
-            folder,
+            dir,
             hq: None,
             lanes: Vec::new(),
         };
@@ -279,35 +290,35 @@ impl Store {
             store.start_hq().await;
         }
         let hq = store.hq.as_ref().map(|(_, url)| url.clone());
-        let token = store.hq_folder().join("hq-token");
+        let token = store.hq_dir().join("hq-token");
         store.create(hq.as_deref(), &token).await;
         for number in 2..=count {
             store.join(number).await;
         }
-        store.wait_together().await;
+        store.wait_connected().await;
         store
     }
 
-    /// Another store, of one lane, with the same head office.
+    /// Starts another single-lane store with the same head office.
     pub async fn branch(&self) -> Store {
         let mut branch = Store {
-            folder: tempfile::tempdir().expect("a temporary folder"),
+            dir: tempfile::tempdir().expect("a temporary folder"),
             hq: None,
             lanes: Vec::new(),
         };
         let hq = self.hq.as_ref().map(|(_, url)| url.as_str());
-        let token = self.hq_folder().join("hq-token");
+        let token = self.hq_dir().join("hq-token");
         branch.create(hq, &token).await;
-        branch.wait_together().await;
+        branch.wait_connected().await;
         branch
     }
 
     /// Creates the store with its first lane, and imports the sample store's data.
     async fn create(&mut self, hq: Option<&str>, token: &Path) {
-        let first = self.lane_folder(1);
-        let mut create = vec!["store", "create", text(&first), "--name", "Test store"];
+        let first = self.lane_dir(1);
+        let mut create = vec!["store", "create", path_str(&first), "--name", "Test store"];
         if let Some(url) = hq {
-            create.extend(["--hq", url, "--hq-token-file", text(token)]);
+            create.extend(["--hq", url, "--hq-token-file", path_str(token)]);
         }
         let created = run(&create);
         assert!(created.status.success(), "{created:?}");
@@ -321,59 +332,61 @@ impl Store {
         }
     }
 
-    pub fn lane_folder(&self, number: usize) -> PathBuf {
-        self.folder.path().join(format!("lane-{number}"))
+    pub fn lane_dir(&self, number: usize) -> PathBuf {
+        self.dir.path().join(format!("lane-{number}"))
     }
 
-    pub fn hq_folder(&self) -> PathBuf {
-        self.folder.path().join("hq")
+    pub fn hq_dir(&self) -> PathBuf {
+        self.dir.path().join("hq")
     }
 
-    /// Starts head office, on the port of its last start.
+    /// Starts head office, reusing its port if it ran before.
     pub async fn start_hq(&mut self) {
-        let folder = self.hq_folder();
+        let dir = self.hq_dir();
         let listen = match &self.hq {
             Some((_, url)) => url.trim_start_matches("http://").to_owned(),
             None => "127.0.0.1:0".to_owned(),
         };
-        let arguments = ["hq", text(&folder), "--listen", &listen, "--json"];
-        let process = start(&folder, &arguments);
+        let arguments = ["hq", path_str(&dir), "--listen", &listen, "--json"];
+        let process = start(&dir, &arguments);
         let started = Instant::now();
         loop {
-            let said = process.said();
-            let said = said
+            let printed = process.output();
+            let printed = printed
                 .lines()
                 .find_map(|l| serde_json::from_str::<Value>(l).ok());
-            if let Some(url) = said.and_then(|said| said["url"].as_str().map(str::to_owned)) {
+            if let Some(url) =
+                printed.and_then(|printed| printed["url"].as_str().map(str::to_owned))
+            {
                 self.hq = Some((process, url));
                 return;
             }
             assert!(
-                started.elapsed() < LIMIT,
+                started.elapsed() < TIMEOUT,
                 "no head office: {}",
-                process.said()
+                process.output()
             );
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Lets a new lane join, and starts it.
+    /// Joins a new lane to the store and starts it.
     pub async fn join(&mut self, number: usize) {
-        let folder = self.lane_folder(number);
+        let dir = self.lane_dir(number);
         let invitation = self.lanes[0].client.invite().await.expect("a code");
         let name = format!("Lane {number}");
-        let mut arguments = vec!["join", text(&folder), "--code", &invitation.code];
+        let mut arguments = vec!["join", path_str(&dir), "--code", &invitation.code];
         arguments.extend(["--lane-name", &name]);
         for address in &invitation.addresses {
             arguments.extend(["--peer", address]);
         }
         let joined = run(&arguments);
         assert!(joined.status.success(), "{joined:?}");
-        self.lanes.push(Lane::start(&folder).await);
+        self.lanes.push(Lane::start(&dir).await);
     }
 
-    /// Waits until every lane reaches every other, a leader is known and the books are the same.
-    pub async fn wait_together(&self) {
+    /// Waits until every lane can reach every peer, has a quorum, and has received the items.
+    pub async fn wait_connected(&self) {
         let count = self.lanes.len();
         let voters = match count {
             0..=2 => 1,
@@ -381,11 +394,11 @@ impl Store {
             _ => 5,
         };
         for lane in &self.lanes {
-            lane.wait("the lanes come together", |status| {
+            lane.wait("the lanes are connected", |status| {
                 status.lanes.len() == count
                     && status.lanes.iter().all(|lane| lane.reachable)
                     && status.lanes.iter().filter(|lane| lane.voter).count() == voters
-                    && status.mode == Mode::Together
+                    && status.mode == Mode::Connected
                     && status.items > 0
             })
             .await;
@@ -400,25 +413,25 @@ impl Store {
                     return index;
                 }
             }
-            assert!(started.elapsed() < LIMIT, "no lane leads");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(started.elapsed() < TIMEOUT, "no lane is the leader");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Waits until every lane has applied what every other did.
+    /// Waits until every lane has applied every other lane's entries.
     pub async fn settle(&self) {
         for lane in &self.lanes {
-            lane.wait_shared().await;
+            lane.wait_replicated().await;
             for other in &self.lanes {
                 other.wait_applied(lane).await;
             }
         }
     }
 
-    /// Waits until every lane and head office have everything.
+    /// Waits until the store and head office have every lane's entries.
     pub async fn wait_complete(&self) {
         for lane in &self.lanes {
-            lane.wait_shared().await;
+            lane.wait_replicated().await;
         }
         if self.hq.is_some() {
             let leader = &self.lanes[self.leader().await];
@@ -427,7 +440,7 @@ impl Store {
         }
     }
 
-    /// Receipts that the store has counted.
+    /// Returns the number of receipts in the store's totals.
     pub async fn receipts(&self) -> u64 {
         let totals = self.lanes[0].client.totals().await.expect("totals");
         let rows = totals.as_array().expect("rows").iter();
@@ -435,16 +448,14 @@ impl Store {
             .sum()
     }
 
-    /// Runs `verify` over all folders; gives its exit code and report.
+    /// Runs `verify` on all data directories, and returns its exit code and report.
     pub fn verify(&self) -> (i32, Value) {
-        let folders: Vec<PathBuf> = (1..=self.lanes.len())
-            .map(|n| self.lane_folder(n))
-            .collect();
+        let dirs: Vec<PathBuf> = (1..=self.lanes.len()).map(|n| self.lane_dir(n)).collect();
         let mut arguments = vec!["verify"];
-        arguments.extend(folders.iter().map(|folder| text(folder)));
-        let hq = self.hq_folder();
+        arguments.extend(dirs.iter().map(|dir| path_str(dir)));
+        let hq = self.hq_dir();
         if self.hq.is_some() {
-            arguments.extend(["--hq", text(&hq)]);
+            arguments.extend(["--hq", path_str(&hq)]);
         }
         run_json(&arguments)
     }

@@ -1,34 +1,34 @@
-//! SIGKILL at random moments of a lane that is ringing up: nothing acknowledged is lost, nothing
-//! is counted twice.
+//! Kills a selling lane with SIGKILL at random moments, and checks that nothing acknowledged is lost and
+//! nothing is counted twice.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use crate::common::{Lane, Store, plain_items, run, scan, text};
+use crate::common::{Lane, Store, path_str, plain_items, run, scan};
 use api::CommandRequest;
 use lane_http::LaneClient;
 use sale::{Command, Event};
 use serde_json::Value;
 
 const KILLS: u32 = 200;
-/// The latest moment after a start at which the lane is killed.
+/// The maximum time between starting the lane and killing it.
 const KILL_WITHIN_MS: u64 = 60;
-/// Lines of a sale.
+/// The number of lines per sale.
 const SALE_LINES: usize = 7;
 
-/// What the cashier was told.
+/// The results that the lane has acknowledged to the cashier.
 #[derive(Default)]
-struct Told {
-    /// Lines of the open cart that were acknowledged.
+struct Acknowledged {
+    /// The acknowledged lines of the open cart.
     open_lines: Vec<u32>,
     receipts: Vec<String>,
 }
 
 /// xorshift64*; source: Vigna, "An experimental exploration of Marsaglia's xorshift generators".
-struct Dice(u64);
+struct Xorshift(u64);
 
-impl Dice {
+impl Xorshift {
     fn below(&mut self, limit: u64) -> u64 {
         self.0 ^= self.0 >> 12;
         self.0 ^= self.0 << 25;
@@ -37,26 +37,30 @@ impl Dice {
     }
 }
 
-/// Rings up until the lane no longer answers.
-async fn ring(client: LaneClient, items: Vec<String>, told: Arc<Mutex<Told>>) {
+/// Rings up sales until the lane stops responding.
+async fn sell_until_killed(
+    client: LaneClient,
+    items: Vec<String>,
+    acknowledged: Arc<Mutex<Acknowledged>>,
+) {
     for n in 0.. {
-        let lines = told.lock().expect("no panic").open_lines.len();
+        let lines = acknowledged.lock().expect("no panic").open_lines.len();
         let command = match lines >= SALE_LINES {
             true => Command::TenderCash { amount: None },
             false => scan(&items[n % items.len()]),
         };
         let request = CommandRequest { id: None, command };
-        let Ok(answer) = client.command(&request).await else {
+        let Ok(response) = client.command(&request).await else {
             return;
         };
-        let done = answer.expect("nothing is refused here");
-        let mut told = told.lock().expect("no panic");
+        let done = response.expect("nothing is refused here");
+        let mut acknowledged = acknowledged.lock().expect("no panic");
         for event in done.events {
             match event {
-                Event::LineAdded { line, .. } => told.open_lines.push(line.number),
+                Event::LineAdded { line, .. } => acknowledged.open_lines.push(line.number),
                 Event::Completed { receipt, .. } => {
-                    told.open_lines.clear();
-                    told.receipts.push(receipt.id);
+                    acknowledged.open_lines.clear();
+                    acknowledged.receipts.push(receipt.id);
                 }
                 _ => {}
             }
@@ -64,35 +68,35 @@ async fn ring(client: LaneClient, items: Vec<String>, told: Arc<Mutex<Told>>) {
     }
 }
 
-/// Compares the lane that came back with what its cashier was told. The one command that was under
-/// way may have been carried out or not.
-async fn compare(lane: &Lane, told: &Mutex<Told>) {
+/// Compares the restarted lane with what it had acknowledged. The one command that was in flight may or may
+/// not have been executed.
+async fn compare(lane: &Lane, acknowledged: &Mutex<Acknowledged>) {
     let view = lane.client.view().await.expect("a view");
-    let mut told = told.lock().expect("no panic");
+    let mut acknowledged = acknowledged.lock().expect("no panic");
     let held: Vec<u32> = match &view.register.cart {
         Some(cart) => cart.lines.iter().map(|line| line.number).collect(),
         None => Vec::new(),
     };
     if let Some(receipt) = view.register.last_receipt.filter(|_| held.is_empty())
-        && told.receipts.last() != Some(&receipt.id)
+        && acknowledged.receipts.last() != Some(&receipt.id)
     {
-        // Paid, and the answer was lost.
-        assert_eq!(told.open_lines.len(), SALE_LINES, "{}", receipt.id);
-        told.open_lines.clear();
-        told.receipts.push(receipt.id);
+        // The payment succeeded, but its response was lost.
+        assert_eq!(acknowledged.open_lines.len(), SALE_LINES, "{}", receipt.id);
+        acknowledged.open_lines.clear();
+        acknowledged.receipts.push(receipt.id);
     }
-    let known = told.open_lines.len();
+    let known = acknowledged.open_lines.len();
     assert_eq!(
         held[..known],
-        told.open_lines[..],
+        acknowledged.open_lines[..],
         "an acknowledged scan is missing"
     );
     assert!(
         held.len() <= known + 1,
-        "{held:?} but told {:?}",
-        told.open_lines
+        "the cart has {held:?}, but the lane acknowledged {:?}",
+        acknowledged.open_lines
     );
-    told.open_lines = held;
+    acknowledged.open_lines = held;
 }
 
 #[test]
@@ -109,35 +113,42 @@ fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
     println!("seed {seed}: repeat with LANEMESH_SEED={seed}");
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
-        let mut dice = Dice(seed | 1);
+        let mut rng = Xorshift(seed | 1);
         let mut store = Store::start(1, false).await;
         store.lanes[0].sign_in().await;
         let items = plain_items(30);
-        let told = Arc::new(Mutex::new(Told::default()));
+        let acknowledged = Arc::new(Mutex::new(Acknowledged::default()));
         for _ in 0..KILLS {
             let lane = &mut store.lanes[0];
-            let ringing = tokio::spawn(ring(lane.client.clone(), items.clone(), told.clone()));
-            let moment = Duration::from_micros(dice.below(KILL_WITHIN_MS * 1000));
+            let ringing = tokio::spawn(sell_until_killed(
+                lane.client.clone(),
+                items.clone(),
+                acknowledged.clone(),
+            ));
+            let moment = Duration::from_micros(rng.below(KILL_WITHIN_MS * 1000));
             tokio::time::sleep(moment).await;
             lane.process.kill();
             ringing.await.expect("the cashier does not panic");
-            *lane = Lane::start(&lane.folder.clone()).await;
-            compare(lane, &told).await;
+            *lane = Lane::start(&lane.dir.clone()).await;
+            compare(lane, &acknowledged).await;
         }
         store.wait_complete().await;
         store.assert_verified();
-        let told = told.lock().expect("no panic");
-        println!("{} receipts over {KILLS} kills", told.receipts.len());
-        assert!(!told.receipts.is_empty(), "something was sold");
-        assert_eq!(journalled_receipts(&store), told.receipts);
+        let acknowledged = acknowledged.lock().expect("no panic");
+        println!(
+            "{} receipts over {KILLS} kills",
+            acknowledged.receipts.len()
+        );
+        assert!(!acknowledged.receipts.is_empty(), "something was sold");
+        assert_eq!(journaled_receipts(&store), acknowledged.receipts);
     });
 }
 
-/// The receipts of the journal, in order; each may stand in it once.
-fn journalled_receipts(store: &Store) -> Vec<String> {
-    let out = store.folder.path().join("journal.jsonl");
-    let folder = store.lane_folder(1);
-    let exported = run(&["export", text(&folder), "--out", text(&out)]);
+/// Returns the receipts in the journal, in order, and asserts that none appears twice.
+fn journaled_receipts(store: &Store) -> Vec<String> {
+    let out = store.dir.path().join("journal.jsonl");
+    let dir = store.lane_dir(1);
+    let exported = run(&["export", path_str(&dir), "--out", path_str(&out)]);
     assert!(exported.status.success(), "{exported:?}");
     let journal = std::fs::read_to_string(out).expect("the export is text");
     let receipts: Vec<String> = journal
@@ -150,6 +161,6 @@ fn journalled_receipts(store: &Store) -> Vec<String> {
         })
         .collect();
     let once: BTreeSet<&String> = receipts.iter().collect();
-    assert_eq!(once.len(), receipts.len(), "a receipt stands twice");
+    assert_eq!(once.len(), receipts.len(), "a receipt appears twice");
     receipts
 }

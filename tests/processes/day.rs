@@ -1,7 +1,7 @@
-//! A cashier's day on real lanes, through their API: what other lanes take part in.
+//! Tests the parts of a cashier's day that involve other lanes, on real lanes through their API.
 
 use catalog::Role;
-use sale::{BusinessDay, Command, CountedCash, DocumentKind, Event, LaneStands};
+use sale::{BusinessDay, Command, CountedCash, DocumentKind, Event, LaneDayStatus};
 
 use crate::common::{Lane, Store, plain_items, scan};
 
@@ -14,7 +14,7 @@ fn runtime() -> tokio::runtime::Runtime {
 }
 
 #[test]
-fn a_sale_put_aside_on_one_lane_goes_on_another() {
+fn a_sale_suspended_on_one_lane_resumes_on_another() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
         let (first, second) = (&store.lanes[0], &store.lanes[1]);
@@ -23,39 +23,39 @@ fn a_sale_put_aside_on_one_lane_goes_on_another() {
         first.scan(&plain_items(1)[0]).await;
         let note = text("for Grace");
         first
-            .done(Command::Note {
+            .execute(Command::Note {
                 line: None,
                 text: note,
             })
             .await;
-        let done = first.done(Command::Suspend).await;
-        let Some(Event::Suspended { slip, open, .. }) = done.events.first() else {
+        let done = first.execute(Command::Suspend).await;
+        let Some(Event::Suspended { ticket, open, .. }) = done.events.first() else {
             panic!("{done:?}");
         };
-        let path = format!("/v1/slips/{slip}?format=text");
-        let paper = first.client.paper(&path).await.expect("a slip");
-        assert!(paper.contains("NOT A RECEIPT"), "{paper}");
-        let barcode = open.slip_barcode(slip);
-        assert!(paper.contains(&format!("*{barcode}*")), "{paper}");
-        first.wait_shared().await;
+        let path = format!("/v1/tickets/{ticket}?format=text");
+        let document = first.client.text(&path).await.expect("a ticket");
+        assert!(document.contains("NOT A RECEIPT"), "{document}");
+        let barcode = open.ticket_barcode(ticket);
+        assert!(document.contains(&format!("*{barcode}*")), "{document}");
+        first.wait_replicated().await;
         second.wait_applied(first).await;
-        assert!(second.try_do(scan(slip)).await.is_err());
-        let resumed = second.done(scan(&barcode)).await;
+        assert!(second.try_execute(scan(ticket)).await.is_err());
+        let resumed = second.execute(scan(&barcode)).await;
         let expected = |event: &Event| matches!(event, Event::Resumed { open: o, .. } if o == open);
         assert!(
-            matches!(&resumed.events[..], [first, Event::RightsHeld { .. }] if expected(first)),
+            matches!(&resumed.events[..], [first, Event::ReservationsHeld { .. }] if expected(first)),
             "{resumed:?}"
         );
         second.pay().await;
-        second.wait_shared().await;
+        second.wait_replicated().await;
         first.wait_applied(second).await;
-        let again = first.try_do(Command::Resume { slip: slip.clone() }).await;
+        let again = first.try_execute(Command::Resume { ticket: ticket.clone() }).await;
         assert!(again.is_err(), "{again:?}");
     });
 }
 
 #[test]
-fn a_quote_of_one_lane_is_listed_and_sold_at_another() {
+fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
         let (first, second) = (&store.lanes[0], &store.lanes[1]);
@@ -63,29 +63,29 @@ fn a_quote_of_one_lane_is_listed_and_sold_at_another() {
         second.sign_in().await;
         let listed = |lane: &Lane| {
             let client = lane.client.clone();
-            async move { client.json("/v1/slips").await.expect("rows") }
+            async move { client.json("/v1/tickets").await.expect("rows") }
         };
         first.scan(&plain_items(1)[0]).await;
-        let keep = Command::Keep {
+        let keep = Command::SaveDocument {
             kind: DocumentKind::Quote,
             until: Some(BusinessDay(text("2099-12-24"))),
         };
-        let done = first.done(keep).await;
-        let Some(Event::Suspended { slip, open, .. }) = done.events.first() else {
+        let done = first.execute(keep).await;
+        let Some(Event::Suspended { ticket, open, .. }) = done.events.first() else {
             panic!("{done:?}");
         };
-        let path = format!("/v1/slips/{slip}?format=text");
-        let paper = first.client.paper(&path).await.expect("a slip");
+        let path = format!("/v1/tickets/{ticket}?format=text");
+        let document = first.client.text(&path).await.expect("a ticket");
         for words in ["QUOTE - NOT A RECEIPT", "Valid until 2099-12-24", "TOTAL"] {
-            assert!(paper.contains(words), "{paper}");
+            assert!(document.contains(words), "{document}");
         }
         assert_eq!(listed(first).await[0]["kind"], "quote");
-        first.wait_shared().await;
+        first.wait_replicated().await;
         second.wait_applied(first).await;
         let rows = listed(second).await;
         assert_eq!(rows.as_array().map(Vec::len), Some(1), "{rows}");
-        assert_eq!(rows[0]["slip"], slip.as_str());
-        second.done(scan(&open.slip_barcode(slip))).await;
+        assert_eq!(rows[0]["ticket"], ticket.as_str());
+        second.execute(scan(&open.ticket_barcode(ticket))).await;
         assert_eq!(listed(second).await, serde_json::json!([]));
         second.pay().await;
     });
@@ -99,12 +99,12 @@ fn a_drawer_and_a_day_from_open_to_close() {
         let lane = &mut store.lanes[0];
         lane.sign_in_as(Role::Manager).await;
         let day = BusinessDay(text("2026-11-27"));
-        lane.done(Command::OpenDay { day: Some(day) }).await;
+        lane.execute(Command::OpenDay { day: Some(day) }).await;
         let float = text("100");
-        lane.done(Command::OpenDrawer { float }).await;
+        lane.execute(Command::OpenDrawer { float }).await;
         lane.sell(item).await;
         let amount = text("50");
-        lane.done(Command::Drop { amount, of: None }).await;
+        lane.execute(Command::CashDrop { amount, kind: None }).await;
         lane.crash_and_restart().await;
         let report = lane.client.json("/v1/reports/x").await.expect("a report");
         assert_eq!(report["receipts"]["count"], 1);
@@ -113,23 +113,23 @@ fn a_drawer_and_a_day_from_open_to_close() {
         let counted = vec![CountedCash {
             value: text("0.01"),
             pieces: 4000,
-            of: None,
+            kind: None,
         }];
-        let done = lane.done(Command::CountDrawer { counted }).await;
+        let done = lane.execute(Command::CountDrawer { counted }).await;
         let Event::DrawerCounted { expected, .. } = &done.events[0] else {
             panic!("{done:?}");
         };
         assert_eq!(expected.minor(), 10_000 + taken - 5000);
-        lane.done(Command::ReportZ).await;
-        lane.done(Command::CloseDay).await;
-        lane.wait_shared().await;
+        lane.execute(Command::ReportZ).await;
+        lane.execute(Command::CloseDay).await;
+        lane.wait_replicated().await;
         let path = "/v1/reports/day?day=2026-11-27";
         let report = lane.client.json(path).await.expect("a report");
         assert_eq!(report["sum"]["receipts"]["amount"], taken);
         assert_eq!(report["lanes"][0]["closed"], true);
-        let paper = lane.client.paper("/v1/reports/x?format=text").await;
-        let paper = paper.expect("paper");
-        assert!(paper.contains("X report"), "{paper}");
+        let document = lane.client.text("/v1/reports/x?format=text").await;
+        let document = document.expect("paper");
+        assert!(document.contains("X report"), "{document}");
     });
 }
 
@@ -141,9 +141,9 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
         for lane in &store.lanes {
             lane.sign_in_as(Role::Manager).await;
             let day = Some(BusinessDay(text("2026-11-27")));
-            lane.done(Command::OpenDay { day }).await;
+            lane.execute(Command::OpenDay { day }).await;
             lane.sell(item).await;
-            lane.wait_shared().await;
+            lane.wait_replicated().await;
         }
         let (first, second) = (&store.lanes[0], &store.lanes[1]);
         first.wait_applied(second).await;
@@ -151,32 +151,32 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
         let report = first.client.json(path).await.expect("a report");
         assert_eq!(report["closed"], serde_json::Value::Null);
         assert_eq!(report["sum"]["receipts"]["count"], 2);
-        first.done(Command::CloseDay).await;
-        let done = first.done(Command::CloseStore {
+        first.execute(Command::CloseDay).await;
+        let done = first.execute(Command::CloseStore {
             day: Some(BusinessDay(text("2026-11-27"))),
         });
         let done = done.await;
         let Event::StoreClosed { lanes, .. } = &done.events[0] else {
             panic!("{done:?}");
         };
-        let stand: Vec<_> = lanes.iter().map(|lane| lane.stands).collect();
-        assert_eq!(stand, [LaneStands::Closed, LaneStands::Open]);
-        // The second lane sells on, on the day that is still open there.
-        first.wait_shared().await;
+        let states: Vec<_> = lanes.iter().map(|lane| lane.status).collect();
+        assert_eq!(states, [LaneDayStatus::Closed, LaneDayStatus::Open]);
+        // The second lane keeps selling, on the business day that is still open there.
+        first.wait_replicated().await;
         second.wait_applied(first).await;
         second.sell(item).await;
-        second.wait_shared().await;
+        second.wait_replicated().await;
         first.wait_applied(second).await;
         let report = first.client.json(path).await.expect("a report");
-        assert_eq!(report["closed"]["lanes"][1]["stands"], "open");
+        assert_eq!(report["closed"]["lanes"][1]["status"], "open");
         assert_eq!(report["lanes"][1]["late"]["count"], 1);
         assert_eq!(report["sum"]["receipts"]["count"], 3);
-        let paper = first.client.paper(&format!("{path}&format=text")).await;
-        let paper = paper.expect("paper");
+        let document = first.client.text(&format!("{path}&format=text")).await;
+        let document = document.expect("paper");
         for words in ["Store Z report", "Lane 2, late (1)", "Lane 2: NOT CLOSED"] {
-            assert!(paper.contains(words), "{paper}");
+            assert!(document.contains(words), "{document}");
         }
-        assert!(!paper.contains("REPRINT"), "{paper}");
+        assert!(!document.contains("REPRINT"), "{document}");
     });
 }
 
@@ -188,32 +188,32 @@ fn reports_are_printed_once_and_then_reprinted() {
         lane.sign_in_as(Role::Manager).await;
         async fn check(lane: &Lane, path: &str, title: &str, reprint: bool) {
             let path = format!("/v1/reports/{path}?format=text");
-            let paper = lane.client.paper(&path).await.expect("paper");
-            assert!(paper.contains(title), "{paper}");
-            assert_eq!(paper.contains("*** REPRINT ***"), reprint, "{paper}");
+            let document = lane.client.text(&path).await.expect("paper");
+            assert!(document.contains(title), "{document}");
+            assert_eq!(document.contains("*** REPRINT ***"), reprint, "{document}");
         }
         lane.sell(&plain_items(1)[0]).await;
         check(lane, "x", "X report", false).await;
         check(lane, "x", "X report", true).await;
         lane.sell(&plain_items(1)[0]).await;
         check(lane, "x", "X report", false).await;
-        lane.done(Command::ReportZ).await;
-        // What is read as data is no paper.
+        lane.execute(Command::ReportZ).await;
+        // Reading a report as JSON does not count as printing it.
         let report = lane.client.json("/v1/reports/z/1").await.expect("a report");
         assert_eq!(report["number"], 1);
         assert_eq!(report["report"]["receipts"]["count"], 2);
         check(lane, "z/1", "Z report 1", false).await;
         check(lane, "z/1", "Z report 1", true).await;
-        lane.done(Command::ReportZ).await;
+        lane.execute(Command::ReportZ).await;
         lane.crash_and_restart().await;
         check(lane, "z/2", "Z report 2", true).await;
         let none = lane.client.json("/v1/reports/z/3").await;
         assert!(none.is_err(), "{none:?}");
-        lane.done(Command::SignOut).await;
+        lane.execute(Command::SignOut).await;
         lane.sign_in_as(Role::Supervisor).await;
         let refused = lane.client.json("/v1/reports/z/1").await;
         assert!(refused.is_err(), "{refused:?}");
-        // What should be in a drawer is nobody's to know before it is counted.
+        // The expected drawer contents are hidden until the drawer is counted.
         let day = "/v1/reports/day?day=2026-11-27";
         let tenders = async |lane: &Lane| {
             let rows = lane.client.totals().await.expect("rows");
@@ -221,9 +221,9 @@ fn reports_are_printed_once_and_then_reprinted() {
         };
         lane.client.json(day).await.expect("a report");
         assert!(tenders(lane).await["cash"].is_i64());
-        lane.done(Command::SignOut).await;
-        let told = lane.client.json(day).await;
-        assert!(told.is_err(), "{told:?}");
+        lane.execute(Command::SignOut).await;
+        let response = lane.client.json(day).await;
+        assert!(response.is_err(), "{response:?}");
         assert_eq!(tenders(lane).await, serde_json::json!({}));
     });
 }

@@ -1,4 +1,4 @@
-//! `lanemesh demo` as a person runs it: real processes, and what is left of them afterwards.
+//! Runs `lanemesh demo` as a user would, with real processes, and checks what is left behind afterward.
 
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-/// The longest that a condition is waited for, on a machine busy with other tests.
+/// The timeout for any single wait, on a machine that is busy with other tests.
 const WAIT_LIMIT: Duration = Duration::from_secs(120);
 
 fn lanemesh(args: &[&str]) -> Command {
@@ -17,30 +17,30 @@ fn lanemesh(args: &[&str]) -> Command {
     command
 }
 
-/// Waits until something is there.
-fn wait_for<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+/// Polls until `poll` returns a value.
+fn wait_for<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     let deadline = Instant::now() + WAIT_LIMIT;
     loop {
-        if let Some(found) = look() {
+        if let Some(found) = poll() {
             return found;
         }
-        assert!(Instant::now() < deadline, "{what} did not come");
+        assert!(Instant::now() < deadline, "timed out waiting for {what}");
         std::thread::sleep(Duration::from_millis(50));
     }
 }
 
-/// The one JSON object that a command printed.
-fn answer(output: &Output) -> Value {
+/// Parses the JSON object that a command printed.
+fn json_output(output: &Output) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|error| {
-        let said = String::from_utf8_lossy(&output.stderr);
+        let stderr = String::from_utf8_lossy(&output.stderr);
         panic!(
-            "{error} in {:?}\n{said}",
+            "{error} in {:?}\n{stderr}",
             String::from_utf8_lossy(&output.stdout)
         )
     })
 }
 
-/// A demo's folder below a temporary one.
+/// A demo's directory, inside a temporary directory.
 struct Demo {
     _root: tempfile::TempDir,
     dir: PathBuf,
@@ -63,26 +63,26 @@ impl Demo {
 
     fn run(&self, args: &[&str]) -> Value {
         let output = self.command(args).output().unwrap();
-        let answer = answer(&output);
-        assert_eq!(output.status.success(), answer["ok"] == true, "{answer}");
-        answer
+        let report = json_output(&output);
+        assert_eq!(output.status.success(), report["ok"] == true, "{report}");
+        report
     }
 
     fn lane(&self, number: u32) -> PathBuf {
         self.dir.join(format!("lane-{number}"))
     }
 
-    /// The process of a running lane.
+    /// Returns the process id of a running lane.
     fn pid(&self, number: u32) -> Option<u64> {
         let text = fs::read(self.lane(number).join("api.json")).ok()?;
         serde_json::from_slice::<Value>(&text).ok()?["pid"].as_u64()
     }
 
-    /// Waits until robots have finished so many baskets of a file.
+    /// Waits until the robots have finished `count` baskets from a file.
     fn wait_for_baskets(&self, count: usize) {
         wait_for("the first baskets", || {
-            let folder = fs::read_dir(self.dir.join("robots")).ok()?;
-            let progress: String = folder
+            let entries = fs::read_dir(self.dir.join("robots")).ok()?;
+            let progress: String = entries
                 .flatten()
                 .filter(|file| file.file_name() != "made-up.jsonl")
                 .filter_map(|file| fs::read_to_string(file.path()).ok())
@@ -94,7 +94,7 @@ impl Demo {
     fn kill(&self, mut process: Child) {
         process.kill().unwrap();
         process.wait().unwrap();
-        wait_for("the end of all lanes", || {
+        wait_for("all lanes to exit", || {
             self.processes().is_empty().then_some(())
         });
     }
@@ -107,14 +107,14 @@ impl Demo {
             .arg(self.dir.join("hq"))
             .output()
             .unwrap();
-        let answer = answer(&output);
+        let report = json_output(&output);
         assert!(
-            output.status.success() && answer["ok"] == true,
-            "{answer:#}"
+            output.status.success() && report["ok"] == true,
+            "{report:#}"
         );
     }
 
-    /// Processes that have this folder on their command line.
+    /// Returns the processes that have this demo's directory on their command line.
     fn processes(&self) -> Vec<String> {
         let dir = self.dir.to_str().unwrap();
         let all = fs::read_dir("/proc").into_iter().flatten().flatten();
@@ -135,7 +135,7 @@ impl Demo {
         });
         for port in lanes.chain([hq]) {
             let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-            assert!(bound.is_ok(), "port {port} is still taken");
+            assert!(bound.is_ok(), "port {port} is still in use");
         }
     }
 }
@@ -145,13 +145,13 @@ fn kill_9(pid: u64) {
     assert!(killed.unwrap().success());
 }
 
-fn numbers(answer: &Value, list: &str, field: &str) -> Vec<u64> {
-    let list = answer[list].as_array().unwrap().iter();
+fn numbers(report: &Value, list: &str, field: &str) -> Vec<u64> {
+    let list = report[list].as_array().unwrap().iter();
     list.map(|one| one[field].as_u64().unwrap()).collect()
 }
 
-/// Baskets of sample items, at prices of their own, some of which their pieces do not divide.
-/// Answers what they come to, in cents.
+/// Writes baskets of sample items with custom line totals, some of which are not divisible by their quantity.
+/// Returns the grand total in cents.
 fn write_baskets(path: &Path, baskets: u64) -> u64 {
     let mut text = String::from("basket_id,product_id,quantity,sales_value,retail_disc\n");
     let mut cents = 0;
@@ -173,16 +173,16 @@ fn write_baskets(path: &Path, baskets: u64) -> u64 {
 }
 
 #[test]
-fn a_store_is_set_up_sells_and_goes_on_in_the_next_run() {
+fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
     let demo = Demo::new();
     let first = demo.run(&["--fresh", "--robots", "2", "--seconds", "15"]);
     assert_eq!(first["ok"], true, "{first:#}");
     assert_eq!(numbers(&first, "lanes", "number"), [1, 2, 3]);
     for lane in first["lanes"].as_array().unwrap() {
-        assert_eq!(lane["mode"], "together", "{first:#}");
+        assert_eq!(lane["mode"], "connected", "{first:#}");
     }
     let receipts = numbers(&first, "lanes", "receipts");
-    // Two robots leave lane 1 to a person.
+    // With two robots, lane 1 is left for the user.
     assert!(
         receipts[0] == 0 && receipts[1] > 0 && receipts[2] > 0,
         "{first:#}"
@@ -191,7 +191,7 @@ fn a_store_is_set_up_sells_and_goes_on_in_the_next_run() {
     demo.assert_nothing_is_left();
     demo.verify();
 
-    // The same folder, baskets from a file, and a lane that is killed in the middle of one.
+    // Reuse the directory, replay baskets from a file, and kill a lane in the middle of a basket.
     let file = demo.dir.with_file_name("baskets.csv");
     let cents = write_baskets(&file, 150);
     let args = ["--baskets", file.to_str().unwrap()];
@@ -200,7 +200,7 @@ fn a_store_is_set_up_sells_and_goes_on_in_the_next_run() {
     let victim = demo.pid(2).unwrap();
     kill_9(victim);
     let output = command.wait_with_output().unwrap();
-    let second = answer(&output);
+    let second = json_output(&output);
     assert_eq!(second["ok"], true, "{second:#}");
     assert_eq!(second["file"]["gross_minor"], cents);
     assert_eq!(second["file"]["left"], 0);
@@ -212,7 +212,7 @@ fn a_store_is_set_up_sells_and_goes_on_in_the_next_run() {
     demo.assert_nothing_is_left();
     demo.verify();
 
-    // Everything is rung up: the same file again sells nothing.
+    // All baskets have been rung up, so replaying the same file sells nothing.
     let third = demo.run(&args);
     assert_eq!(
         (&third["ok"], &third["baskets"]),
@@ -222,7 +222,7 @@ fn a_store_is_set_up_sells_and_goes_on_in_the_next_run() {
 }
 
 #[test]
-fn a_demo_that_is_killed_leaves_no_process_and_the_next_one_goes_on() {
+fn a_killed_demo_leaves_no_process_and_the_next_run_resumes() {
     let demo = Demo::new();
     let silent = |args: &[&str]| {
         let mut command = demo.command(args);
@@ -230,16 +230,16 @@ fn a_demo_that_is_killed_leaves_no_process_and_the_next_one_goes_on() {
         command.spawn().unwrap()
     };
 
-    // Killed during the set-up.
+    // Kill the demo during setup.
     let first = silent(&[]);
     wait_for("lane 2", || demo.pid(2));
     let refused = demo.command(&["--fresh"]).output().unwrap();
-    let refusal = answer(&refused)["error"].to_string();
+    let refusal = json_output(&refused)["error"].to_string();
     assert!(refusal.contains("is running on"), "{refusal}");
     assert_eq!(refused.status.code(), Some(1));
     demo.kill(first);
 
-    // Killed while robots are in the middle of baskets.
+    // Kill the demo while the robots are in the middle of baskets.
     let file = demo.dir.with_file_name("baskets.csv");
     let cents = write_baskets(&file, 90);
     let args = ["--baskets", file.to_str().unwrap()];
@@ -259,7 +259,7 @@ fn a_demo_that_is_killed_leaves_no_process_and_the_next_one_goes_on() {
 }
 
 #[test]
-fn baskets_that_cannot_be_rung_up_are_told_before_anything_starts() {
+fn invalid_baskets_are_reported_before_anything_starts() {
     let demo = Demo::new();
     let file = demo.dir.with_file_name("baskets.csv");
     fs::write(
@@ -271,7 +271,7 @@ fn baskets_that_cannot_be_rung_up_are_told_before_anything_starts() {
         .command(&["--baskets", file.to_str().unwrap()])
         .output()
         .unwrap();
-    let error = answer(&output)["error"].to_string();
+    let error = json_output(&output)["error"].to_string();
     assert!(error.contains("line 2, quantity: 'x'"), "{error}");
     assert!(!demo.dir.exists());
 }

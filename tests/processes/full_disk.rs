@@ -1,75 +1,75 @@
-//! A disk that takes no more: the lane says so and what to do, loses nothing that it acknowledged,
-//! and goes on by itself once there is room.
+//! Tests a full disk. The lane must report the problem and how to fix it, lose nothing that it acknowledged,
+//! and resume automatically once there is free space.
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use api::{Mode, Problem};
+use api::{LaneProblem, Mode};
 
-use crate::common::{Lane, Store, plain_items, runtime, scan, text};
+use crate::common::{Lane, Store, path_str, plain_items, runtime, scan};
 
-/// More commands than fit into the space that the databases have already.
+/// More commands than fit into the space already allocated to the databases.
 const COMMANDS_MAX: usize = 5_000;
 
-/// A way to take a lane its room, and give it back.
-enum Room {
-    /// A disk of its own, filled with a file. Needs root.
+/// A way to exhaust a lane's disk space and to restore it.
+enum SpaceLimit {
+    /// A dedicated disk that is filled with a file. Requires root.
     Disk { mount: PathBuf },
-    /// The system lets the process make no file larger than a byte.
+    /// A resource limit that restricts the process's files to one byte.
     FileSize,
 }
 
-impl Room {
-    /// Moves a closed lane's folder to a small disk, where this user may.
-    fn disk_for(folder: &Path) -> Option<Room> {
-        let away = folder.with_extension("away");
-        std::fs::rename(folder, &away).expect("a folder");
-        std::fs::create_dir(folder).expect("a folder");
-        let mounted = done(
+impl SpaceLimit {
+    /// Moves a stopped lane's data directory to a small disk. Returns `None` if this user cannot mount one.
+    fn disk_for(dir: &Path) -> Option<SpaceLimit> {
+        let away = dir.with_extension("away");
+        std::fs::rename(dir, &away).expect("a folder");
+        std::fs::create_dir(dir).expect("a folder");
+        let mounted = succeeds(
             "mount",
-            &["-t", "tmpfs", "-o", "size=64m", "tmpfs", text(folder)],
+            &["-t", "tmpfs", "-o", "size=64m", "tmpfs", path_str(dir)],
         );
-        let from = format!("{}/.", text(&away));
-        assert!(done("cp", &["-a", &from, text(folder)]));
-        mounted.then(|| Room::Disk {
-            mount: folder.to_owned(),
+        let from = format!("{}/.", path_str(&away));
+        assert!(succeeds("cp", &["-a", &from, path_str(dir)]));
+        mounted.then(|| SpaceLimit::Disk {
+            mount: dir.to_owned(),
         })
     }
 
     fn fill(&self, lane: &Lane) {
         match self {
-            Room::Disk { mount } => {
+            SpaceLimit::Disk { mount } => {
                 let mut file = File::create(mount.join("filler")).expect("a file");
                 for block in [&[0; 65536][..], &[0; 512], &[0; 1]] {
                     while file.write_all(block).is_ok() {}
                 }
             }
-            Room::FileSize => limit_files(lane, "1:"),
+            SpaceLimit::FileSize => limit_files(lane, "1:"),
         }
     }
 
-    fn give_back(&self, lane: &Lane) {
+    fn restore(&self, lane: &Lane) {
         match self {
-            Room::Disk { mount } => {
+            SpaceLimit::Disk { mount } => {
                 let file = OpenOptions::new().write(true).open(mount.join("filler"));
                 file.expect("a file").set_len(0).expect("room");
             }
-            Room::FileSize => limit_files(lane, "unlimited:"),
+            SpaceLimit::FileSize => limit_files(lane, "unlimited:"),
         }
     }
 }
 
-impl Drop for Room {
+impl Drop for SpaceLimit {
     fn drop(&mut self) {
-        if let Room::Disk { mount } = self {
-            done("umount", &["-l", text(mount)]);
+        if let SpaceLimit::Disk { mount } = self {
+            succeeds("umount", &["-l", path_str(mount)]);
         }
     }
 }
 
-fn done(program: &str, arguments: &[&str]) -> bool {
+fn succeeds(program: &str, arguments: &[&str]) -> bool {
     let ran = Command::new(program).args(arguments).output();
     ran.is_ok_and(|output| output.status.success())
 }
@@ -77,19 +77,19 @@ fn done(program: &str, arguments: &[&str]) -> bool {
 fn limit_files(lane: &Lane, limit: &str) {
     let pid = lane.process.pid().to_string();
     let limit = format!("--fsize={limit}");
-    assert!(done("prlimit", &["--pid", &pid, &limit]), "{limit}");
+    assert!(succeeds("prlimit", &["--pid", &pid, &limit]), "{limit}");
 }
 
-/// Rings up on lane `full` until it stops; sells on another one meanwhile; and sees that everything
-/// acknowledged is there when there is room again.
-async fn check(store: &Store, full: usize, other: usize, room: &Room) {
+/// Sells on lane `full` until it stops, sells on another lane in the meantime, and checks that everything
+/// acknowledged is still there once space is restored.
+async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
     let item = plain_items(1)[0].clone();
     let lane = &store.lanes[full];
     for lane in [lane, &store.lanes[other]] {
         lane.sign_in().await;
         lane.sell(&item).await;
     }
-    room.fill(lane);
+    space.fill(lane);
     let (mut receipts, mut lines) = (2, 0);
     let mut stopped = None;
     for _ in 0..COMMANDS_MAX {
@@ -97,9 +97,9 @@ async fn check(store: &Store, full: usize, other: usize, room: &Room) {
             0 => scan(&item),
             _ => sale::Command::TenderCash { amount: None },
         };
-        match lane.try_do(command).await {
+        match lane.try_execute(command).await {
             Ok(_) => (receipts, lines) = (receipts + lines, 1 - lines),
-            Err(Problem::Stopped { message }) => {
+            Err(LaneProblem::Stopped { message }) => {
                 stopped = Some(message);
                 break;
             }
@@ -107,70 +107,67 @@ async fn check(store: &Store, full: usize, other: usize, room: &Room) {
         }
     }
     let message = stopped.expect("the disk is full");
-    assert!(message.contains("free space on"), "{message}");
-    assert!(message.contains(text(&lane.folder)), "{message}");
+    assert!(message.contains("free up space in"), "{message}");
+    assert!(message.contains(path_str(&lane.dir)), "{message}");
     assert!(
-        message.contains("nothing acknowledged was lost"),
+        message.contains("no acknowledged data was lost"),
         "{message}"
     );
-    let what = "the lane says what keeps it from selling";
+    let what = "the lane reports why it cannot sell";
     lane.wait(
         what,
-        |status| matches!(&status.mode, Mode::Stop { reason } if reason.contains("free space on")),
+        |status| matches!(&status.mode, Mode::Stopped { reason } if reason.contains("free up space in")),
     )
     .await;
     store.lanes[other].sell(&item).await;
 
-    room.give_back(lane);
-    let what = "the lane may sell again without being asked";
-    lane.wait(what, |status| !matches!(status.mode, Mode::Stop { .. }))
+    space.restore(lane);
+    let what = "the lane resumes automatically";
+    lane.wait(what, |status| !matches!(status.mode, Mode::Stopped { .. }))
         .await;
     let view = lane.client.view().await.expect("a view");
     let kept = view.register.cart.map_or(0, |cart| cart.lines.len());
-    assert_eq!(
-        kept, lines,
-        "every acknowledged scan is there, and no other"
-    );
+    assert_eq!(kept, lines, "the cart has exactly the acknowledged scans");
     if lines == 0 {
         lane.scan(&item).await;
     }
     lane.pay().await;
-    store.wait_together().await;
+    store.wait_connected().await;
     store.wait_complete().await;
     store.assert_verified();
     assert_eq!(store.receipts().await, receipts as u64 + 2);
 }
 
 #[test]
-fn a_lane_with_a_full_disk_stops_and_goes_on_when_there_is_room() {
+fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
     runtime().block_on(async {
         let mut store = Store::start(3, true).await;
         store.lanes[2].stop();
-        let folder = store.lane_folder(3);
-        let room = Room::disk_for(&folder);
-        // A copied folder is refused unless a person says that it was moved.
+        let dir = store.lane_dir(3);
+        let space = SpaceLimit::disk_for(&dir);
+        // A copied data directory is rejected unless it is marked as moved.
         let moved = ["--moved"];
-        store.lanes[2] = Lane::start_where_files_may_be_limited(&folder, &moved).await;
-        store.wait_together().await;
-        let room = room.unwrap_or_else(|| {
-            eprintln!("no disk can be mounted here: the size of files is limited instead");
-            Room::FileSize
+        store.lanes[2] = Lane::start_ignoring_file_size_signal(&dir, &moved).await;
+        store.wait_connected().await;
+        let space = space.unwrap_or_else(|| {
+            eprintln!("cannot mount a disk here: limiting the file size instead");
+            SpaceLimit::FileSize
         });
-        check(&store, 2, 0, &room).await;
+        check(&store, 2, 0, &space).await;
         store.lanes[2].stop();
     });
 }
 
-/// The one voter of two lanes: while it has no room, nothing is agreed on.
+/// In a two-lane store the leader is the only voter, so nothing is committed while its disk is full.
 #[test]
-fn a_leader_without_room_takes_its_part_again_when_there_is_some() {
+fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
         store.lanes[0].stop();
-        let folder = store.lane_folder(1);
-        store.lanes[0] = Lane::start_where_files_may_be_limited(&folder, &[]).await;
-        store.wait_together().await;
+        let dir = store.lane_dir(1);
+        store.lanes[0] = Lane::start_ignoring_file_size_signal(&dir, &[]).await;
+        store.wait_connected().await;
         assert_eq!(store.leader().await, 0);
-        check(&store, 0, 1, &Room::FileSize).await;
+        check(&store, 0, 1, &SpaceLimit::FileSize).await;
     });
 }

@@ -1,4 +1,4 @@
-//! Moving in from other systems, and files that say only a little. The ids are those of cases from the field.
+//! Tests migrating from other systems, and partial files. Ids such as I7 refer to real-world cases.
 
 use std::path::Path;
 
@@ -6,21 +6,22 @@ use demo::sample;
 use sale::Receipt;
 use serde_json::{Value, json};
 
-use crate::common::{Lane, Store, as_manager, run, run_json, runtime, text};
+use crate::common::{Lane, Store, as_manager, path_str, run, run_json, runtime};
 
 fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
-    let file = lane.folder.with_file_name(name);
+    let file = lane.dir.with_file_name(name);
     std::fs::write(&file, content).expect("a file");
     run_json(&as_manager(
-        &[&["import", text(&lane.folder), text(&file)], more].concat(),
+        &[&["import", path_str(&lane.dir), path_str(&file)], more].concat(),
     ))
     .1
 }
 
-async fn new_store(folder: &Path) -> Lane {
-    assert!(run(&["store", "create", text(folder)]).status.success());
-    let lane = Lane::start(folder).await;
-    lane.wait("it leads", |status| status.is_leader).await;
+async fn new_store(dir: &Path) -> Lane {
+    assert!(run(&["store", "create", path_str(dir)]).status.success());
+    let lane = Lane::start(dir).await;
+    lane.wait("the lane is the leader", |status| status.is_leader)
+        .await;
     let manager = Vec::from_iter(sample::text_of("employees").lines().take(2)).join("\n");
     for file in ["tax_id,rate\nstandard,10", &manager] {
         lane.client
@@ -44,9 +45,10 @@ async fn sell(lane: &Lane, code: &str) -> Receipt {
         .expect("a receipt")
 }
 
-/// I7 to I13, R2 and R10: each export has two items, among them 30 bags of coffee at 10.00 and 10% tax.
+/// Cases I7 to I13, R2 and R10. Each export has two items, one of which is coffee at 10.00 plus 10% tax, with
+/// 30 bags in stock.
 #[test]
-fn each_export_moves_into_a_new_store_and_sells() {
+fn each_export_imports_into_a_new_store_and_sells() {
     let exports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/processes/exports");
     for export in exports.read_dir().expect("exports").flatten() {
         runtime().block_on(async {
@@ -69,7 +71,7 @@ fn each_export_moves_into_a_new_store_and_sells() {
                 assert_eq!(sold, "Coffee, 12 oz 11.00", "{export:?}");
                 item.clone_from(&receipt.lines[0].item.0);
             }
-            lane.wait_shared().await;
+            lane.wait_replicated().await;
             let stock = lane
                 .client
                 .json(&format!("/v1/stock/{item}"))
@@ -80,9 +82,9 @@ fn each_export_moves_into_a_new_store_and_sells() {
     }
 }
 
-/// I25, for every item of the sample store, for settings, and from head office.
+/// Case I25, checked for every sample item, for settings, and for publications from head office.
 #[test]
-fn silence_is_not_deletion() {
+fn missing_columns_leave_fields_unchanged() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
         let lane = &store.lanes[0];
@@ -104,7 +106,7 @@ fn silence_is_not_deletion() {
             &["--dry-run"],
         );
         assert_eq!(
-            report["summary"]["losses"],
+            report["summary"]["cleared"],
             json!({ "gtin": 1, "age_min": 1 })
         );
         assert_eq!(beer().await, before);
@@ -121,28 +123,28 @@ fn silence_is_not_deletion() {
             ("prices.csv", "item_id;price\n19001;5,50"),
         ]
         .map(|(name, content)| {
-            let file = store.folder.path().join(name);
+            let file = store.dir.path().join(name);
             std::fs::write(&file, content).expect("a file");
             file
         });
         let (url, token) = (
             &store.hq.as_ref().expect("head office").1,
-            store.hq_folder().join("hq-token"),
+            store.hq_dir().join("hq-token"),
         );
         let published = run(&[
             "hq",
             "publish",
-            text(&files[0]),
-            text(&files[1]),
+            path_str(&files[0]),
+            path_str(&files[1]),
             "--to",
             url,
             "--token-file",
-            text(&token),
+            path_str(&token),
         ]);
         assert!(published.status.success(), "{published:?}");
         lane.sign_in().await;
         let view = lane
-            .shown("both files", |view| view.status.hq.published == 2)
+            .wait_for_view("both files", |view| view.status.hq.published == 2)
             .await;
         assert_eq!(
             (view.receipt_footer.as_str(), view.address.len()),
@@ -159,9 +161,9 @@ fn silence_is_not_deletion() {
     });
 }
 
-/// I15, I17, I19, I20, R2 and S7, and a map.
+/// Cases I15, I17, I19, I20, R2 and S7, and a column map.
 #[test]
-fn odd_codes_scan_and_overlaps_are_told() {
+fn unusual_codes_scan_and_overlaps_are_reported() {
     runtime().block_on(async {
         let here = tempfile::tempdir().expect("a folder");
         let lane = new_store(&here.path().join("lane")).await;
@@ -188,14 +190,14 @@ fn odd_codes_scan_and_overlaps_are_told() {
             "employee_id,role\n101,cashier",
             &["--dry-run"],
         );
-        assert!(demoted.to_string().contains("no manager left"), "{demoted}");
+        assert!(demoted.to_string().contains("last manager"), "{demoted}");
         let map = here.path().join("map.toml");
         let mapped = || {
             import(
                 &lane,
                 "own.csv",
                 "Ware;Betrag\nTee;2,50",
-                &["--map", text(&map)],
+                &["--map", path_str(&map)],
             )
         };
         assert_eq!(mapped()["imported"], 0);
@@ -225,13 +227,13 @@ fn odd_codes_scan_and_overlaps_are_told() {
 }
 
 #[test]
-fn a_ban_on_goods_that_do_not_exist_is_told() {
+fn warns_about_a_ban_on_unknown_items() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;
-        let file = store.folder.path().join("settings.toml");
+        let file = store.dir.path().join("settings.toml");
         let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
         std::fs::write(&file, format!("[[not_sold]]\ngoods = {{ {goods} }}")).unwrap();
-        let import = ["import", text(&store.lanes[0].folder), text(&file)];
+        let import = ["import", path_str(&store.lanes[0].dir), path_str(&file)];
         let warnings = run_json(&as_manager(&import)).1["warnings"].to_string();
         for name in ["'wien'", "item 0", "a=b"] {
             assert!(warnings.contains(name), "{warnings}");
@@ -240,9 +242,10 @@ fn a_ban_on_goods_that_do_not_exist_is_told() {
     });
 }
 
-/// One file after the other, a code that is then scanned, and what its sale comes to; empty where it is refused.
+/// Files that are imported in order, each with a code to scan afterward and the expected total. An empty
+/// total means that the scan is refused.
 #[rustfmt::skip]
-const SIBLINGS: &[(&str, &str, &str)] = &[
+const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
     ("item_id,description,price,gtin\nA,Tea,1,036000291452;4006381333931", "A", "1.00"),
     ("barcode,price\n036000291452,2", "4006381333931", "2.00"),
     ("item_id,recalled_lots,reason\n4006381333931,\"L1, L2\",glass", "(01)04006381333931(10)L2", ""),
@@ -255,7 +258,7 @@ const SIBLINGS: &[(&str, &str, &str)] = &[
     ("SKU,Name,Default price,Price [Corner]\nL,Jam,30,", "L", "33.00"),
     ("System ID,UPC,Custom SKU,Item,Price,Tax\n210000041889,,R,Cap,10,Yes", "2100000418893", "11.00"),
     ("item_id,description,price,TaxRate\nX,Pen,1,19", "X", ""),
-    // Barcodes as people and spreadsheets write them.
+    // Barcodes as written by people and spreadsheets.
     ("item_id,description,price,gtin\nB1,Book,4,0-306-40615-2", "9780306406157", "4.00"),
     ("item_id,description,price,gtin\nB2,Book,5,080442957X", "9780804429573", "5.00"),
     ("item_id,description,price,gtin\nB3,Book,6,978-3-16-148410-0", "9783161484100", "6.00"),
@@ -264,10 +267,10 @@ const SIBLINGS: &[(&str, &str, &str)] = &[
     ("item_id,description,price,gtin\nC2,Cup,9,4006381000048.0", "4006381000048", "9.00"),
     ("item_id,description,price,gtin\nC3,Cup,2,400638100003", "4006381000031", "2.00"),
     ("item_id,description,price,gtin\nC4,Cup,3,N/A\nC5,Cup,4,N/A", "C5", "4.00"),
-    // A barcode that has moved stays where it is.
+    // A barcode that has moved to another item stays with that item.
     ("item_id,description,price,gtin\nC6,New cup,5,4006381000048", "4006381000048", "5.00"),
     ("item_id,price\nC2,9.10", "4006381000048", "5.00"),
-    // Units: a label with a weight means goods by weight, here the pound.
+    // Units: a label with an embedded weight implies an item sold by weight, here by the pound.
     ("SKU,Name,Barcode,Price,Tax\nG1,Gouda,2300077000001,10,none", "2300077004542", "10.01"),
     ("SKU,Name,Barcode,Price,Tax,Unit\nG2,Brie,2300078000000,10,none,each", "2300078004541", ""),
     ("SKU,Name,Barcode,Price,Tax,Unit\nG3,Tea,2300079000009,1.29,none,100 g", "G3", ""),
@@ -292,15 +295,15 @@ const SIBLINGS: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
-fn what_other_systems_write_is_never_misread() {
+fn files_from_other_systems_are_never_misread() {
     runtime().block_on(async {
         let here = tempfile::tempdir().expect("a folder");
         let lane = new_store(&here.path().join("lane")).await;
-        for (file, code, total) in SIBLINGS {
+        for (file, code, total) in FOREIGN_FILE_CASES {
             let report = import(&lane, "file.csv", file, &[]);
             eprintln!("{file}: {report}");
             match total.is_empty() {
-                true => assert!(lane.try_do(crate::common::scan(code)).await.is_err()),
+                true => assert!(lane.try_execute(crate::common::scan(code)).await.is_err()),
                 false => assert_eq!(sell(&lane, code).await.totals.total.to_string(), *total),
             }
         }
@@ -324,7 +327,7 @@ fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
             (&summary["new"], &summary["unchanged"]),
             (&json!(1), &json!(1))
         );
-        assert_eq!(summary["losses"], json!({ "promotions": 2 }));
+        assert_eq!(summary["cleared"], json!({ "promotions": 2 }));
         assert!(
             summary["notes"].to_string().contains("lacks a, b."),
             "{report}"
@@ -333,6 +336,6 @@ fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
         let ban = |goods| format!("[[not_sold]]\ngoods.departments = ['{goods}']");
         import(&lane, "bans.toml", &ban("wine"), &[]);
         let report = import(&lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
-        assert_eq!(report["summary"]["losses"], json!({ "not_sold": 1 }));
+        assert_eq!(report["summary"]["cleared"], json!({ "not_sold": 1 }));
     });
 }

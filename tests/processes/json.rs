@@ -1,26 +1,26 @@
-//! What scripts rely on: with `--json` every command prints one JSON object on standard output, also
-//! when it fails, and ends with the code that `lanemesh --help` lists.
+//! Tests the contract that scripts rely on: with `--json`, every command prints one JSON object on stdout,
+//! even when it fails, and exits with the code listed in `lanemesh --help`.
 //!
-//! `demo` has tests of its own, and what `recover` and `retire` do when they succeed is in `members`.
+//! `demo` has its own tests, and successful runs of `recover` and `retire` are tested in `members`.
 
 use std::net::TcpListener;
 use std::path::Path;
 
 use demo::sample;
 
-use crate::common::{Store, as_manager, run, run_json, runtime, text};
+use crate::common::{Store, as_manager, path_str, run, run_json, runtime};
 
 const DONE: i32 = 0;
 const FAILED: i32 = 1;
 const USAGE: i32 = 2;
 const NOT_RUNNING: i32 = 3;
-const ROWS_LEFT_OUT: i32 = 4;
+const ROWS_SKIPPED: i32 = 4;
 
-/// Runs a command with `--json`; it ends with `code`, and the object has these keys.
+/// Runs a command with `--json`, and asserts its exit code and that the object has these keys.
 fn check(arguments: &[&str], code: i32, keys: &[&str]) {
-    let (ended, object) = run_json(arguments);
+    let (exit_code, object) = run_json(arguments);
     let shown = format!("{arguments:?}: {object:#}");
-    assert_eq!(ended, code, "{shown}");
+    assert_eq!(exit_code, code, "{shown}");
     let fields = object.as_object().unwrap_or_else(|| panic!("{shown}"));
     assert_eq!(fields.get("ok"), Some(&(code == DONE).into()), "{shown}");
     for key in keys {
@@ -28,7 +28,7 @@ fn check(arguments: &[&str], code: i32, keys: &[&str]) {
     }
 }
 
-/// Runs a command that cannot be done; what it says has these words.
+/// Runs a command that must fail, and asserts that its error contains `words`.
 fn check_refused(arguments: &[&str], code: i32, words: &str) {
     check(arguments, code, &["error"]);
     let (_, object) = run_json(arguments);
@@ -36,13 +36,13 @@ fn check_refused(arguments: &[&str], code: i32, words: &str) {
     assert!(error.contains(words), "{arguments:?}: {error}");
 }
 
-fn write(folder: &Path, name: &str, content: &str) -> String {
-    let file = folder.join(name);
+fn write(dir: &Path, name: &str, content: &str) -> String {
+    let file = dir.join(name);
     std::fs::write(&file, content).expect("the temporary folder can be written");
-    text(&file).to_owned()
+    path_str(&file).to_owned()
 }
 
-/// Promotions, items and a basket that the commands work on without a store.
+/// Promotions, items and baskets for the commands that work without a store.
 struct Files {
     items: String,
     promotions: String,
@@ -52,26 +52,26 @@ struct Files {
 }
 
 impl Files {
-    fn write(folder: &Path) -> Files {
+    fn write(dir: &Path) -> Files {
         let item = sample::items(sample::text_of("items").as_bytes()).remove(0);
         let id = &item.id.0;
         let basket = format!("item,quantity\n{id},2\n");
         let baskets =
             format!("basket_id,product_id,quantity,sales_value,retail_disc\nA,{id},2,3.00,0\n");
         Files {
-            items: write(folder, "items.csv", sample::text_of("items")),
-            promotions: write(folder, "promotions.toml", sample::text_of("promotions")),
-            basket: write(folder, "basket.csv", &basket),
-            baskets: write(folder, "baskets.csv", &baskets),
-            wrong: write(folder, "wrong.toml", "this is no promotion"),
+            items: write(dir, "items.csv", sample::text_of("items")),
+            promotions: write(dir, "promotions.toml", sample::text_of("promotions")),
+            basket: write(dir, "basket.csv", &basket),
+            baskets: write(dir, "baskets.csv", &baskets),
+            wrong: write(dir, "wrong.toml", "this is no promotion"),
         }
     }
 }
 
 #[test]
-fn commands_that_need_no_store_answer_in_json() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let files = Files::write(folder.path());
+fn commands_that_need_no_store_print_json() {
+    let dir = tempfile::tempdir().expect("a temporary folder");
+    let files = Files::write(dir.path());
     let price = |promotions: &str, code, keys: &[&str]| {
         let with = ["--catalog", &files.items, "--promotions", promotions];
         let what = ["--basket", &files.basket, "--at", "2026-11-27T09:00"];
@@ -97,31 +97,42 @@ fn commands_that_need_no_store_answer_in_json() {
             keys,
         );
     };
-    tried(&files.promotions, DONE, &["baskets", "gross", "off"]);
+    tried(&files.promotions, DONE, &["baskets", "gross", "discount"]);
     tried(&files.wrong, FAILED, &["problems"]);
     check(&["schema", "promotions"], DONE, &["schema"]);
     check(&["schema", "settings"], DONE, &["schema"]);
 }
 
 #[test]
-fn the_core_of_a_register_is_measured_in_json() {
+fn bench_sale_prints_json() {
     let few = ["--promotions", "10", "--sales", "1", "--commands", "50"];
     check(
         &[&["bench", "sale"], &few[..]].concat(),
         DONE,
-        &["bench", "machine", "from", "items", "promotions", "figures"],
+        &[
+            "bench",
+            "machine",
+            "source",
+            "items",
+            "promotions",
+            "measurements",
+        ],
     );
 }
 
 #[test]
-fn commands_without_a_lane_say_so_in_json() {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let path = |name: &str| text(&folder.path().join(name)).to_owned();
-    let (none, file) = (path("none"), write(folder.path(), "file", "no folder"));
+fn commands_report_a_missing_lane_in_json() {
+    let dir = tempfile::tempdir().expect("a temporary folder");
+    let path = |name: &str| path_str(&dir.path().join(name)).to_owned();
+    let (none, file) = (path("none"), write(dir.path(), "file", "no folder"));
     let made = path("made");
 
     check(&["store", "create", &made], DONE, &["store", "lane"]);
-    check_refused(&["store", "create", &made], FAILED, "holds a lane already");
+    check_refused(
+        &["store", "create", &made],
+        FAILED,
+        "already contains a lane",
+    );
     check_refused(&["lane", &none], FAILED, &none);
     check_refused(&["recover", &none, "--yes"], FAILED, "holds no lane");
     check_refused(&["export", &none, "--out", &file], FAILED, &none);
@@ -130,7 +141,7 @@ fn commands_without_a_lane_say_so_in_json() {
     check_refused(&["bench", "failover", "--dir", &file], FAILED, &file);
     check(&["verify", &none], FAILED, &["checked", "problems"]);
 
-    // A lane that was made and does not run.
+    // Try both a lane that exists but is not running, and one that does not exist.
     for lane in [&made, &none] {
         check_refused(&["status", lane], NOT_RUNNING, lane);
         check_refused(&["invite", lane], NOT_RUNNING, lane);
@@ -141,7 +152,11 @@ fn commands_without_a_lane_say_so_in_json() {
             lane,
         );
     }
-    check_refused(&["export", &made, "--out", &file], FAILED, "never run");
+    check_refused(
+        &["export", &made, "--out", &file],
+        FAILED,
+        "never have been started",
+    );
 
     let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
     let listen = taken.local_addr().expect("an address").to_string();
@@ -149,21 +164,21 @@ fn commands_without_a_lane_say_so_in_json() {
 }
 
 #[test]
-fn commands_at_a_running_lane_answer_in_json() {
+fn commands_at_a_running_lane_print_json() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;
-        let files = Files::write(store.folder.path());
-        let lane = store.lane_folder(1);
-        let lane = text(&lane);
+        let files = Files::write(store.dir.path());
+        let lane = store.lane_dir(1);
+        let lane = path_str(&lane);
         check(&["status", lane], DONE, &["store", "lane", "status"]);
         check(&as_manager(&["invite", lane]), DONE, &["code", "addresses"]);
         let counts = ["kind", "imported", "problems", "problem_count"];
         check(&as_manager(&["import", lane, &files.items]), DONE, &counts);
         let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
-        let damaged = write(store.folder.path(), "damaged.csv", rows);
+        let damaged = write(store.dir.path(), "damaged.csv", rows);
         check(
             &as_manager(&["import", lane, &damaged]),
-            ROWS_LEFT_OUT,
+            ROWS_SKIPPED,
             &counts,
         );
         check_refused(&["import", lane, "none.csv"], FAILED, "none.csv");
@@ -173,15 +188,15 @@ fn commands_at_a_running_lane_answer_in_json() {
             FAILED,
             "no lane '9'",
         );
-        check_refused(&["recover", lane, "--yes"], FAILED, "does not run");
+        check_refused(&["recover", lane, "--yes"], FAILED, "is not running");
         check(&["verify", lane], DONE, &["checked", "problems"]);
-        let out = store.folder.path().join("journal.jsonl");
+        let out = store.dir.path().join("journal.jsonl");
         let written = ["file", "lanes", "entries", "unreadable"];
-        check(&["export", lane, "--out", text(&out)], DONE, &written);
+        check(&["export", lane, "--out", path_str(&out)], DONE, &written);
 
         let invitation = store.lanes[0].client.invite().await.expect("a code");
-        let folder = store.folder.path().join("second");
-        let mut join = vec!["join", text(&folder), "--no-mdns", "--wait", "5"];
+        let dir = store.dir.path().join("second");
+        let mut join = vec!["join", path_str(&dir), "--no-mdns", "--wait", "5"];
         join.extend(["--peer", &invitation.addresses[0]]);
         let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
         check_refused(&wrong, FAILED, "Check the code");
@@ -190,7 +205,7 @@ fn commands_at_a_running_lane_answer_in_json() {
     });
 }
 
-/// A command line that is not understood is nothing that a script reads as an answer.
+/// A usage error must not print anything that a script could mistake for a result.
 #[test]
 fn a_wrong_command_line_prints_nothing_on_standard_output() {
     for arguments in [

@@ -1,4 +1,4 @@
-//! Receipts by e-mail, against a mail server on a real socket.
+//! Tests emailed receipts against a mail server on a real socket.
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{TcpListener, TcpStream};
@@ -8,9 +8,9 @@ use std::sync::mpsc::{Sender, channel};
 
 use serde_json::json;
 
-use crate::common::{LIMIT, Lane, Store, plain_items, runtime};
+use crate::common::{Lane, Store, TIMEOUT, plain_items, runtime};
 
-/// Takes messages for everybody but `nobody`.
+/// Serves one SMTP connection, accepting mail for every recipient except `nobody`.
 fn serve(mut stream: &TcpStream, inbox: &Sender<String>) -> std::io::Result<()> {
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
     stream.write_all(b"220 ready\r\n")?;
@@ -31,7 +31,7 @@ fn serve(mut stream: &TcpStream, inbox: &Sender<String>) -> std::io::Result<()> 
 }
 
 async fn is_queued(lane: &Lane, to: &str) -> bool {
-    let read = |file| std::fs::read_to_string(lane.folder.join(file)).expect("the lane runs");
+    let read = |file| std::fs::read_to_string(lane.dir.join(file)).expect("the lane runs");
     let address: api::ApiAddress = serde_json::from_str(&read(api::API_FILE)).expect("an address");
     let client = reqwest::Client::builder()
         .no_proxy()
@@ -74,15 +74,15 @@ fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
         assert!(is_queued(lane, "nobody@example.com").await);
         assert!(is_queued(lane, "ada@example.com").await);
         let warns = |words: &'static str| move |status: &api::LaneStatus| status.warnings.iter().any(|warning| warning.contains(words));
-        lane.wait("both wait", warns("waiting: 2")).await;
+        lane.wait("both emails are queued", warns("waiting: 2")).await;
         lane.crash_and_restart().await;
         online.store(true, Ordering::SeqCst);
-        let message = arrived.recv_timeout(LIMIT).expect("the e-mail");
+        let message = arrived.recv_timeout(TIMEOUT).expect("the email");
         for part in ["To: ada@example.com", "1-000001", "text/plain", "text/html"] {
             assert!(message.contains(part), "{part}: {message}");
         }
-        lane.wait("the wrong address is told", warns("no such user")).await;
-        lane.wait("it alone waits", warns("waiting: 1")).await;
+        lane.wait("the invalid address is reported", warns("no such user")).await;
+        lane.wait("only the invalid one is still queued", warns("waiting: 1")).await;
         assert!(arrived.try_recv().is_err());
     });
 }

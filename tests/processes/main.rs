@@ -1,4 +1,4 @@
-//! Whole processes: real lanes and a real head office in a temporary folder.
+//! Tests with real processes: lanes and a head office in a temporary directory.
 
 mod approvals;
 mod bad_input;
@@ -8,15 +8,16 @@ mod crash;
 mod customers;
 mod day;
 mod demo;
-mod description;
 mod employees;
 mod full_disk;
-mod goods;
 mod imports;
+mod items;
 mod json;
 mod limits;
 mod mail;
 mod members;
+mod non_members;
+mod openapi;
 mod other_stores;
 mod printing;
 mod publications;
@@ -26,7 +27,6 @@ mod scale;
 mod scenarios;
 mod signing;
 mod store;
-mod strangers;
 mod training;
 mod trust;
 mod verify;

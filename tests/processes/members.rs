@@ -1,17 +1,17 @@
-//! Lanes that come and go: a wiped disk, a store that lost its majority, voters that die, a night.
-//! Each with real processes, and `verify` at the end.
+//! Tests membership changes: a wiped disk, a lost majority, dead voters, and closing overnight. Each test
+//! uses real processes and ends with `verify`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::common::{Lane, Store, plain_items, run, run_json, text};
+use crate::common::{Lane, Store, path_str, plain_items, run, run_json};
 use api::Mode;
 use catalog::Role;
 use demo::sample;
 use serde_json::Value;
 
-/// Number and PIN of the sample store's manager.
+/// Returns the number and PIN of the sample store's manager.
 fn manager() -> (String, String) {
     let people = sample::people();
     let person = people.iter().find(|person| person.role == Role::Manager);
@@ -24,23 +24,23 @@ async fn is_signed_in(lane: &Lane) -> bool {
     view.register.cashier.is_some()
 }
 
-async fn sell_and_share(lane: &Lane, sales: usize) {
+async fn sell_and_replicate(lane: &Lane, sales: usize) {
     if !is_signed_in(lane).await {
-        // A lane that has just joined knows the store's people once its own first entry, which comes
-        // after them in the log, has come back to it.
-        lane.wait_shared().await;
+        // A newly joined lane is guaranteed to know the employees once its own first entry is applied,
+        // because that entry comes after them in the log.
+        lane.wait_replicated().await;
         lane.sign_in().await;
     }
     for item in plain_items(sales) {
         lane.sell(&item).await;
     }
-    lane.wait_shared().await;
+    lane.wait_replicated().await;
 }
 
-/// Joins the store of `member` in `folder`.
-async fn join(member: &Lane, folder: &Path, name: &str, options: &[&str]) {
+/// Joins the store of `member` as a new lane in `dir`.
+async fn join(member: &Lane, dir: &Path, name: &str, options: &[&str]) {
     let invitation = member.client.invite().await.expect("a code");
-    let mut arguments = vec!["join", text(folder), "--code", &invitation.code];
+    let mut arguments = vec!["join", path_str(dir), "--code", &invitation.code];
     arguments.extend(["--lane-name", name]);
     arguments.extend(options);
     for address in &invitation.addresses {
@@ -50,44 +50,44 @@ async fn join(member: &Lane, folder: &Path, name: &str, options: &[&str]) {
     assert!(joined.status.success(), "{joined:?}");
 }
 
-/// A file with a PIN, beside the lane's folder.
+/// Writes a PIN file next to the lane's data directory.
 fn pin_file(lane: &Path, pin: &str) -> String {
     let file = lane.with_extension("pin");
     std::fs::write(&file, pin).expect("the temporary folder can be written");
-    text(&file).to_owned()
+    path_str(&file).to_owned()
 }
 
 fn retire(member: &Lane, lane: u32, pin: &str) -> (i32, Value) {
     let (number, _) = manager();
     let lane = lane.to_string();
-    let file = pin_file(&member.folder, pin);
-    let arguments = ["retire", text(&member.folder), &lane, "--manager", &number];
+    let file = pin_file(&member.dir, pin);
+    let arguments = ["retire", path_str(&member.dir), &lane, "--manager", &number];
     run_json(&[&arguments[..], &["--pin-file", &file]].concat())
 }
 
-fn assert_verified(folders: &[PathBuf], hq: Option<PathBuf>) {
+fn assert_verified(dirs: &[PathBuf], hq: Option<PathBuf>) {
     let mut arguments = vec!["verify"];
-    arguments.extend(folders.iter().map(|folder| text(folder)));
+    arguments.extend(dirs.iter().map(|dir| path_str(dir)));
     if let Some(hq) = &hq {
-        arguments.extend(["--hq", text(hq)]);
+        arguments.extend(["--hq", path_str(hq)]);
     }
     let (code, report) = run_json(&arguments);
     assert_eq!((code, &report["ok"]), (0, &Value::Bool(true)), "{report:#}");
 }
 
-fn warns_of(lane: &api::LaneStatus, words: &str) -> bool {
+fn has_warning(lane: &api::LaneStatus, words: &str) -> bool {
     lane.warnings.iter().any(|warning| warning.contains(words))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
     let mut store = Store::start(3, true).await;
-    sell_and_share(&store.lanes[2], 2).await;
+    sell_and_replicate(&store.lanes[2], 2).await;
     let mut wiped = store.lanes.remove(2);
     wiped.process.kill();
-    std::fs::remove_dir_all(&wiped.folder).expect("the folder can be removed");
-    join(&store.lanes[0], &wiped.folder, "Lane 3 again", &[]).await;
-    let again = Lane::start(&wiped.folder).await;
+    std::fs::remove_dir_all(&wiped.dir).expect("the folder can be removed");
+    join(&store.lanes[0], &wiped.dir, "Lane 3 again", &[]).await;
+    let again = Lane::start(&wiped.dir).await;
     let (code, refused) = retire(&store.lanes[0], 3, "0");
     assert_eq!(
         (code, &refused["ok"]),
@@ -102,30 +102,30 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
     );
     store.lanes.push(again);
     for lane in &store.lanes {
-        lane.wait("the new lane votes in the old one's place", |status| {
+        lane.wait("the new lane replaces the old one as a voter", |status| {
             let numbers: Vec<u32> = status.lanes.iter().map(|lane| lane.number).collect();
             numbers == [1, 2, 4] && status.lanes.iter().all(|lane| lane.voter && lane.reachable)
         })
         .await;
     }
-    sell_and_share(&store.lanes[2], 2).await;
+    sell_and_replicate(&store.lanes[2], 2).await;
     store.wait_complete().await;
     store.assert_verified();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_that_lost_its_majority_goes_on_and_takes_over_what_comes_back() {
+async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     let mut store = Store::start(3, true).await;
     for lane in &store.lanes {
-        sell_and_share(lane, 2).await;
+        sell_and_replicate(lane, 2).await;
     }
     store.wait_complete().await;
     let mut last = store.lanes.pop().expect("three lanes");
     let (number, pin) = manager();
-    let folder = last.folder.clone();
+    let dir = last.dir.clone();
     let recover = |wait: &str| {
-        let file = pin_file(&folder, &pin);
-        let arguments = ["recover", text(&folder), "--yes", "--manager", &number];
+        let file = pin_file(&dir, &pin);
+        let arguments = ["recover", path_str(&dir), "--yes", "--manager", &number];
         run_json(&[&arguments[..], &["--pin-file", &file, "--wait", wait]].concat())
     };
     last.process.kill();
@@ -134,14 +134,15 @@ async fn a_store_that_lost_its_majority_goes_on_and_takes_over_what_comes_back()
     let why = refused["error"].as_str().expect("words");
     assert!(why.contains("the store is not lost"), "{why}");
 
-    // Both others are lost, one of them for good; the other one sells alone before it is.
+    // Lose both other lanes. One is gone permanently, and the other makes an offline sale before it goes
+    // down.
     let mut gone = store.lanes.pop().expect("two lanes");
     gone.process.kill();
-    let mut back = store.lanes.pop().expect("one lane");
+    let mut repaired = store.lanes.pop().expect("one lane");
     let item = plain_items(1).remove(0);
-    back.sell(&item).await;
-    back.process.kill();
-    guessing_has_to_wait(&folder, &number);
+    repaired.sell(&item).await;
+    repaired.process.kill();
+    assert_pin_guessing_is_throttled(&dir, &number);
     let (code, recovered) = recover("2");
     assert_eq!(
         (code, &recovered["epoch"]),
@@ -153,36 +154,38 @@ async fn a_store_that_lost_its_majority_goes_on_and_takes_over_what_comes_back()
         missing.iter().all(|lane| lane["reachable"] == false),
         "{recovered}"
     );
-    let last = Lane::start(&folder).await;
-    last.wait("it agrees with itself", |status| {
-        status.is_leader && status.lanes.len() == 1 && status.mode == Mode::Together
+    let last = Lane::start(&dir).await;
+    last.wait("the lane forms a quorum on its own", |status| {
+        status.is_leader && status.lanes.len() == 1 && status.mode == Mode::Connected
     })
     .await;
     last.sell(&item).await;
-    last.wait_shared().await;
+    last.wait_replicated().await;
 
-    // One machine is mended. It learns what happened, sells on, and joins again.
-    let mut back = Lane::start(&back.folder).await;
-    back.wait("it is told of the new epoch", |status| {
-        warns_of(status, "recovered on another lane")
-    })
-    .await;
-    back.sell(&item).await;
-    back.stop();
-    join(&last, &back.folder, "Lane 1 again", &["--again"]).await;
-    let back = Lane::start(&back.folder).await;
-    last.wait("both are together", |status| {
+    // One machine is repaired. It learns of the recovery, keeps selling, and joins again.
+    let mut repaired = Lane::start(&repaired.dir).await;
+    repaired
+        .wait("the lane learns of the new epoch", |status| {
+            has_warning(status, "recovered on another lane")
+        })
+        .await;
+    repaired.sell(&item).await;
+    repaired.stop();
+    join(&last, &repaired.dir, "Lane 1 again", &["--again"]).await;
+    let repaired = Lane::start(&repaired.dir).await;
+    last.wait("both lanes are connected", |status| {
         status.lanes.len() == 2 && status.lanes.iter().all(|lane| lane.reachable)
     })
     .await;
-    sell_and_share(&back, 1).await;
+    sell_and_replicate(&repaired, 1).await;
     last.wait("head office has everything", |status| {
         status.hq.lag_entries == 0
     })
     .await;
-    // Three lanes sold two each; one more before the loss, one on each side of it, one after it.
+    // Three lanes made two sales each. Then there was one sale before the loss, one in each epoch after it,
+    // and one after rejoining.
     let expected = 3 * 2 + 1 + 1 + 1 + 1;
-    for lane in [&last, &back] {
+    for lane in [&last, &repaired] {
         let receipts = async || -> u64 {
             let totals = lane.client.totals().await.expect("totals");
             let rows = totals.as_array().expect("rows").iter();
@@ -198,12 +201,12 @@ async fn a_store_that_lost_its_majority_goes_on_and_takes_over_what_comes_back()
         status.hq.lag_entries == 0
     })
     .await;
-    let folders = [last.folder.clone(), back.folder.clone()];
-    assert_verified(&folders, Some(store.hq_folder()));
+    let dirs = [last.dir.clone(), repaired.dir.clone()];
+    assert_verified(&dirs, Some(store.hq_dir()));
 }
 
-/// Copies a folder of files.
-fn copy_folder(from: &Path, to: &Path) {
+/// Copies the files in a directory, without subdirectories.
+fn copy_dir(from: &Path, to: &Path) {
     std::fs::create_dir(to).expect("the temporary folder can be written");
     for entry in std::fs::read_dir(from).expect("the folder is there") {
         let file = entry.expect("the folder can be read");
@@ -214,101 +217,102 @@ fn copy_folder(from: &Path, to: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_copied_folder_does_not_start_and_a_copied_disk_is_stopped_by_the_others() {
+async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     let mut store = Store::start(3, true).await;
     for lane in &store.lanes {
-        sell_and_share(lane, 1).await;
+        sell_and_replicate(lane, 1).await;
     }
-    let original = store.lanes[1].folder.clone();
+    let original = store.lanes[1].dir.clone();
     store.lanes[1].stop();
     let copy = original.with_file_name("copy-of-lane-2");
-    copy_folder(&original, &copy);
+    copy_dir(&original, &copy);
     store.lanes[1] = Lane::start(&original).await;
-    sell_and_share(&store.lanes[1], 1).await;
+    sell_and_replicate(&store.lanes[1], 1).await;
 
-    let (code, refused) = run_json(&["lane", text(&copy)]);
+    let (code, refused) = run_json(&["lane", path_str(&copy)]);
     let why = refused["error"].as_str().expect("words");
     assert_eq!(code, 1, "{refused}");
-    assert!(why.contains("a copy of a lane's folder"), "{why}");
+    assert!(why.contains("a copy of a lane's data directory"), "{why}");
 
-    // Somebody insists, as with an image of the whole disk.
-    let mut twin = Lane::start_with(&copy, &["--moved"]).await;
-    twin.wait("it is stopped", |status| {
-        let words = "worked as this register with a copy of its disk";
-        matches!(&status.mode, Mode::Stop { reason } if reason.contains(words))
-    })
-    .await;
+    // Force the copy to start, which is equivalent to cloning the whole disk.
+    let mut clone_lane = Lane::start_with(&copy, &["--moved"]).await;
+    clone_lane
+        .wait("the clone is stopped", |status| {
+            let words = "ran as this register with a copy of its disk";
+            matches!(&status.mode, Mode::Stopped { reason } if reason.contains(words))
+        })
+        .await;
     let item = plain_items(1).remove(0);
     let scan = sale::Command::Scan {
         code: item,
         quantity: None,
     };
-    let refused = twin.try_do(scan).await;
+    let refused = clone_lane.try_execute(scan).await;
     assert!(
-        matches!(refused, Err(api::Problem::Stopped { .. })),
+        matches!(refused, Err(api::LaneProblem::Stopped { .. })),
         "{refused:?}"
     );
     for lane in &store.lanes {
-        sell_and_share(lane, 1).await;
+        sell_and_replicate(lane, 1).await;
     }
-    twin.stop();
+    clone_lane.stop();
     store.wait_complete().await;
     store.assert_verified();
 }
 
-/// Kills a lane that votes and does not lead; gives its number.
+/// Kills a voter that is not the leader, and returns its lane number.
 async fn kill_a_voter(store: &mut Store) -> u32 {
     let status = store.lanes[store.leader().await].status().await;
     let may_die = |lane: &&api::PeerStatus| lane.voter && !lane.leader && lane.reachable;
     let number = status.lanes.iter().find(may_die).expect("a voter").number;
-    let folder = store.lane_folder(number as usize);
-    let index = store.lanes.iter().position(|lane| lane.folder == folder);
-    let mut dead = store.lanes.remove(index.expect("it runs"));
+    let dir = store.lane_dir(number as usize);
+    let index = store.lanes.iter().position(|lane| lane.dir == dir);
+    let mut dead = store.lanes.remove(index.expect("the lane is running"));
     dead.process.kill();
     number
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_voter_is_replaced_and_a_leader_that_closes_hands_over() {
+async fn a_dead_voter_is_replaced_and_a_closing_leader_transfers_leadership() {
     let mut store = Store::start(4, true).await;
     for lane in &store.lanes {
-        sell_and_share(lane, 1).await;
+        sell_and_replicate(lane, 1).await;
     }
 
-    // A leader that closes in good order has handed over before it ends: nobody waits for an election. One slow
-    // write can delay the heir, but without a hand-over every round would fail.
+    // A leader that shuts down cleanly transfers leadership before it exits, so nobody waits for an election.
+    // One slow write can delay the successor, so retry. Without the transfer, every round would fail.
     for round in 1.. {
         let leader = store.leader().await;
         let name = store.lanes[leader].status().await.leader;
         store.lanes[leader].stop();
         let after = store.lanes[(leader + 1) % 4].status().await.leader;
-        let folder = store.lanes[leader].folder.clone();
-        store.lanes[leader] = Lane::start(&folder).await;
-        store.wait_together().await;
+        let dir = store.lanes[leader].dir.clone();
+        store.lanes[leader] = Lane::start(&dir).await;
+        store.wait_connected().await;
         if after.is_some() && after != name {
             break;
         }
         assert!(round < 3, "{after:?} follows {name:?}");
     }
 
-    // Of four lanes three vote. One of them dies, and the fourth votes in its place; the store
-    // survives the next one.
+    // Three of the four lanes are voters. When one dies, the fourth lane replaces it, so the store also
+    // survives a second death.
     let first = kill_a_voter(&mut store).await;
     store.lanes[0]
-        .wait("another lane votes in the dead one's place", |status| {
+        .wait("another lane replaces the dead voter", |status| {
             let voters = || status.lanes.iter().filter(|lane| lane.voter);
             voters().count() == 3 && voters().all(|lane| lane.reachable && lane.number != first)
         })
         .await;
     let second = kill_a_voter(&mut store).await;
     for lane in &store.lanes {
-        sell_and_share(lane, 1).await;
+        sell_and_replicate(lane, 1).await;
     }
     for number in [first, second] {
-        let folder = store.lane_folder(number as usize);
-        store.lanes.push(Lane::start(&folder).await);
+        let dir = store.lane_dir(number as usize);
+        store.lanes.push(Lane::start(&dir).await);
     }
-    store.wait_together().await;
+    store.wait_connected().await;
     store.wait_complete().await;
     store.assert_verified();
 }
@@ -320,20 +324,20 @@ async fn voters(store: &Store) -> BTreeSet<u32> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn lanes_that_are_closed_are_not_taken_for_dead() {
-    /// Longer than what makes a voter that fell silent a dead one (30 s).
+async fn closed_lanes_are_not_treated_as_dead() {
+    /// Longer than the 30 s after which a silent voter is considered dead.
     const LUNCH: Duration = Duration::from_secs(40);
     let mut store = Store::start(6, true).await;
     let voting = voters(&store).await;
-    assert_eq!(voting.len(), 5, "of six lanes five vote: {voting:?}");
+    assert_eq!(voting.len(), 5, "five of six lanes are voters: {voting:?}");
 
-    // Over lunch one of those that vote is closed, while a lane is ready to take its place.
+    // Close one voter over lunch, while another lane is available to replace it.
     let status = store.lanes[store.leader().await].status().await;
     let may_close = |lane: &&api::PeerStatus| lane.voter && !lane.leader;
     let number = status.lanes.iter().find(may_close).expect("a voter").number;
-    let folder = store.lane_folder(number as usize);
-    let index = store.lanes.iter().position(|lane| lane.folder == folder);
-    let index = index.expect("it runs");
+    let dir = store.lane_dir(number as usize);
+    let index = store.lanes.iter().position(|lane| lane.dir == dir);
+    let index = index.expect("the lane is running");
     store.lanes[index].stop();
     let mut closed = store.lanes.remove(index);
     let noon = Instant::now();
@@ -341,34 +345,34 @@ async fn lanes_that_are_closed_are_not_taken_for_dead() {
         assert_eq!(voters(&store).await, voting, "{:?}", noon.elapsed());
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    closed = Lane::start(&closed.folder).await;
+    closed = Lane::start(&closed.dir).await;
     store.lanes.insert(index, closed);
-    store.wait_together().await;
-    sell_and_share(&store.lanes[index], 1).await;
+    store.wait_connected().await;
+    sell_and_replicate(&store.lanes[index], 1).await;
 
-    // In the evening all are closed, one after the other; in the morning all open.
+    // Close all lanes one by one in the evening, and open them all in the morning.
     for lane in &mut store.lanes {
         lane.stop();
     }
     for lane in &mut store.lanes {
-        *lane = Lane::start(&lane.folder).await;
+        *lane = Lane::start(&lane.dir).await;
     }
-    store.wait_together().await;
+    store.wait_connected().await;
     assert_eq!(voters(&store).await, voting);
     for lane in &store.lanes {
-        sell_and_share(lane, 1).await;
+        sell_and_replicate(lane, 1).await;
     }
     store.wait_complete().await;
     store.assert_verified();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_voters_outlives_the_leader_that_began_it() {
+async fn a_membership_change_survives_a_leader_crash() {
     let mut store = Store::start(2, true).await;
     let leader = store.leader().await;
-    sell_and_share(&store.lanes[leader], 2).await;
-    // With the third lane three vote instead of one. Whoever leads dies at once when it is seen that
-    // the change has begun.
+    sell_and_replicate(&store.lanes[leader], 2).await;
+    // Adding the third lane increases the voters from one to three. Kill the leader as soon as that change
+    // has started.
     store.join(3).await;
     store.lanes[leader]
         .wait("more than one lane votes", |status| {
@@ -376,20 +380,20 @@ async fn a_change_of_voters_outlives_the_leader_that_began_it() {
         })
         .await;
     store.lanes[leader].crash_and_restart().await;
-    store.wait_together().await;
+    store.wait_connected().await;
     for lane in &store.lanes {
-        sell_and_share(lane, 1).await;
+        sell_and_replicate(lane, 1).await;
     }
     store.wait_complete().await;
     store.assert_verified();
 }
 
-/// Tries wrong PINs for a recovery until it is told to wait, and waits.
-fn guessing_has_to_wait(folder: &std::path::Path, manager: &str) {
-    let file = pin_file(folder, "0000");
+/// Tries wrong PINs for a recovery until it is locked out, then waits for the lockout to end.
+fn assert_pin_guessing_is_throttled(dir: &std::path::Path, manager: &str) {
+    let file = pin_file(dir, "0000");
     let guess = [
         "recover",
-        text(folder),
+        path_str(dir),
         "--yes",
         "--wait",
         "0",

@@ -1,18 +1,19 @@
-//! Two stores under one head office: goods of one come back in the other, and nothing is paid back twice.
+//! Tests two stores under one head office. Items sold in one can be returned in the other, and nothing is
+//! refunded twice.
 
 use std::time::{Duration, Instant};
 
-use api::{Done, Problem};
+use api::{CommandOutput, LaneProblem};
 use sale::{Command, Event, Receipt, Refusal};
 use serde_json::Value;
 
-use crate::common::{LIMIT, Lane, Store, plain_items, runtime, scan, text};
-use crate::publications::office;
+use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, runtime, scan};
+use crate::publications::run_hq_command;
 
-/// Time enough for head office to answer, also on a busy machine.
-const ANSWERED_WITHIN: Duration = Duration::from_secs(4);
+/// Enough time for head office to respond, even on a busy machine.
+const HQ_RESPONSE_TIME: Duration = Duration::from_secs(4);
 
-fn back(receipt: &str, pieces: i64) -> Command {
+fn return_units(receipt: &str, pieces: i64) -> Command {
     Command::Return {
         receipt: receipt.to_owned(),
         line: 1,
@@ -25,49 +26,50 @@ fn back(receipt: &str, pieces: i64) -> Command {
 
 const CASH: Command = Command::TenderCash { amount: None };
 
-fn receipt(done: Done) -> Receipt {
+fn receipt(done: CommandOutput) -> Receipt {
     let receipt = done.events.into_iter().find_map(|event| match event {
         Event::Completed { receipt, .. } => Some(*receipt),
         _ => None,
     });
-    receipt.expect("cash settles it")
+    receipt.expect("the cash payment completes the sale")
 }
 
-/// Sells so many pieces; head office has heard of it then.
+/// Sells `pieces` units, and waits until head office has the sale.
 async fn sold(lane: &Lane, item: &str, pieces: u32) -> Receipt {
-    let goods = Command::Scan {
+    let scan_command = Command::Scan {
         code: item.to_owned(),
         quantity: Some(pieces.to_string()),
     };
-    lane.done(goods).await;
-    let sold = receipt(lane.done(CASH).await);
-    wait_shipped(lane).await;
+    lane.execute(scan_command).await;
+    let sold = receipt(lane.execute(CASH).await);
+    wait_uploaded(lane).await;
     sold
 }
 
-async fn wait_shipped(lane: &Lane) {
-    lane.wait_shared().await;
-    let what = "head office has all of it";
+async fn wait_uploaded(lane: &Lane) {
+    lane.wait_replicated().await;
+    let what = "head office has all entries";
     lane.wait(what, |status| status.hq.lag_entries == 0).await;
 }
 
-/// What a lane says is left of the first line of a receipt, once so much of it came back.
-async fn left_once_returned(lane: &Lane, receipt: &str, returned_milli: i64) -> Value {
+/// Waits until `returned_milli` of a receipt's first line has been returned, and returns the remaining
+/// quantity.
+async fn remaining_after_return(lane: &Lane, receipt: &str, returned_milli: i64) -> Value {
     let started = Instant::now();
     loop {
         let path = format!("/v1/receipts/{receipt}");
-        let told = lane.client.json(&path).await.expect("a receipt");
-        if told["returns"][0]["returned_milli"] == returned_milli {
-            return told["returns"][0]["left_milli"].clone();
+        let response = lane.client.json(&path).await.expect("a receipt");
+        if response["returns"][0]["returned_milli"] == returned_milli {
+            return response["returns"][0]["returnable_milli"].clone();
         }
-        assert!(started.elapsed() < LIMIT, "{told}");
+        assert!(started.elapsed() < TIMEOUT, "{response}");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
 async fn refused(lane: &Lane, command: Command) -> Refusal {
-    match lane.try_do(command).await {
-        Err(Problem::Refused { refusal, .. }) => refusal,
+    match lane.try_execute(command).await {
+        Err(LaneProblem::Refused { refusal, .. }) => refusal,
         other => panic!("{other:?}"),
     }
 }
@@ -77,98 +79,104 @@ fn is_returned(refusal: &Refusal) -> bool {
 }
 
 #[test]
-fn goods_come_back_in_another_store_once_head_office_has_the_sale() {
+fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
     runtime().block_on(async {
         let mut home = Store::start(1, true).await;
         let branch = home.branch().await;
-        let (sells, takes) = (&home.lanes[0], &branch.lanes[0]);
-        for lane in [sells, takes] {
+        let (seller, refunder) = (&home.lanes[0], &branch.lanes[0]);
+        for lane in [seller, refunder] {
             lane.sign_in().await;
         }
         let item = &plain_items(1).remove(0);
-        let three = sold(sells, item, 3).await;
-        // The other store has a receipt of the same number.
-        assert_eq!(sold(takes, item, 1).await.id, three.id);
+        let three = sold(seller, item, 3).await;
+        // The other store has a receipt with the same number.
+        assert_eq!(sold(refunder, item, 1).await.id, three.id);
 
         let code = three.code();
-        let scanned = refused(takes, scan(&three.barcode())).await;
+        let scanned = refused(refunder, scan(&three.barcode())).await;
         assert!(matches!(scanned, Refusal::ReceiptScanned { receipt } if receipt == code));
-        assert_eq!(left_once_returned(takes, &code, 0).await, 3000);
-        takes.done(back(&code, 1)).await;
-        let first = receipt(takes.done(CASH).await).totals.total;
-        wait_shipped(takes).await;
+        assert_eq!(remaining_after_return(refunder, &code, 0).await, 3000);
+        refunder.execute(return_units(&code, 1)).await;
+        let first = receipt(refunder.execute(CASH).await).totals.total;
+        wait_uploaded(refunder).await;
 
-        assert_eq!(left_once_returned(sells, &three.id, 1000).await, 2000);
-        assert!(is_returned(&refused(sells, back(&three.id, 3)).await));
-        sells.done(back(&three.id, 2)).await;
-        let rest = receipt(sells.done(CASH).await).totals.total;
+        assert_eq!(remaining_after_return(seller, &three.id, 1000).await, 2000);
+        assert!(is_returned(
+            &refused(seller, return_units(&three.id, 3)).await
+        ));
+        seller.execute(return_units(&three.id, 2)).await;
+        let rest = receipt(seller.execute(CASH).await).totals.total;
         assert_eq!(-(first + rest), three.totals.total);
-        wait_shipped(sells).await;
-        assert!(is_returned(&refused(takes, back(&code, 1)).await));
+        wait_uploaded(seller).await;
+        assert!(is_returned(
+            &refused(refunder, return_units(&code, 1)).await
+        ));
 
-        // Without head office nobody knows what came back where. A store takes its own goods back all the same.
-        let last = sold(sells, item, 1).await;
+        // Without head office, a store cannot know what was returned elsewhere. It still accepts returns of
+        // its own sales.
+        let last = sold(seller, item, 1).await;
         let (mut office, _) = home.hq.take().expect("there is a head office");
         office.kill();
-        let alone = refused(takes, back(&last.code(), 1)).await;
+        let without_hq = refused(refunder, return_units(&last.code(), 1)).await;
         let receipt = last.code();
-        assert_eq!(alone, Refusal::NoHeadOffice { receipt });
-        sells.done(back(&last.id, 1)).await;
-        sells.done(CASH).await;
+        assert_eq!(without_hq, Refusal::HeadOfficeUnreachable { receipt });
+        seller.execute(return_units(&last.id, 1)).await;
+        seller.execute(CASH).await;
     });
 }
 
 #[test]
-fn two_stores_that_take_the_same_goods_back_at_once_do_not_both_pay() {
+fn concurrent_returns_in_two_stores_are_refunded_only_once() {
     runtime().block_on(async {
         let home = Store::start(1, true).await;
         let mut branch = home.branch().await;
-        let sells = &home.lanes[0];
-        for lane in [sells, &branch.lanes[0]] {
+        let seller = &home.lanes[0];
+        for lane in [seller, &branch.lanes[0]] {
             lane.sign_in().await;
         }
-        let one = sold(sells, &plain_items(1).remove(0), 1).await;
-        branch.lanes[0].done(back(&one.code(), 1)).await;
-        sells.done(back(&one.id, 1)).await;
-        // What head office says later than a command waits for is there by the time the money is given back.
-        tokio::time::sleep(ANSWERED_WITHIN).await;
-        assert!(is_returned(&refused(sells, CASH).await));
+        let one = sold(seller, &plain_items(1).remove(0), 1).await;
+        branch.lanes[0].execute(return_units(&one.code(), 1)).await;
+        seller.execute(return_units(&one.id, 1)).await;
+        // A response from head office that arrives after the return command has stopped waiting is available
+        // by the time of the refund.
+        tokio::time::sleep(HQ_RESPONSE_TIME).await;
+        assert!(is_returned(&refused(seller, CASH).await));
 
-        // The goods are kept for the sale, also where its lane crashes before it pays.
+        // The items stay reserved for the return, even if its lane crashes before paying the refund.
         branch.lanes[0].crash_and_restart().await;
-        assert!(is_returned(&refused(sells, CASH).await));
-        let takes = &branch.lanes[0];
+        assert!(is_returned(&refused(seller, CASH).await));
+        let refunder = &branch.lanes[0];
         let reason = "the customer keeps it".to_owned();
-        takes.done(Command::VoidCart { reason }).await;
-        wait_shipped(takes).await;
+        refunder.execute(Command::VoidCart { reason }).await;
+        wait_uploaded(refunder).await;
         let started = Instant::now();
-        while let Err(problem) = sells.try_do(CASH).await {
-            assert!(started.elapsed() < LIMIT, "{problem:?}");
+        while let Err(problem) = seller.try_execute(CASH).await {
+            assert!(started.elapsed() < TIMEOUT, "{problem:?}");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     });
 }
 
-/// Carries out commands in the words of `testkit`, separated by ` / `.
-async fn does(lane: &Lane, commands: &str) -> Result<Done, Refusal> {
+/// Executes commands in `testkit` syntax, separated by ` / `.
+async fn execute(lane: &Lane, commands: &str) -> Result<CommandOutput, Refusal> {
     let mut last = None;
     for words in commands.split(" / ") {
-        match lane.try_do(testkit::words::command(words)).await {
+        match lane.try_execute(testkit::syntax::command(words)).await {
             Ok(done) => last = Some(done),
-            Err(Problem::Refused { refusal, .. }) => return Err(refusal),
+            Err(LaneProblem::Refused { refusal, .. }) => return Err(refusal),
             Err(other) => panic!("{other:?}"),
         }
     }
     Ok(last.expect("there is a command"))
 }
 
-/// The same until the balance has come from the other store.
-async fn does_at_last(lane: &Lane, commands: &str) -> Done {
+/// Like `execute`, but retries until the balance has arrived from the other store.
+async fn execute_with_retry(lane: &Lane, commands: &str) -> CommandOutput {
     let started = Instant::now();
     loop {
-        match does(lane, commands).await {
+        match execute(lane, commands).await {
             Ok(done) => return done,
-            Err(refusal) => assert!(started.elapsed() < LIMIT, "{commands}: {refusal}"),
+            Err(refusal) => assert!(started.elapsed() < TIMEOUT, "{commands}: {refusal}"),
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
@@ -188,81 +196,88 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
             ("customers.csv", "customer_id,name,tier\n900,Grace,basic\n"),
         ];
         for (name, content) in files {
-            let file = store.folder.path().join(name);
+            let file = store.dir.path().join(name);
             std::fs::write(&file, content).expect("a file");
-            assert_eq!(office(&store, &["publish", text(&file)]).0, 0);
+            assert_eq!(run_hq_command(&store, &["publish", path_str(&file)]).0, 0);
         }
         for lane in [home, branch] {
             lane.sign_in().await;
-            lane.wait("it has the customer", |status| status.hq.published == 2)
-                .await;
+            lane.wait("the lane has the customer", |status| {
+                status.hq.published == 2
+            })
+            .await;
         }
         let sales =
             "sell 20160 no GC-1 / cash / scan kettle x 30 / customer 900 / coupon LANTERN:7 / cash";
-        does(home, sales).await.expect("they are sold");
-        // A number that both stores gave out by themselves is not one customer.
-        does(home, "scan kettle x 20 / customer 500002 / cash")
+        execute(home, sales).await.expect("the sales complete");
+        // A customer number that each store assigned independently does not identify the same customer.
+        execute(home, "scan kettle x 20 / customer 500002 / cash")
             .await
-            .expect("it is sold");
-        wait_shipped(home).await;
+            .expect("the sale completes");
+        wait_uploaded(home).await;
 
-        does(branch, "scan kettle x 4")
+        execute(branch, "scan kettle x 4")
             .await
-            .expect("it is scanned");
-        does_at_last(branch, "with gift-card GC-1 10.00").await;
-        does(branch, "cash / scan kettle / customer 900")
+            .expect("the scan succeeds");
+        execute_with_retry(branch, "with gift-card GC-1 10.00").await;
+        execute(branch, "cash / scan kettle / customer 900")
             .await
-            .expect("it is scanned");
-        does_at_last(branch, "with points 1.00").await;
-        let refusal = does(branch, "cash / scan kettle / customer 500002 / with points")
+            .expect("the scan succeeds");
+        execute_with_retry(branch, "with points 1.00").await;
+        let refusal = execute(branch, "cash / scan kettle / customer 500002 / with points")
             .await
             .unwrap_err();
         assert!(
-            matches!(refusal, Refusal::PointsTooFew { points: 0, .. }),
+            matches!(refusal, Refusal::InsufficientPoints { points: 0, .. }),
             "{refusal:?}"
         );
-        // Head office may answer after the scan, and before the payment.
-        let scanned = does(branch, "scan kettle x 3 / coupon LANTERN:7").await;
-        tokio::time::sleep(ANSWERED_WITHIN).await;
+        // Head office may respond after the scan but before the payment.
+        let scanned = execute(branch, "scan kettle x 3 / coupon LANTERN:7").await;
+        tokio::time::sleep(HQ_RESPONSE_TIME).await;
         let refusal = match scanned {
-            Ok(_) => does(branch, "cash").await.unwrap_err(),
+            Ok(_) => execute(branch, "cash").await.unwrap_err(),
             Err(refusal) => refusal,
         };
         assert!(
-            matches!(refusal, Refusal::CouponElsewhere { .. }),
+            matches!(refusal, Refusal::CouponAtOtherStore { .. }),
             "{refusal:?}"
         );
-        does(branch, "void sale").await.expect("it is voided");
-        wait_shipped(branch).await;
+        execute(branch, "void sale")
+            .await
+            .expect("the sale is voided");
+        wait_uploaded(branch).await;
 
-        // What is left goes back, and is spent there without head office, and nowhere else.
-        does(home, "scan kettle x 4").await.expect("it is scanned");
-        does_at_last(home, "with gift-card GC-1 5.00").await;
+        // The remaining balance moves back to the first store, where it can be spent without head office. It
+        // cannot be spent anywhere else.
+        execute(home, "scan kettle x 4")
+            .await
+            .expect("the scan succeeds");
+        execute_with_retry(home, "with gift-card GC-1 5.00").await;
         if let Some((office, _)) = &mut store.hq {
             office.kill();
         }
         let home = &store.lanes[0];
         let paid = receipt(
-            does(home, "with gift-card GC-1 / cash")
+            execute(home, "with gift-card GC-1 / cash")
                 .await
-                .expect("the card is here"),
+                .expect("this store holds the card's balance"),
         );
         assert_eq!(paid.tenders[1].amount().minor(), 1000);
         assert!(
-            does(home, "scan kettle / customer 900 / with points")
+            execute(home, "scan kettle / customer 900 / with points")
                 .await
                 .is_err()
         );
-        let refusal = does(branch, "scan kettle / with gift-card GC-1")
+        let refusal = execute(branch, "scan kettle / with gift-card GC-1")
             .await
             .unwrap_err();
         assert!(
-            matches!(refusal, Refusal::BalanceElsewhere { .. }),
+            matches!(refusal, Refusal::BalanceAtOtherStore { .. }),
             "{refusal:?}"
         );
-        does(branch, "customer 900 / with points / cash")
+        execute(branch, "customer 900 / with points / cash")
             .await
-            .expect("the points are here");
+            .expect("this store holds the points");
     });
 }
 
@@ -285,20 +300,20 @@ fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
             "item_id,description,department,price,tax\nkettle,Kettle,Household,10.00,none\n",
         )
         .await;
-        wait_shipped(&store.lanes[0]).await;
+        wait_uploaded(&store.lanes[0]).await;
         store.hq.as_mut().expect("head office").0.kill();
-        does(lane, "scan kettle x 3 / coupon LANTERN:7 / cash")
+        execute(lane, "scan kettle x 3 / coupon LANTERN:7 / cash")
             .await
-            .expect("it is accepted");
-        lane.wait_shared().await;
-        let rights = lane.client.json("/v1/rights").await.expect("rights");
+            .expect("the coupon is accepted");
+        lane.wait_replicated().await;
+        let rights = lane.client.json("/v1/reservations").await.expect("rights");
         assert!(
             rights["kinds"]["coupon"]["risked_minor"].as_i64() > Some(0),
             "{rights}"
         );
 
-        import("settings", "[cut_off]\ncoupons_need_head_office = true\n").await;
-        let refusal = does(lane, "scan kettle x 3 / coupon LANTERN:8 / cash")
+        import("settings", "[offline]\ncoupons_need_head_office = true\n").await;
+        let refusal = execute(lane, "scan kettle x 3 / coupon LANTERN:8 / cash")
             .await
             .unwrap_err();
         assert!(
@@ -309,37 +324,39 @@ fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
 }
 
 #[test]
-fn points_go_back_with_goods_that_another_store_refunds() {
+fn points_are_reversed_when_another_store_refunds_the_items() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
         let other = store.branch().await;
         let (home, branch) = (&store.lanes[0], &other.lanes[0]);
-        let file = store.folder.path().join("customers.csv");
+        let file = store.dir.path().join("customers.csv");
         std::fs::write(&file, "customer_id,name\n900,Grace\n").expect("a file");
-        assert_eq!(office(&store, &["publish", text(&file)]).0, 0);
+        assert_eq!(run_hq_command(&store, &["publish", path_str(&file)]).0, 0);
         for lane in [home, branch] {
             lane.sign_in().await;
-            lane.wait("it has the customer", |status| status.hq.published == 1)
-                .await;
+            lane.wait("the lane has the customer", |status| {
+                status.hq.published == 1
+            })
+            .await;
         }
         let sale = format!("scan {} x 20 / customer 900 / cash", plain_items(1)[0]);
-        let sold = receipt(does(home, &sale).await.expect("it is sold"));
+        let sold = receipt(execute(home, &sale).await.expect("the sale completes"));
         assert!(sold.totals.points_total() > 0);
-        wait_shipped(home).await;
-        does_at_last(branch, &format!("return {} 1", sold.code())).await;
-        branch.done(CASH).await;
+        wait_uploaded(home).await;
+        execute_with_retry(branch, &format!("return {} 1", sold.code())).await;
+        branch.execute(CASH).await;
         let started = Instant::now();
         for lane in [home, branch] {
             loop {
-                let told = lane
+                let response = lane
                     .client
                     .json("/v1/customers/900")
                     .await
                     .expect("the customer");
-                if told["points"] == 0 {
+                if response["points"] == 0 {
                     break;
                 }
-                assert!(started.elapsed() < LIMIT, "{told}");
+                assert!(started.elapsed() < TIMEOUT, "{response}");
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }

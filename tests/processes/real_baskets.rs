@@ -1,5 +1,5 @@
-//! A tenth of a year's baskets rung up by robots through three lanes while the leader, and then
-//! another lane, are killed: lanes, head office and an independent sum agree to the cent.
+//! Robots ring up a tenth of a year's baskets on three lanes while first the leader and then another lane are
+//! killed. The lanes, head office and an independently computed total must agree to the cent.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -10,18 +10,18 @@ use api::{API_FILE, ApiAddress};
 use lane_http::LaneClient;
 use serde_json::Value;
 
-use crate::common::{LIMIT, lanemesh, run_json, text};
+use crate::common::{TIMEOUT, lanemesh, path_str, run_json};
 
-/// Every tenth basket.
-const TAKEN: usize = 10;
+/// Use every tenth basket.
+const SAMPLE_EVERY: usize = 10;
 const LANES: usize = 3;
-/// The longest that ringing everything up may take.
-const RING_LIMIT: Duration = Duration::from_secs(600);
+/// The timeout for ringing up all baskets.
+const SELLING_TIMEOUT: Duration = Duration::from_secs(600);
 
-/// Writes a tenth of the year's baskets; `None` where the data is not there.
-fn a_tenth(folder: &Path) -> Option<(PathBuf, PathBuf)> {
+/// Writes a tenth of the year's baskets to a file. Returns `None` if the data set is not available.
+fn write_sampled_baskets(dir: &Path) -> Option<(PathBuf, PathBuf)> {
     use std::io::Read;
-    let data = std::env::var_os("LANEMESH_DATA").filter(|folder| !folder.is_empty())?;
+    let data = std::env::var_os("LANEMESH_DATA").filter(|dir| !dir.is_empty())?;
     let data = PathBuf::from(data);
     let packed = std::fs::read(data.join("baskets-store367-year.csv.gz")).expect("the baskets");
     let mut year = String::new();
@@ -36,18 +36,18 @@ fn a_tenth(folder: &Path) -> Option<(PathBuf, PathBuf)> {
         if id != basket.0 {
             basket = (id, basket.1 + 1);
         }
-        if basket.1.is_multiple_of(TAKEN) {
+        if basket.1.is_multiple_of(SAMPLE_EVERY) {
             tenth.push_str(line);
             tenth.push('\n');
         }
     }
-    let file = folder.join("baskets.csv");
+    let file = dir.join("baskets.csv");
     std::fs::write(&file, tenth).expect("a file");
     Some((data.join("catalog.csv.gz"), file))
 }
 
-/// The same shape of file from the sample store, for machines without the data.
-fn generated(folder: &Path) -> PathBuf {
+/// Generates a file in the same format from the sample store, for machines without the data set.
+fn generate_baskets(dir: &Path) -> PathBuf {
     let mut file = String::from(
         "basket_id,household_id,store_id,transaction_timestamp,product_id,quantity,sales_value,\
          retail_disc,coupon_disc,coupon_match_disc\n",
@@ -57,7 +57,7 @@ fn generated(folder: &Path) -> PathBuf {
         for line in 0..(basket % 9 + 1) {
             let item = &items[(basket * 7 + line * 13) % items.len()];
             let quantity = (basket + line) % 3 + 1;
-            // Some amounts do not divide by their quantity, as in real baskets.
+            // As in real baskets, some amounts are not divisible by their quantity.
             let cents = 99 + basket * 3 + line * 101;
             file.push_str(&format!(
                 "{basket},1,1,2026-01-01 10:00:00,{item},{quantity},{}.{:02},0.10,0.0,0.0\n",
@@ -66,12 +66,12 @@ fn generated(folder: &Path) -> PathBuf {
             ));
         }
     }
-    let path = folder.join("baskets.csv");
+    let path = dir.join("baskets.csv");
     std::fs::write(&path, file).expect("a file");
     path
 }
 
-fn independent_sum(baskets: &Path) -> i64 {
+fn independent_total(baskets: &Path) -> i64 {
     let script = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../tests/processes/sum_baskets.py"
@@ -82,10 +82,10 @@ fn independent_sum(baskets: &Path) -> i64 {
     sum.unwrap_or_else(|_| panic!("{output:?}"))
 }
 
-async fn statuses(folder: &Path) -> Vec<Option<LaneStatus>> {
+async fn statuses(dir: &Path) -> Vec<Option<LaneStatus>> {
     let mut all = Vec::new();
     for n in 1..=LANES {
-        let client = LaneClient::of_folder(&folder.join(format!("lane-{n}")));
+        let client = LaneClient::from_dir(&dir.join(format!("lane-{n}")));
         all.push(match client {
             Ok(client) => client.status().await.ok(),
             Err(_) => None,
@@ -94,15 +94,15 @@ async fn statuses(folder: &Path) -> Vec<Option<LaneStatus>> {
     all
 }
 
-/// Waits until a lane fits, and kills it.
-async fn kill_a_lane(folder: &Path, fits: impl Fn(&LaneStatus) -> bool) {
+/// Waits until a lane matches `fits`, and kills it.
+async fn kill_a_lane(dir: &Path, fits: impl Fn(&LaneStatus) -> bool) {
     let started = Instant::now();
     loop {
-        let all = statuses(folder).await;
+        let all = statuses(dir).await;
         let busy = all.iter().flatten().map(|s| s.receipts).sum::<u64>() > 20;
         let found = all.iter().position(|s| s.as_ref().is_some_and(&fits));
         if let Some(index) = found.filter(|_| busy && all.iter().flatten().count() == LANES) {
-            let file = folder.join(format!("lane-{}", index + 1)).join(API_FILE);
+            let file = dir.join(format!("lane-{}", index + 1)).join(API_FILE);
             let address = std::fs::read(file).expect("a running lane has an address");
             let address: ApiAddress = serde_json::from_slice(&address).expect("JSON");
             let mut kill = Command::new("kill");
@@ -110,7 +110,7 @@ async fn kill_a_lane(folder: &Path, fits: impl Fn(&LaneStatus) -> bool) {
             assert!(kill.status().expect("kill runs").success());
             return;
         }
-        assert!(started.elapsed() < RING_LIMIT, "no lane to kill");
+        assert!(started.elapsed() < SELLING_TIMEOUT, "no lane to kill");
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
@@ -118,22 +118,22 @@ async fn kill_a_lane(folder: &Path, fits: impl Fn(&LaneStatus) -> bool) {
 #[test]
 fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
     let temporary = tempfile::tempdir().expect("a folder");
-    let folder = temporary.path().join("demo");
-    let with_data = a_tenth(temporary.path());
+    let dir = temporary.path().join("demo");
+    let with_data = write_sampled_baskets(temporary.path());
     let baskets = match &with_data {
         Some((_, baskets)) => baskets.clone(),
         None => {
             println!("LANEMESH_DATA is not set: baskets are generated from the sample store");
-            generated(temporary.path())
+            generate_baskets(temporary.path())
         }
     };
-    let expected = independent_sum(&baskets);
+    let expected = independent_total(&baskets);
 
     let mut demo = lanemesh();
     demo.args(["demo", "--fresh", "--headless", "--robots", "3", "--json"]);
-    demo.args(["--dir", text(&folder), "--baskets", text(&baskets)]);
+    demo.args(["--dir", path_str(&dir), "--baskets", path_str(&baskets)]);
     if let Some((catalog, _)) = &with_data {
-        demo.args(["--catalog", text(catalog)]);
+        demo.args(["--catalog", path_str(catalog)]);
     }
     let demo = demo
         .stdin(Stdio::null())
@@ -142,12 +142,12 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
     let demo = demo.spawn().expect("the demo starts");
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
-        kill_a_lane(&folder, |status| status.is_leader).await;
-        kill_a_lane(&folder, |status| !status.is_leader).await;
+        kill_a_lane(&dir, |status| status.is_leader).await;
+        kill_a_lane(&dir, |status| !status.is_leader).await;
     });
     let started = Instant::now();
     let output = demo.wait_with_output().expect("the demo ends");
-    assert!(started.elapsed() < RING_LIMIT + LIMIT);
+    assert!(started.elapsed() < SELLING_TIMEOUT + TIMEOUT);
     let printed = String::from_utf8_lossy(&output.stdout).into_owned();
     let report: Value = serde_json::from_str(&printed).unwrap_or_else(|error| {
         panic!(
@@ -160,13 +160,11 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
     assert_eq!(gross(&report["all_lanes"]), Some(expected), "{report:#}");
     assert_eq!(gross(&report["hq"]), Some(expected), "{report:#}");
 
-    let hq = folder.join("hq");
-    let lanes: Vec<PathBuf> = (1..=LANES)
-        .map(|n| folder.join(format!("lane-{n}")))
-        .collect();
+    let hq = dir.join("hq");
+    let lanes: Vec<PathBuf> = (1..=LANES).map(|n| dir.join(format!("lane-{n}"))).collect();
     let mut verify = vec!["verify"];
-    verify.extend(lanes.iter().map(|lane| text(lane)));
-    verify.extend(["--hq", text(&hq)]);
+    verify.extend(lanes.iter().map(|lane| path_str(lane)));
+    verify.extend(["--hq", path_str(&hq)]);
     let (exit, verified) = run_json(&verify);
     assert_eq!(exit, 0, "{verified:#}");
 }

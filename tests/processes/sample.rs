@@ -1,54 +1,55 @@
-//! The sample store on real lanes: its guide can be followed, and robots ring a mixed day up in it.
+//! Tests the sample store on real lanes: its guide works as written, and robots can ring up a varied day.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::LaneView;
-use baskets::{Habit, ShoppingTrip};
+use baskets::{ShopperBehavior, ShoppingTrip};
 use catalog::Role;
 use demo::robots::{
-    BasketSource, Crew, Pace, ProgressFile, RobotCashier, RobotReport, Shoppers, Work,
+    BasketSource, Crew, Pace, ProgressFile, RobotCashier, RobotReport, Shoppers, WorkQueue,
 };
 use demo::sample;
-use devices::nexo::{Behaviour, Simulator};
+use devices::nexo::{PaymentBehavior, Simulator};
 use sale::Command;
 
-use crate::common::{LIMIT, Lane, Store, runtime};
+use crate::common::{Lane, Store, TIMEOUT, runtime};
 
-const LOOK_EVERY: Duration = Duration::from_millis(20);
-/// Lines of a robot's basket here; more take long.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// The maximum number of lines per basket, to keep the test fast.
 const LINES: usize = 4;
 
 const GUIDE: &str = include_str!("../../crates/demo/sample/README.md");
 
-/// Starts a lane of a store again, with a terminal that approves every card.
+/// Restarts a lane with a terminal that approves every card.
 async fn with_terminal(store: &mut Store, number: usize) -> Simulator {
-    let terminal = Simulator::start(0, Box::new(|_| Behaviour::Approve)).expect("a free port");
+    let terminal =
+        Simulator::start(0, Box::new(|_| PaymentBehavior::Approve)).expect("a free port");
     let lane = &mut store.lanes[number - 1];
     lane.stop();
     let at = format!("POI-{number}@{}", terminal.address());
-    *lane = Lane::start_with(&lane.folder.clone(), &["--terminal", &at]).await;
+    *lane = Lane::start_with(&lane.dir.clone(), &["--terminal", &at]).await;
     terminal
 }
 
 #[test]
-fn its_guide_can_be_followed() {
+fn the_sample_guide_works_as_written() {
     runtime().block_on(async {
         let mut store = Store::start(1, false).await;
         let terminal = with_terminal(&mut store, 1).await;
         let lane = &store.lanes[0];
-        let mut asked = 0;
+        let mut commands_run = 0;
         for line in GUIDE.lines().filter_map(|line| line.strip_prefix("ask '")) {
             let text = line.strip_suffix('\'').expect("a command in quotes");
             let command: Command =
                 serde_json::from_str(text).unwrap_or_else(|e| panic!("{e}: {text}"));
-            lane.done(command).await;
-            let is_done = |view: &LaneView| view.register.cards.open.is_none();
-            lane.shown("the terminal answers", is_done).await;
-            asked += 1;
+            lane.execute(command).await;
+            let is_done = |view: &LaneView| view.register.cards.in_flight.is_none();
+            lane.wait_for_view("the terminal answers", is_done).await;
+            commands_run += 1;
         }
-        assert!(asked > 20, "{asked}");
+        assert!(commands_run > 20, "{commands_run}");
         let register = lane.client.view().await.expect("a view").register;
         assert_eq!((register.cart, register.drawer), (None, None));
         assert_eq!(register.receipts, 7);
@@ -56,13 +57,13 @@ fn its_guide_can_be_followed() {
     });
 }
 
-/// The first two shoppers with each habit, who take a few things each.
+/// Returns short baskets for the first two shoppers with each habit.
 fn baskets() -> Vec<ShoppingTrip> {
     let items = sample::items(sample::text_of("items").as_bytes());
     let shoppers = Shoppers::new(items, sample::customers(), 1).expect("items");
-    let mut chosen: BTreeMap<Habit, Vec<ShoppingTrip>> = BTreeMap::new();
+    let mut chosen: BTreeMap<ShopperBehavior, Vec<ShoppingTrip>> = BTreeMap::new();
     for mut basket in (1..=400).map(|number| shoppers.basket(number)) {
-        let alike = chosen.entry(basket.habit).or_default();
+        let alike = chosen.entry(basket.behavior).or_default();
         if alike.len() < 2 && basket.lines.len() > 1 {
             basket.lines.truncate(LINES);
             alike.push(basket);
@@ -72,36 +73,35 @@ fn baskets() -> Vec<ShoppingTrip> {
 }
 
 #[test]
-fn robots_ring_a_mixed_day_up_that_adds_up() {
+fn robots_ring_up_a_varied_day_with_matching_totals() {
     runtime().block_on(async {
         let mut store = Store::start(2, true).await;
         let _terminals = [
             with_terminal(&mut store, 1).await,
             with_terminal(&mut store, 2).await,
         ];
-        store.wait_together().await;
-        let progress =
-            ProgressFile::open(&store.folder.path().join("robots.jsonl")).expect("a file");
+        store.wait_connected().await;
+        let progress = ProgressFile::open(&store.dir.path().join("robots.jsonl")).expect("a file");
         let baskets = baskets();
         let count = baskets.len() as u64;
         assert_eq!(count, 18, "two of each of nine habits");
-        let work = Arc::new(Work::new(BasketSource::Given(baskets), progress));
+        let work = Arc::new(WorkQueue::new(BasketSource::Fixed(baskets), progress));
         let people = sample::people().into_iter();
         let people = people.filter(|person| person.role == Role::Cashier);
         let cashiers = people.zip(&store.lanes).map(|(person, lane)| RobotCashier {
-            folder: lane.folder.clone(),
+            dir: lane.dir.clone(),
             lane: person.number.clone(),
             person,
             pace: Pace::fastest(),
-            keeps_drawer: true,
+            manages_drawer: true,
         });
         let mut crew = Crew::start(cashiers.collect(), &work);
         let mut report = RobotReport::default();
         let started = Instant::now();
         while !crew.is_idle() {
             crew.collect(&mut report);
-            assert!(started.elapsed() < LIMIT * 5, "{report:#?}");
-            tokio::time::sleep(LOOK_EVERY).await;
+            assert!(started.elapsed() < TIMEOUT * 5, "{report:#?}");
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         assert_eq!((report.baskets, &report.problems), (count, &vec![]));
         let wanted = [
@@ -110,7 +110,7 @@ fn robots_ring_a_mixed_day_up_that_adds_up() {
             "card",
             "cash",
             "drawers-counted",
-            "sales-taken-up",
+            "sales-resumed",
             "voucher",
         ];
         for what in wanted {

@@ -1,20 +1,20 @@
-//! A tenth of the scripted day, on a lane's process through its API. How scenarios are written stands in
-//! `testkit`; those with `on_a_lane` are run here.
+//! Runs about a tenth of the sale scenarios, those marked `end_to_end`, against a lane process through its
+//! API. `testkit` documents the scenario format.
 
 use std::path::Path;
 use std::process::Command;
 
-use api::{LaneView, Mode, Problem};
+use api::{LaneProblem, LaneView, Mode};
 use catalog::Settings;
 use sale::{Event, PriceCheck, Refusal, Register, Totals};
-use testkit::scenario::{SaleScript, Till, failure, files, run};
-use testkit::words::command;
+use testkit::scenario::{SaleScript, ScenarioTarget, files, format_failure, run};
+use testkit::syntax::command;
 use tokio::runtime::Runtime;
 
-use crate::common::{Lane, lanemesh, runtime, text};
+use crate::common::{Lane, lanemesh, path_str, runtime};
 
-/// What the shop of the scenarios knows, each file after those that it refers to.
-const SHOP: [(&str, &str); 7] = [
+/// The reference data of the scenarios' store, ordered so that each file comes after those it refers to.
+const STORE_FILES: [(&str, &str); 7] = [
     (
         "taxes",
         include_str!("../../crates/sale/tests/shop/taxes.csv"),
@@ -45,40 +45,43 @@ const SHOP: [(&str, &str); 7] = [
     ),
 ];
 
-/// Scenarios are written for lane 3; this is the first of its store.
-const NUMBER: u32 = 1;
+/// The lane number here. Scenarios are written for lane 3, but this lane is the first in its store.
+const LANE_NUMBER: u32 = 1;
 
-/// Each scenario has a lane to itself, which knows the shop from a folder that is copied for it.
+/// Each scenario gets its own lane, started from a copy of a prepared data directory.
 const OPTIONS: [&str; 2] = ["--no-mdns", "--moved"];
 
-struct LaneTill<'a> {
+struct LaneRegister<'a> {
     runtime: &'a Runtime,
     lane: &'a Lane,
-    /// The newest entry that the lane has said it wrote.
+    /// The newest journal entry that the lane has acknowledged.
     seq: u64,
-    /// The secret of the last credit note, which scenarios write as zeros.
+    /// The secret of the last store credit, which scenarios write as zeros.
     secret: String,
 }
 
-impl LaneTill<'_> {
-    /// What the lane shows once it shows all that it has said.
+impl LaneRegister<'_> {
+    /// Returns the lane's view once it includes every acknowledged entry.
     fn view(&self) -> LaneView {
-        let told = |view: &LaneView| view.status.journal_seq >= self.seq;
-        self.runtime.block_on(self.lane.shown("what it did", told))
+        let is_current = |view: &LaneView| view.status.journal_seq >= self.seq;
+        self.runtime.block_on(
+            self.lane
+                .wait_for_view("the acknowledged entries", is_current),
+        )
     }
 }
 
-fn refusal(problem: Problem) -> Refusal {
+fn refusal(problem: LaneProblem) -> Refusal {
     match problem {
-        Problem::Refused { refusal, .. } => refusal,
+        LaneProblem::Refused { refusal, .. } => refusal,
         other => panic!("{other:?}"),
     }
 }
 
-impl Till for LaneTill<'_> {
+impl ScenarioTarget for LaneRegister<'_> {
     fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
         let text = &text.replace("-00000000", &format!("-{}", self.secret));
-        let done = self.runtime.block_on(self.lane.try_do(command(text)));
+        let done = self.runtime.block_on(self.lane.try_execute(command(text)));
         let done = done.map_err(refusal)?;
         self.seq = done.seq;
         for event in &done.events {
@@ -94,8 +97,8 @@ impl Till for LaneTill<'_> {
     }
 
     fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
-        let asked = self.runtime.block_on(self.lane.client.price(code));
-        asked.expect("the lane answers").map_err(refusal)
+        let response = self.runtime.block_on(self.lane.client.price(code));
+        response.expect("the lane answers").map_err(refusal)
     }
 
     fn register(&self) -> Register {
@@ -106,7 +109,7 @@ impl Till for LaneTill<'_> {
         self.view().totals
     }
 
-    fn wrong(&self) -> Option<String> {
+    fn invariant_violation(&self) -> Option<String> {
         None
     }
 }
@@ -116,53 +119,55 @@ async fn import(lane: &Lane, kind: &str, text: &str) {
     let manager = lane_http::Authorization::Manager("103".into(), sale::Pin("1111".to_owned()));
     let client = lane.client.clone().authorized(manager);
     let report = client.import(Some(kind), bytes, &mut |_| ()).await;
-    let report = report.expect("the shop's data is imported");
+    let report = report.expect("the store's data is imported");
     assert_eq!(report["problem_count"], 0, "{kind}: {report}");
 }
 
-/// Makes the folder of a lane that knows the shop.
-fn shop(runtime: &Runtime, folder: &Path) {
-    let create = ["store", "create", text(folder), "--name", "Corner shop"];
+/// Creates a lane's data directory with the scenarios' reference data.
+fn create_template(runtime: &Runtime, dir: &Path) {
+    let create = ["store", "create", path_str(dir), "--name", "Corner shop"];
     let created = crate::common::run(&create);
     assert!(created.status.success(), "{created:?}");
     runtime.block_on(async {
-        let mut lane = Lane::start_with(folder, &OPTIONS[..1]).await;
-        for (kind, text) in SHOP {
+        let mut lane = Lane::start_with(dir, &OPTIONS[..1]).await;
+        for (kind, text) in STORE_FILES {
             import(&lane, kind, text).await;
         }
         lane.stop();
     });
 }
 
-/// What differs from what the scenario expects, on a lane of its own.
+/// Runs a scenario on its own lane, and returns the differences from its expectations.
 fn run_on_a_lane(
     runtime: &Runtime,
-    shop: &Path,
-    folder: &Path,
+    template: &Path,
+    dir: &Path,
     scenario: &SaleScript,
 ) -> Vec<String> {
-    let copied = Command::new("cp").arg("-r").args([shop, folder]).status();
+    let copied = Command::new("cp").arg("-r").args([template, dir]).status();
     assert!(copied.expect("cp runs").success());
     let mut lane = runtime.block_on(async {
-        let lane = Lane::start_with(folder, &OPTIONS).await;
-        // Until it leads it is cut off from its store, and refuses what others might do as well.
-        lane.wait("it leads its store", |status| status.mode == Mode::Together)
-            .await;
+        let lane = Lane::start_with(dir, &OPTIONS).await;
+        // Until the lane is the leader, it is offline and refuses any action that a peer might also take.
+        lane.wait("the lane is the leader", |status| {
+            status.mode == Mode::Connected
+        })
+        .await;
         lane
     });
     if scenario.settings != Settings::default() {
         let settings = toml::to_string(&scenario.settings).expect("settings are TOML");
         runtime.block_on(import(&lane, "settings", &settings));
     }
-    let mut till = LaneTill {
+    let mut register = LaneRegister {
         runtime,
         lane: &lane,
         secret: String::new(),
         seq: 0,
     };
-    let mut wrong = run(&scenario.at_lane(NUMBER), &mut till);
+    let mut wrong = run(&scenario.at_lane(LANE_NUMBER), &mut register);
     lane.stop();
-    let verified = lanemesh().args(["verify", text(folder)]).output();
+    let verified = lanemesh().args(["verify", path_str(dir)]).output();
     let verified = verified.expect("the binary runs");
     if !verified.status.success() {
         wrong.push(format!("{verified:?}"));
@@ -171,12 +176,12 @@ fn run_on_a_lane(
 }
 
 #[test]
-fn a_tenth_of_the_scripted_day_on_a_lane() {
+fn selected_scenarios_pass_on_a_real_lane() {
     let runtime = runtime();
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let shop_folder = folder.path().join("shop");
-    shop(&runtime, &shop_folder);
-    // Every one of them, or those whose names hold this.
+    let dir = tempfile::tempdir().expect("a temporary folder");
+    let template_dir = dir.path().join("shop");
+    create_template(&runtime, &template_dir);
+    // The variable selects the scenarios whose names contain its value.
     let wanted = std::env::var("LANEMESH_SCENARIOS").ok();
     let mut failures = Vec::new();
     let mut count = 0;
@@ -184,16 +189,16 @@ fn a_tenth_of_the_scripted_day_on_a_lane() {
         for scenario in &scenarios {
             let is_wanted = match &wanted {
                 Some(part) => scenario.name.contains(part),
-                None => scenario.on_a_lane,
+                None => scenario.end_to_end,
             };
             if !is_wanted {
                 continue;
             }
             count += 1;
-            let own = folder.path().join(format!("lane-{count}"));
-            let wrong = run_on_a_lane(&runtime, &shop_folder, &own, scenario);
+            let own = dir.path().join(format!("lane-{count}"));
+            let wrong = run_on_a_lane(&runtime, &template_dir, &own, scenario);
             if !wrong.is_empty() {
-                failures.push(failure(&file, scenario, &wrong));
+                failures.push(format_failure(&file, scenario, &wrong));
             }
         }
     }
@@ -203,5 +208,5 @@ fn a_tenth_of_the_scripted_day_on_a_lane() {
         "{failed} of {count} fail:\n{}",
         failures.concat()
     );
-    assert!(count > 0, "no scenario is named so");
+    assert!(count > 0, "no scenario has that name");
 }

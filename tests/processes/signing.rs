@@ -1,15 +1,15 @@
-//! Receipts that are signed, as fiscal law wants it: what they show, and that the chain holds.
+//! Tests fiscal signatures on receipts: what the receipts show, and that the signature chain verifies.
 
-use sale::{Command, Signature, Signed};
+use sale::{Command, Signature, SignatureLink};
 use serde_json::Value;
 
-use crate::common::{Lane, Store, plain_items, run_json, runtime, text};
+use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime};
 
-/// The signature of the last receipt, once it has one.
-async fn signed(lane: &Lane) -> (String, Signed) {
+/// Waits until the last receipt is signed, and returns its number and signature.
+async fn signed(lane: &Lane) -> (String, SignatureLink) {
     let is_signed = |signature: &Option<Signature>| matches!(signature, Some(Signature::Signed(_)));
     let view = lane
-        .shown("a signature", |view| {
+        .wait_for_view("a signature", |view| {
             let last = view.register.last_receipt.as_ref();
             last.is_some_and(|last| is_signed(&last.detail.signature))
         })
@@ -21,15 +21,15 @@ async fn signed(lane: &Lane) -> (String, Signed) {
     }
 }
 
-/// How many signatures were checked, and what is noted.
+/// Runs `verify`, and returns the number of signatures checked and the report's notes.
 fn verified(store: &Store) -> (u64, String) {
-    let folder = store.lane_folder(1);
-    let (code, said) = run_json(&["verify", text(&folder)]);
-    assert_eq!(code, 0, "{said:#}");
-    let checked = said["checked"].as_array().expect("checks").iter();
+    let dir = store.lane_dir(1);
+    let (code, report) = run_json(&["verify", path_str(&dir)]);
+    assert_eq!(code, 0, "{report:#}");
+    let checked = report["checked"].as_array().expect("checks").iter();
     let signed = |check: &&Value| check["what"].as_str().is_some_and(|w| w.contains("signed"));
     let count = checked.clone().find(signed).map(|c| c["count"].as_u64());
-    (count.flatten().unwrap_or(0), said["notes"].to_string())
+    (count.flatten().unwrap_or(0), report["notes"].to_string())
 }
 
 #[test]
@@ -40,12 +40,12 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         let lane = &mut store.lanes[0];
         lane.sign_in().await;
         lane.sell(&item).await;
-        lane.done(Command::SignOut).await;
+        lane.execute(Command::SignOut).await;
         lane.stop();
-        let folder = lane.folder.clone();
-        *lane = Lane::start_with(&folder, &["--fiscal"]).await;
+        let dir = lane.dir.clone();
+        *lane = Lane::start_with(&dir, &["--fiscal"]).await;
         lane.sign_in().await;
-        lane.shown("the device is at work", |view| {
+        lane.wait_for_view("the signing device is active", |view| {
             view.register.signatures.key.is_some()
         })
         .await;
@@ -53,15 +53,15 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         let (id, link) = signed(lane).await;
         assert_eq!((link.number, link.receipt.as_ref()), (2, Some(&id)));
         let path = format!("/v1/receipts/{id}?format=text");
-        let paper = lane.client.paper(&path).await.expect("paper");
-        let flat: String = paper.split_whitespace().collect();
-        assert!(flat.contains(&link.code()), "{paper}");
+        let document = lane.client.text(&path).await.expect("paper");
+        let flat: String = document.split_whitespace().collect();
+        assert!(flat.contains(&link.code()), "{document}");
 
-        // A sale that is given up, and goods that come back.
+        // A voided sale and a return are signed too.
         lane.scan(&item).await;
         let reason = "no money".to_owned();
-        lane.done(Command::VoidCart { reason }).await;
-        lane.done(Command::Return {
+        lane.execute(Command::VoidCart { reason }).await;
+        lane.execute(Command::Return {
             receipt: id.clone(),
             line: 1,
             quantity: None,
@@ -71,26 +71,26 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         })
         .await;
         lane.pay().await;
-        let (_, back) = signed(lane).await;
-        assert_eq!(back.number, 4);
-        assert!(back.text.contains("_USD-"), "{}", back.text);
+        let (_, refund) = signed(lane).await;
+        assert_eq!(refund.number, 4);
+        assert!(refund.text.contains("_USD-"), "{}", refund.text);
 
-        // What a crash left unsigned is signed then, and once.
+        // A sale left unsigned by a crash is signed exactly once after the restart.
         lane.sell(&item).await;
         lane.process.kill();
-        *lane = Lane::start_with(&folder, &["--fiscal"]).await;
+        *lane = Lane::start_with(&dir, &["--fiscal"]).await;
         let (_, after) = signed(lane).await;
         assert_eq!(after.number, 5);
         lane.stop();
         assert_eq!(verified(&store).0, 5);
 
-        // Without the device nothing is signed, and nothing says that it should be.
+        // Without the device, nothing is signed and no missing signature is reported.
         let lane = &mut store.lanes[0];
-        *lane = Lane::start(&folder).await;
-        lane.shown("no device", |view| view.register.signatures.key.is_none())
+        *lane = Lane::start(&dir).await;
+        lane.wait_for_view("no device", |view| view.register.signatures.key.is_none())
             .await;
         lane.sell(&item).await;
-        let shown = lane.shown("a receipt", |view| {
+        let shown = lane.wait_for_view("a receipt", |view| {
             let last = view.register.last_receipt.as_ref();
             last.is_some_and(|last| last.detail.signature.is_none())
         });

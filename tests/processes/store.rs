@@ -1,10 +1,11 @@
-//! A store of real processes: selling together, alone, through crashes, and beside another store.
+//! Tests a store of real processes: selling while connected, while offline, through crashes, and next to
+//! another store.
 
-use crate::common::{Lane, Store, plain_items, run, run_json, runtime, scan, stop, text};
+use crate::common::{Lane, Store, path_str, plain_items, run, run_json, runtime, scan, stop};
 use api::Mode;
 
 #[test]
-fn three_lanes_sell_share_and_survive_their_leader() {
+fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
     runtime().block_on(async {
         let mut store = Store::start(3, true).await;
         let items = plain_items(10);
@@ -21,8 +22,8 @@ fn three_lanes_sell_share_and_survive_their_leader() {
                 lane.sell(&items[0]).await;
             }
         }
-        let folder = store.lanes[leader].folder.clone();
-        store.lanes[leader] = Lane::start(&folder).await;
+        let dir = store.lanes[leader].dir.clone();
+        store.lanes[leader] = Lane::start(&dir).await;
         store.lanes[leader].sell(&items[1]).await;
         store.wait_complete().await;
         store.assert_verified();
@@ -31,7 +32,7 @@ fn three_lanes_sell_share_and_survive_their_leader() {
 }
 
 #[test]
-fn a_lane_alone_goes_on_selling_and_shares_everything_later() {
+fn an_offline_lane_keeps_selling_and_replicates_later() {
     runtime().block_on(async {
         let mut store = Store::start(3, true).await;
         let items = plain_items(5);
@@ -40,46 +41,46 @@ fn a_lane_alone_goes_on_selling_and_shares_everything_later() {
         store.lanes[1].stop();
         let (mut hq, url) = store.hq.take().expect("a head office");
         stop(&mut hq);
-        let alone = &store.lanes[2];
-        alone
-            .wait("the lane is alone", |status| {
-                matches!(status.mode, Mode::Alone { .. })
+        let offline = &store.lanes[2];
+        offline
+            .wait("the lane is offline", |status| {
+                matches!(status.mode, Mode::Offline { .. })
             })
             .await;
         for item in &items {
-            alone.sell(item).await;
+            offline.sell(item).await;
         }
-        alone
-            .wait("it says what is not shared", |status| {
+        offline
+            .wait("the lane reports its unreplicated sales", |status| {
                 status.mode
-                    == Mode::Alone {
-                        unshared: 5,
-                        since: alone_since(&status.mode),
+                    == Mode::Offline {
+                        unreplicated: 5,
+                        since: offline_since(&status.mode),
                     }
             })
             .await;
         store.hq = Some((hq, url));
         store.start_hq().await;
         for index in 0..2 {
-            let folder = store.lanes[index].folder.clone();
-            store.lanes[index] = Lane::start(&folder).await;
+            let dir = store.lanes[index].dir.clone();
+            store.lanes[index] = Lane::start(&dir).await;
         }
-        store.wait_together().await;
+        store.wait_connected().await;
         store.wait_complete().await;
-        assert_eq!(store.lanes[2].status().await.mode, Mode::Together);
+        assert_eq!(store.lanes[2].status().await.mode, Mode::Connected);
         store.assert_verified();
     });
 }
 
 #[test]
-fn who_has_the_answer_to_a_command_is_shown_what_it_did() {
+fn the_view_reflects_every_acknowledged_command() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;
         let [item] = plain_items(1).try_into().expect("an item");
         let lane = &store.lanes[0];
         lane.sign_in().await;
         for scanned in 1..=100 {
-            let seq = lane.done(scan(&item)).await.seq;
+            let seq = lane.execute(scan(&item)).await.seq;
             let status = lane.status().await;
             assert!(status.journal_seq >= seq, "{scanned}: {status:#?}");
             let view = lane.client.view().await.expect("a view");
@@ -91,9 +92,9 @@ fn who_has_the_answer_to_a_command_is_shown_what_it_did() {
     });
 }
 
-fn alone_since(mode: &Mode) -> Option<sale::LocalTime> {
+fn offline_since(mode: &Mode) -> Option<sale::LocalTime> {
     match mode {
-        Mode::Alone { since, .. } => *since,
+        Mode::Offline { since, .. } => *since,
         _ => None,
     }
 }
@@ -104,12 +105,12 @@ fn two_stores_on_one_network_never_mix() {
         let one = Store::start(1, false).await;
         let other = Store::start(1, false).await;
         let code = one.lanes[0].client.invite().await.expect("a code");
-        // The other store's lane is the only one asked, with a code that is not its own.
+        // Contact only the other store's lane, using a code from the first store.
         let invited = other.lanes[0].client.invite().await.expect("a code");
-        let folder = other.folder.path().join("lane-2");
+        let dir = other.dir.path().join("lane-2");
         let joined = run(&[
             "join",
-            text(&folder),
+            path_str(&dir),
             "--code",
             &code.code,
             "--peer",
@@ -119,8 +120,11 @@ fn two_stores_on_one_network_never_mix() {
             "5",
         ]);
         assert_eq!(joined.status.code(), Some(1));
-        let said = String::from_utf8_lossy(&joined.stderr).into_owned();
-        assert!(said.contains("no open invitation with that code"), "{said}");
+        let stderr = String::from_utf8_lossy(&joined.stderr).into_owned();
+        assert!(
+            stderr.contains("no open invitation with that code"),
+            "{stderr}"
+        );
         for store in [&one, &other] {
             store.lanes[0].sign_in().await;
             store.lanes[0].sell(&plain_items(1)[0]).await;
@@ -128,8 +132,8 @@ fn two_stores_on_one_network_never_mix() {
             assert_eq!(store.lanes[0].status().await.lanes.len(), 1);
             store.assert_verified();
         }
-        let mixed = [one.lane_folder(1), other.lane_folder(1)];
-        let (exit, report) = run_json(&["verify", text(&mixed[0]), text(&mixed[1])]);
+        let mixed = [one.lane_dir(1), other.lane_dir(1)];
+        let (exit, report) = run_json(&["verify", path_str(&mixed[0]), path_str(&mixed[1])]);
         assert_eq!(exit, 1, "{report}");
     });
 }
@@ -145,11 +149,11 @@ fn a_command_sent_twice_counts_once_even_across_a_crash() {
             id: Some("one".to_owned()),
             command: scan(&item),
         };
-        let first = lane.client.command(&request).await.expect("an answer");
-        let again = lane.client.command(&request).await.expect("an answer");
+        let first = lane.client.command(&request).await.expect("a response");
+        let again = lane.client.command(&request).await.expect("a response");
         assert_eq!(first, again);
         lane.crash_and_restart().await;
-        let after = lane.client.command(&request).await.expect("an answer");
+        let after = lane.client.command(&request).await.expect("a response");
         assert_eq!(first, after);
         let view = lane.client.view().await.expect("a view");
         assert_eq!(view.register.cart.expect("an open cart").lines.len(), 1);

@@ -1,17 +1,18 @@
-//! Attacks on a running store: card data, changes without a manager, guessed PINs and codes, open folders.
+//! Tests attacks on a running store: card data in input, changes without a manager, guessed PINs and codes,
+//! and world-readable directories.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use api::{CommandRequest, Problem};
+use api::{CommandRequest, LaneProblem};
 use catalog::Role;
 use lane_http::{Authorization, LaneClient};
 use sale::{Command, Pin, Refusal};
 use serde_json::{Value, json};
-use testkit::words::command;
+use testkit::syntax::command;
 
-use crate::common::{Lane, Store, as_manager, plain_items, run, run_json, runtime, text};
+use crate::common::{Lane, Store, as_manager, path_str, plain_items, run, run_json, runtime};
 
 fn paths(folder: &Path) -> Vec<PathBuf> {
     let inside = fs::read_dir(folder).into_iter().flatten().flatten();
@@ -23,23 +24,23 @@ fn paths(folder: &Path) -> Vec<PathBuf> {
 
 fn is_stored(folder: &Path, needle: &str) -> bool {
     let grep = std::process::Command::new("grep")
-        .args(["-rqaF", needle, text(folder)])
+        .args(["-rqaF", needle, path_str(folder)])
         .status();
     grep.expect("grep runs").success()
 }
 
 fn exported(lane: &Lane) -> String {
-    String::from_utf8_lossy(&run(&["export", text(&lane.folder)]).stdout).into_owned()
+    String::from_utf8_lossy(&run(&["export", path_str(&lane.dir)]).stdout).into_owned()
 }
 
 async fn refusal(lane: &Lane, words: &str) -> Refusal {
-    match lane.try_do(command(words)).await {
-        Err(Problem::Refused { refusal, .. }) => refusal,
+    match lane.try_execute(command(words)).await {
+        Err(LaneProblem::Refused { refusal, .. }) => refusal,
         other => panic!("{words}: {other:?}"),
     }
 }
 
-async fn imports(client: &LaneClient, kind: &str, file: &str) -> bool {
+async fn import_succeeds(client: &LaneClient, kind: &str, file: &str) -> bool {
     let report = client
         .import(Some(kind), file.as_bytes().to_vec(), &mut |_| ())
         .await;
@@ -50,7 +51,7 @@ fn soap(name: &str, price: &str) -> String {
     format!("item_id,description,department,price,tax\nX1,{name},grocery,{price},none\n")
 }
 
-/// Every command of the API, once for each of its texts, with `secret` in that text.
+/// Returns a variant of every API command for each of its text fields, with `secret` in that field.
 fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
     let (mut all, item) = (Vec::new(), &plain_items(1)[0]);
     for schema in description["components"]["schemas"]["Command"]["oneOf"]
@@ -70,7 +71,7 @@ fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
                 "code" => json!(item),
                 "fields" => json!({ "name": "Ada" }),
                 "with" => json!("points"),
-                "work" => json!("count"),
+                "operation" => json!("count"),
                 "kind" => json!("quote"),
                 "command" => json!({ "type": "no-sale", "reason": "change" }),
                 _ if field["type"] == "integer" => json!(1),
@@ -79,8 +80,8 @@ fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
         }
         for name in schema["properties"].as_object().expect("fields").keys() {
             let shapes = json!([
-                secret, [secret], { "name": secret }, [{ "value": "1", "pieces": 1, "of": secret }],
-                { "cheque": { "number": secret } }, { "adjust": { "reason": secret } },
+                secret, [secret], { "name": secret }, [{ "value": "1", "pieces": 1, "kind": secret }],
+                { "check": { "number": secret } }, { "adjust": { "reason": secret } },
                 { "receive": { "reference": secret } }, { "transfer-out": { "to": secret } },
             ]);
             for shape in shapes.as_array().into_iter().flatten() {
@@ -110,10 +111,13 @@ fn card_data_is_never_stored_and_files_are_private() {
             Refusal::WrongPin
         );
         lane.sign_in_as(Role::Manager).await;
-        // Without an open sale, and with one.
+        // Try once without an open sale and once with one.
         for _ in 0..2 {
             for command in &commands {
-                assert!(lane.try_do(command.clone()).await.is_err(), "{command:?}");
+                assert!(
+                    lane.try_execute(command.clone()).await.is_err(),
+                    "{command:?}"
+                );
             }
             lane.scan(&plain_items(1)[0]).await;
         }
@@ -122,9 +126,9 @@ fn card_data_is_never_stored_and_files_are_private() {
             command: command("cash"),
         };
         lane.client.command(&request).await.unwrap().unwrap();
-        assert!(!imports(&lane.client, "items", &soap(&number, "1.00")).await);
+        assert!(!import_succeeds(&lane.client, "items", &soap(&number, "1.00")).await);
         assert!(
-            !imports(
+            !import_succeeds(
                 &lane.client,
                 "settings",
                 &format!("store_name = '{number}'")
@@ -139,16 +143,16 @@ fn card_data_is_never_stored_and_files_are_private() {
         );
         store.wait_complete().await;
         assert!(!exported(lane).contains(&number));
-        assert!(!is_stored(store.folder.path(), &number));
+        assert!(!is_stored(store.dir.path(), &number));
 
         store.lanes[0].stop();
-        let folder = store.lane_folder(1);
+        let folder = store.lane_dir(1);
         let mode = |path: &Path| fs::metadata(path).map_or(0, |data| data.permissions().mode());
         for path in paths(&folder) {
             fs::set_permissions(&path, fs::Permissions::from_mode(mode(&path) | 0o044)).unwrap();
         }
         store.lanes[0] = Lane::start(&folder).await;
-        for path in [paths(&folder), paths(&store.hq_folder())].concat() {
+        for path in [paths(&folder), paths(&store.hq_dir())].concat() {
             assert_eq!(mode(&path) & 0o077, 0, "{path:?}");
         }
     });
@@ -159,29 +163,29 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
         let lane = &store.lanes[0];
-        let dir = text(&lane.folder);
-        let client = |given| lane.client.clone().authorized(given);
+        let dir = path_str(&lane.dir);
+        let client = |authorization| lane.client.clone().authorized(authorization);
         let cashier = Authorization::Manager("301".into(), Pin("1357".to_owned()));
-        for given in [
+        for authorization in [
             Authorization::None,
             cashier,
             Authorization::Token("0".to_owned()),
         ] {
-            assert!(client(given.clone()).invite().await.is_err());
-            assert!(!imports(&client(given), "items", &soap("Soap", "0.01")).await);
+            assert!(client(authorization.clone()).invite().await.is_err());
+            assert!(!import_succeeds(&client(authorization), "items", &soap("Soap", "0.01")).await);
         }
         assert_eq!(run_json(&["invite", dir]).0, 1);
-        assert!(imports(&lane.client, "items", &soap("Soap", "2.00")).await);
+        assert!(import_succeeds(&lane.client, "items", &soap("Soap", "2.00")).await);
         let (_, issued) = run_json(&as_manager(&["token", dir, "erp", "--scope", "catalog"]));
         let token = issued["secret"].as_str().unwrap();
         let program = client(Authorization::Token(token.to_owned()));
-        assert!(imports(&program, "items", &soap("Soap", "0.01")).await);
+        assert!(import_succeeds(&program, "items", &soap("Soap", "0.01")).await);
         let promoted = "employee_id,name,role,pin\n301,Nia,manager,1357\n";
-        assert!(!imports(&program, "employees", promoted).await);
+        assert!(!import_succeeds(&program, "employees", promoted).await);
         assert!(program.invite().await.is_err());
-        assert!(imports(&lane.client, "employees", promoted).await);
+        assert!(import_succeeds(&lane.client, "employees", promoted).await);
         run(&as_manager(&["token", dir, "erp", "--revoke"]));
-        assert!(!imports(&program, "items", &soap("Soap", "2.00")).await);
+        assert!(!import_succeeds(&program, "items", &soap("Soap", "2.00")).await);
 
         let customer = &demo::sample::customers()[0];
         let search = format!("/v1/customers?search={}", customer.id);
@@ -210,36 +214,36 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
             );
         }
         assert!(!journal.contains("argon2") && !journal.contains(&customer.name));
-        assert!(is_stored(&store.hq_folder(), "item X1 price"));
-        assert!(!is_stored(store.folder.path(), token));
+        assert!(is_stored(&store.hq_dir(), "item X1 price"));
+        assert!(!is_stored(store.dir.path(), token));
         store.assert_verified();
     });
 }
 
 #[test]
-fn pins_badges_and_credit_notes_cannot_be_guessed() {
+fn pins_badges_and_store_credits_cannot_be_guessed() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;
         let lane = &store.lanes[0];
         let own = lane.client.view().await.unwrap().lane;
-        let mut answers = String::new();
+        let mut errors = String::new();
         for _ in 0..8 {
-            answers += &lane
+            errors += &lane
                 .client
                 .retire(own, "102", "0000")
                 .await
                 .unwrap_err()
                 .to_string();
         }
-        assert!(answers.contains("Too many wrong PINs"), "{answers}");
-        let issue = as_manager(&["badge", text(&lane.folder), "102"]);
+        assert!(errors.contains("Too many wrong PINs"), "{errors}");
+        let issue = as_manager(&["badge", path_str(&lane.dir), "102"]);
         let [lost, badge] =
             [(); 2].map(|()| run_json(&issue).1["secret"].as_str().unwrap().to_owned());
         assert_eq!(
             refusal(lane, &format!("in 102 {lost}")).await,
             Refusal::WrongPin
         );
-        lane.done(Command::SignIn {
+        lane.execute(Command::SignIn {
             employee: "".into(),
             pin: Pin(badge.clone()),
         })
@@ -247,7 +251,7 @@ fn pins_badges_and_credit_notes_cannot_be_guessed() {
         store.settle().await;
         let exceptions = lane.client.json("/v1/exceptions").await.unwrap();
         assert_eq!(exceptions[0]["kind"], "wrong-pins");
-        assert!(!is_stored(store.folder.path(), &badge));
+        assert!(!is_stored(store.dir.path(), &badge));
 
         let item = &plain_items(1)[0];
         lane.sell(item).await;
@@ -260,10 +264,10 @@ fn pins_badges_and_credit_notes_cannot_be_guessed() {
             .last_receipt
             .unwrap();
         let forged = format!("scan 1R1{}00000000", sold.detail.store);
-        assert_eq!(refusal(lane, &forged).await, Refusal::NotGenuine);
-        lane.done(command(&format!("return {} 1", sold.barcode())))
+        assert_eq!(refusal(lane, &forged).await, Refusal::InvalidBarcode);
+        lane.execute(command(&format!("return {} 1", sold.barcode())))
             .await;
-        lane.done(command("with credit -")).await;
+        lane.execute(command("with credit -")).await;
         let found = lane.client.json("/v1/receipts/1-000002").await.unwrap();
         assert!(
             found["tenders"].to_string().contains("\"C1-000002\""),
@@ -290,7 +294,7 @@ fn pins_badges_and_credit_notes_cannot_be_guessed() {
 }
 
 #[test]
-fn an_exception_is_settled_once_and_by_name() {
+fn an_exception_is_settled_once_and_records_the_manager() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
         let [first, second] = [&store.lanes[0], &store.lanes[1]];
@@ -302,7 +306,7 @@ fn an_exception_is_settled_once_and_by_name() {
         let settle = |lane: &Lane, decision| {
             run_json(&as_manager(&[
                 "exceptions",
-                text(&lane.folder),
+                path_str(&lane.dir),
                 "--settle",
                 "1",
                 "--decision",
@@ -313,9 +317,9 @@ fn an_exception_is_settled_once_and_by_name() {
         let (_, again) = settle(first, "Nobody knows");
         assert!(again["error"].to_string().contains("It was Nia"), "{again}");
         first
-            .wait("it is settled", |status| status.exceptions == 0)
+            .wait("the exception is settled", |status| status.exceptions == 0)
             .await;
-        let (_, all) = run_json(&["exceptions", text(&first.folder), "--all"]);
+        let (_, all) = run_json(&["exceptions", path_str(&first.dir), "--all"]);
         assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
         assert!(exported(second).contains("It was Nia"));
     });

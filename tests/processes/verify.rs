@@ -1,5 +1,5 @@
-//! `lanemesh verify` and `lanemesh export` on stores that are sound, and on stores with one fault
-//! each: the fault is found, and nothing else is accused.
+//! Runs `lanemesh verify` and `lanemesh export` on intact stores, and on stores with one injected fault each.
+//! The fault must be found, with no false positives.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,29 +11,29 @@ use serde_json::Value;
 use storage::{Journal, OfflineState};
 
 mod export;
-mod shop;
+mod fixture;
 
-use shop::{LANES, Shop, overwrite};
+use fixture::{LANES, StoreFixture, overwrite};
 
-const FOLDERS: &str = "lane folders of one store";
+const DIRECTORIES: &str = "lane data directories of one store";
 const FILES: &str = "database files without damage";
 const CHAINS: &str = "journal entries in unbroken hash chains";
-const SAME: &str = "entries compared with another holder's";
-const WHOLE: &str = "journals that end no earlier than anyone's copy";
+const SAME: &str = "entries compared with another replica";
+const WHOLE: &str = "journals at least as long as their replicas";
 const APPLIED: &str = "applied entries without a gap";
 const RECEIPTS: &str = "receipts counted once";
 const TOTALS: &str = "day totals equal to their receipts";
-const STOCK: &str = "stock figures equal to the sales";
-const HASHES: &str = "state hashes equal to the rows";
+const STOCK: &str = "stock levels consistent with sales";
+const HASHES: &str = "state hashes that match the rows";
 const AGREEMENT: &str = "lanes in agreement on the store's state";
 const HQ: &str = "entries at head office";
 const HQ_TOTALS: &str = "day totals at head office equal to their receipts";
 
-/// A format that this release does not read.
+/// A format version that this release cannot read.
 const LATER_VERSION: u16 = CLUSTER_VERSION + 1;
 
-/// What `verify --json` said.
-struct Said {
+/// The exit code and output of `verify --json`.
+struct VerifyResult {
     code: i32,
     json: Value,
 }
@@ -45,29 +45,29 @@ fn command(dirs: &[PathBuf], more: &[&str]) -> Command {
     command
 }
 
-fn said(output: &Output) -> Said {
+fn parse_result(output: &Output) -> VerifyResult {
     let json = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| {
         panic!("{error}: {}", String::from_utf8_lossy(&output.stderr));
     });
-    Said {
+    VerifyResult {
         code: output.status.code().unwrap(),
         json,
     }
 }
 
-fn verify(dirs: &[PathBuf], more: &[&str]) -> Said {
-    said(&command(dirs, more).output().unwrap())
+fn verify(dirs: &[PathBuf], more: &[&str]) -> VerifyResult {
+    parse_result(&command(dirs, more).output().unwrap())
 }
 
-/// All lanes and head office's folder.
-fn verify_all(shop: &Shop) -> Said {
+/// Verifies all lanes and head office.
+fn verify_all(store: &StoreFixture) -> VerifyResult {
     verify(
-        &shop.dirs(),
-        &["--hq", &shop.hq_dir().display().to_string()],
+        &store.dirs(),
+        &["--hq", &store.hq_dir().display().to_string()],
     )
 }
 
-impl Said {
+impl VerifyResult {
     fn counts(&self) -> BTreeMap<&str, u64> {
         let checked = self.json["checked"].as_array().unwrap();
         checked
@@ -76,7 +76,7 @@ impl Said {
             .collect()
     }
 
-    /// What, where and why, of every problem.
+    /// Returns the check, location and message of every problem.
     fn problems(&self) -> Vec<[&str; 3]> {
         let problems = self.json["problems"].as_array().unwrap();
         problems
@@ -95,15 +95,16 @@ impl Said {
         assert_eq!((self.code, &self.json["ok"]), (0, &Value::Bool(true)));
     }
 
-    /// Exactly these problems: what, a part of where, a part of the message.
+    /// Asserts that exactly these problems were found. Each is given as the check, a substring of the
+    /// location, and a substring of the message.
     fn assert_found(&self, expected: &[[&str; 3]]) {
         let problems = self.problems();
-        let is_expected = |found: &[&str; 3], [what, place, message]: &[&str; 3]| {
-            found[0] == *what && found[1].contains(place) && found[2].contains(message)
+        let is_expected = |found: &[&str; 3], [what, location, message]: &[&str; 3]| {
+            found[0] == *what && found[1].contains(location) && found[2].contains(message)
         };
         for found in &problems {
             let known = expected.iter().any(|e| is_expected(found, e));
-            assert!(known, "not planted: {found:#?}");
+            assert!(known, "unexpected problem: {found:#?}");
         }
         for wanted in expected {
             let is_there = problems.iter().any(|found| is_expected(found, wanted));
@@ -113,25 +114,25 @@ impl Said {
     }
 }
 
-/// Plants a fault in a sound store; verifying all of it finds these problems and no others.
-fn check(plant: impl FnOnce(&Shop), expected: &[[&str; 3]]) {
-    let shop = Shop::built(1);
-    plant(&shop);
-    verify_all(&shop).assert_found(expected);
+/// Injects a fault into an intact store, and asserts that verification finds exactly these problems.
+fn check(inject: impl FnOnce(&StoreFixture), expected: &[[&str; 3]]) {
+    let store = StoreFixture::built(1);
+    inject(&store);
+    verify_all(&store).assert_found(expected);
 }
 
 #[test]
-fn a_sound_store_passes_and_everything_was_checked() {
-    let shop = Shop::built(1);
-    let said = verify_all(&shop);
-    said.assert_ok();
-    let entries = shop.entries.len() as u64;
+fn an_intact_store_passes_and_everything_is_checked() {
+    let store = StoreFixture::built(1);
+    let result = verify_all(&store);
+    result.assert_ok();
+    let entries = store.entries.len() as u64;
     let (lanes, sales) = (LANES as u64, entries - LANES as u64);
     let expected = BTreeMap::from([
-        (FOLDERS, lanes),
+        (DIRECTORIES, lanes),
         (FILES, 3 * lanes),
         (CHAINS, lanes * entries),
-        // Held by three states, three journals and head office.
+        // Each entry is held by three state databases, three journals and head office.
         (SAME, 6 * entries),
         (WHOLE, lanes),
         (APPLIED, lanes * entries),
@@ -143,29 +144,29 @@ fn a_sound_store_passes_and_everything_was_checked() {
         (HQ, entries),
         (HQ_TOTALS, lanes),
     ]);
-    assert_eq!(said.counts(), expected);
-    assert_eq!(said.notes(), Vec::<&str>::new());
+    assert_eq!(result.counts(), expected);
+    assert_eq!(result.notes(), Vec::<&str>::new());
 }
 
-/// What a person is shown.
-fn said_of_people(shop: &Shop) -> String {
+/// Returns the human-readable output of `verify`.
+fn human_output(store: &StoreFixture) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
-    let output = command.arg("verify").args(shop.dirs()).output().unwrap();
+    let output = command.arg("verify").args(store.dirs()).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert_eq!(output.status.success(), text.contains("Nothing is lost"));
+    assert_eq!(output.status.success(), text.contains("Nothing was lost"));
     text
 }
 
 #[test]
-fn a_person_reads_what_was_checked_and_what_to_do() {
-    let shop = Shop::built(1);
-    let text = said_of_people(&shop);
+fn the_text_report_lists_the_checks_and_what_to_do() {
+    let store = StoreFixture::built(1);
+    let text = human_output(&store);
     assert!(
-        text.starts_with("Checked:\n  ok         3  lane folders"),
+        text.starts_with("Checked:\n  ok         3  lane data directories"),
         "{text}"
     );
-    shop.remove(1, 0, 2);
-    let text = said_of_people(&shop);
+    store.remove(1, 0, 2);
+    let text = human_output(&store);
     for part in [
         "  NO        35  journal entries in unbroken hash chains",
         "lane-2/journal.db\n  Entry 2 of lane 1 (11111111) is missing.",
@@ -176,7 +177,7 @@ fn a_person_reads_what_was_checked_and_what_to_do() {
     }
 }
 
-/// A byte in the middle of a word: the entry can still be read.
+/// Changes one byte inside a string, so that the entry still decodes.
 fn flip(bytes: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     let at = bytes.windows(5).position(|w| w == b"Apple").unwrap();
@@ -185,16 +186,16 @@ fn flip(bytes: &[u8]) -> Vec<u8> {
 }
 
 #[test]
-fn a_changed_byte_in_a_journal() {
+fn detects_a_changed_byte_in_a_journal() {
     check(
-        |shop| shop.replace(0, 0, 2, &flip(&shop.own(0)[1].bytes)),
+        |store| store.replace(0, 0, 2, &flip(&store.entries_of(0)[1].bytes)),
         &[
             [CHAINS, "lane-1/journal.db", "Entry 3 of lane 1 (11111111)"],
             [SAME, "lane-1/journal.db", "Entry 2 of lane 1 (11111111)"],
         ],
     );
     check(
-        |shop| shop.replace(2, 0, 2, &[0xff; 40]),
+        |store| store.replace(2, 0, 2, &[0xff; 40]),
         &[
             [
                 CHAINS,
@@ -207,9 +208,9 @@ fn a_changed_byte_in_a_journal() {
 }
 
 #[test]
-fn an_entry_that_is_gone_from_a_journal() {
+fn detects_a_missing_journal_entry() {
     check(
-        |shop| shop.remove(1, 0, 2),
+        |store| store.remove(1, 0, 2),
         &[[
             CHAINS,
             "lane-2/journal.db",
@@ -217,9 +218,9 @@ fn an_entry_that_is_gone_from_a_journal() {
         ]],
     );
     check(
-        |shop| {
-            shop.remove(1, 1, 2);
-            shop.remove(1, 1, 3);
+        |store| {
+            store.remove(1, 1, 2);
+            store.remove(1, 1, 3);
         },
         &[[
             CHAINS,
@@ -228,47 +229,51 @@ fn an_entry_that_is_gone_from_a_journal() {
         ]],
     );
     check(
-        |shop| shop.remove(0, 0, shop.last(0)),
+        |store| store.remove(0, 0, store.last_seq(0)),
         &[[WHOLE, "lane-1/journal.db", "ends with entry 3"]],
     );
-    // A copy may end earlier than what it is a copy of.
-    let shop = Shop::built(1);
-    shop.remove(1, 0, shop.last(0));
-    verify_all(&shop).assert_ok();
+    // A replica may be shorter than the original journal.
+    let store = StoreFixture::built(1);
+    store.remove(1, 0, store.last_seq(0));
+    verify_all(&store).assert_ok();
 }
 
 #[test]
-fn two_entries_of_one_number() {
+fn detects_two_entries_with_the_same_number() {
     check(
-        |shop| shop.replace(1, 0, shop.last(0), &shop.other_last(0).bytes),
+        |store| store.replace(1, 0, store.last_seq(0), &store.forked_last_entry(0).bytes),
         &[[
             SAME,
             "lane-2/journal.db",
-            "Entry 4 of lane 1 (11111111) is not the same everywhere",
+            "Entry 4 of lane 1 (11111111) differs between replicas",
         ]],
     );
 }
 
 #[test]
-fn a_gap_in_what_was_applied() {
-    // The third entry is a lane's start, which counts in no figure.
+fn detects_a_gap_in_the_applied_entries() {
+    // The third entry records a lane's start, which affects no totals.
     check(
-        |shop| {
+        |store| {
             let key = 3_u64.to_be_bytes();
             let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-            shop.sql(&shop.state(1), sql, [&key[..]]);
+            store.sql(&store.state(1), sql, [&key[..]]);
         },
         &[
             [APPLIED, "lane-2/store.db", "Entry 3 in the store's order"],
-            [HASHES, "lane-2/store.db", "changed past the store's rules"],
+            [
+                HASHES,
+                "lane-2/store.db",
+                "modified outside the store's rules",
+            ],
         ],
     );
-    // The last is a sale.
+    // The last entry is a sale.
     check(
-        |shop| {
-            let key = (shop.entries.len() as u64).to_be_bytes();
+        |store| {
+            let key = (store.entries.len() as u64).to_be_bytes();
             let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-            shop.sql(&shop.state(1), sql, [&key[..]]);
+            store.sql(&store.state(1), sql, [&key[..]]);
         },
         &[
             [APPLIED, "lane-2/store.db", "Entry 12 in the store's order"],
@@ -278,24 +283,20 @@ fn a_gap_in_what_was_applied() {
         ],
     );
     check(
-        |shop| {
+        |store| {
             let key = 2_u64.to_be_bytes();
-            shop.write_past_the_rules(1, Table::Entry, &key, &[0xff]);
+            store.write_unhashed(1, Table::Entry, &key, &[0xff]);
         },
         &[
-            [
-                APPLIED,
-                "lane-2/store.db",
-                "Number 2 of the applied entries cannot be read",
-            ],
+            [APPLIED, "lane-2/store.db", "Applied entry 2 cannot be read"],
             [HASHES, "lane-2/store.db", ""],
         ],
     );
 }
 
-/// The row of the first lane's total of the day, with one cent more.
-fn one_cent_more(shop: &Shop) -> (Vec<u8>, Vec<u8>) {
-    let state = OfflineState::open(&shop.dir(0)).unwrap();
+/// Returns the row with the first lane's day total, increased by one cent.
+fn one_cent_more(store: &StoreFixture) -> (Vec<u8>, Vec<u8>) {
+    let state = OfflineState::open(&store.dir(0)).unwrap();
     let rows = state.tables().scan(Table::Total, &[], 1).unwrap();
     let (key, value) = rows.into_iter().next().unwrap();
     let mut total: DayTotal = cbor4ii::serde::from_slice(&value).unwrap();
@@ -304,16 +305,16 @@ fn one_cent_more(shop: &Shop) -> (Vec<u8>, Vec<u8>) {
 }
 
 #[test]
-fn a_wrong_total() {
-    let message = "lane 1 (11111111), 2026-11-27: 3 receipts, 3 lines, 6.07 USD in all stand there; \
-                   the receipts come to 3 receipts, 3 lines, 6.06 USD in all";
+fn detects_a_wrong_total() {
+    let message = "lane 1 (11111111), 2026-11-27: the stored total is 3 receipts, 3 lines, 6.07 USD in total, \
+                   but the receipts add up to 3 receipts, 3 lines, 6.06 USD in total";
     let wrong = |lanes: std::ops::Range<usize>| {
-        move |shop: &Shop| {
-            let (key, value) = one_cent_more(shop);
-            lanes.for_each(|lane| shop.write_state(lane, Table::Total, &key, &value));
+        move |store: &StoreFixture| {
+            let (key, value) = one_cent_more(store);
+            lanes.for_each(|lane| store.write_state(lane, Table::Total, &key, &value));
         }
     };
-    // All lanes agree on it, as they would if the store's rules were wrong.
+    // All lanes have the same wrong total, as they would after a bug in the ledger's rules.
     check(
         wrong(0..LANES),
         &[
@@ -332,88 +333,90 @@ fn a_wrong_total() {
 }
 
 #[test]
-fn a_row_that_was_changed_in_a_state() {
+fn detects_a_modified_state_row() {
     check(
-        |shop| {
-            let items = OfflineState::open(&shop.dir(2)).unwrap();
+        |store| {
+            let items = OfflineState::open(&store.dir(2)).unwrap();
             let rows = items.tables().scan(Table::Item, &[], 2).unwrap();
             let [(key, value)] = rows.as_slice() else {
                 panic!("one item: {rows:?}");
             };
             let changed = [value.as_slice(), &[0]].concat();
             drop(items);
-            shop.write_past_the_rules(2, Table::Item, key, &changed);
+            store.write_unhashed(2, Table::Item, key, &changed);
         },
         &[[
             HASHES,
             "lane-3/store.db",
-            "a row was changed past the store's rules",
+            "a row was modified outside the store's rules",
         ]],
     );
 }
 
 #[test]
-fn lanes_that_disagree_although_one_has_applied_more() {
-    let mut shop = Shop::built(1);
-    let before = shop.entries.len();
-    // Item 4712 exists in the state of lane 3 only.
-    shop.write_state(2, Table::Item, b"4712", b"x");
-    shop.sell(0);
+fn detects_disagreement_between_lanes_at_different_indexes() {
+    let mut store = StoreFixture::built(1);
+    let before = store.entries.len();
+    // Item 4712 exists only in the state of lane 3.
+    store.write_state(2, Table::Item, b"4712", b"x");
+    store.sell(0);
     for lane in 0..2 {
-        shop.apply(lane, &shop.entries[before..]);
+        store.apply(lane, &store.entries[before..]);
     }
-    shop.write_journal(0, &shop.entries[before..]);
-    verify(&shop.dirs(), &[]).assert_found(&[[AGREEMENT, "lane-3/store.db", "lane-1/store.db"]]);
+    store.write_journal(0, &store.entries[before..]);
+    verify(&store.dirs(), &[]).assert_found(&[[AGREEMENT, "lane-3/store.db", "lane-1/store.db"]]);
 }
 
 #[test]
-fn a_lane_that_was_away_is_no_fault() {
-    let mut shop = Shop::built(1);
-    let before = shop.entries.len();
-    shop.sell(0);
-    shop.sell(1);
+fn accepts_a_lane_that_is_behind() {
+    let mut store = StoreFixture::built(1);
+    let before = store.entries.len();
+    store.sell(0);
+    store.sell(1);
     for lane in 0..2 {
-        shop.write_journal(lane, &shop.entries[before..]);
-        shop.apply(lane, &shop.entries[before..]);
+        store.write_journal(lane, &store.entries[before..]);
+        store.apply(lane, &store.entries[before..]);
     }
-    shop.send(shop.entries.len());
-    verify_all(&shop).assert_ok();
-    // Nor is it one to look at that lane alone.
-    let hq = shop.hq_dir().display().to_string();
-    let said = verify(&shop.dirs()[2..], &["--hq", &hq]);
-    said.assert_ok();
-    let notes = said.notes();
+    store.send(store.entries.len());
+    verify_all(&store).assert_ok();
+    // Verifying only that lane also finds no problem.
+    let hq = store.hq_dir().display().to_string();
+    let result = verify(&store.dirs()[2..], &["--hq", &hq]);
+    result.assert_ok();
+    let notes = result.notes();
     assert!(
-        notes.len() == 2 && notes[0].contains("holds entries up to 5, these folders only up to 4"),
+        notes.len() == 2
+            && notes[0].contains("holds entries up to 5, but these data directories only up to 4"),
         "{notes:?}"
     );
 }
 
 #[test]
-fn what_is_not_shared_yet_is_said_and_is_a_fault_only_at_head_office() {
-    let mut shop = Shop::built(1);
-    let before = shop.entries.len();
-    shop.happen(1, Fact::LaneClosed);
-    shop.sell(1);
-    shop.write_journal(1, &shop.entries[before..]);
-    let said = verify(&shop.dirs(), &[]);
-    said.assert_ok();
-    let note = "lane 2 (12121212): not shared yet: 2 entries, 1 sales. They are in its journal.";
-    assert_eq!(said.notes(), [note]);
-    verify_all(&shop).assert_found(&[[
+fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
+    let mut store = StoreFixture::built(1);
+    let before = store.entries.len();
+    store.record(1, Fact::LaneClosed);
+    store.sell(1);
+    store.write_journal(1, &store.entries[before..]);
+    let result = verify(&store.dirs(), &[]);
+    result.assert_ok();
+    let note =
+        "lane 2 (12121212): not replicated yet: 2 entries, 1 sales. They are in its journal.";
+    assert_eq!(result.notes(), [note]);
+    verify_all(&store).assert_found(&[[
         HQ,
         "head office",
-        "Entries 5 to 6 of lane 2 (12121212) have not come to head office: 2 entries, 1 sales",
+        "Entries 5 to 6 of lane 2 (12121212) have not reached head office: 2 entries, 1 sales",
     ]]);
 }
 
 #[test]
-fn head_office_lacks_an_entry() {
+fn detects_an_entry_missing_at_head_office() {
     check(
-        |shop| {
+        |store| {
             let sql = "DELETE FROM entry WHERE seq = 2 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
-            shop.sql(&shop.hq_dir().join("hq.db"), sql, []);
+            store.sql(&store.hq_dir().join("hq.db"), sql, []);
         },
         &[
             [HQ, "head office", "Entry 2 of lane 1 (11111111) is missing"],
@@ -421,10 +424,10 @@ fn head_office_lacks_an_entry() {
         ],
     );
     check(
-        |shop| {
+        |store| {
             let sql = "DELETE FROM entry WHERE seq = 4 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
-            shop.sql(&shop.hq_dir().join("hq.db"), sql, []);
+            store.sql(&store.hq_dir().join("hq.db"), sql, []);
         },
         &[
             [HQ, "head office", "Entry 4 of lane 1 (11111111) is missing"],
@@ -432,44 +435,44 @@ fn head_office_lacks_an_entry() {
         ],
     );
     check(
-        |shop| fs::remove_dir_all(shop.hq_dir()).unwrap(),
+        |store| fs::remove_dir_all(store.hq_dir()).unwrap(),
         &[[HQ, "head office", "Head office could not be checked"]],
     );
 }
 
 #[test]
-fn head_office_has_another_entry() {
+fn detects_a_different_entry_at_head_office() {
     check(
-        |shop| {
-            let other = shop.other_last(0);
+        |store| {
+            let other = store.forked_last_entry(0);
             let sql = "UPDATE entry SET bytes = ?1, hash = ?2 WHERE seq = 4 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
             let values = (&other.bytes[..], &other.hash().0[..]);
-            shop.sql(&shop.hq_dir().join("hq.db"), sql, values);
+            store.sql(&store.hq_dir().join("hq.db"), sql, values);
         },
         &[
             [SAME, "head office", "Entry 4 of lane 1 (11111111)"],
             [
                 HQ,
                 "head office",
-                "do not end with the one that head office last took",
+                "do not end with the one that head office last received",
             ],
             [HQ_TOTALS, "head office", "lane 1 (11111111), 2026-11-27"],
         ],
     );
     check(
-        |shop| {
+        |store| {
             let sql = "UPDATE entry SET bytes = ?1 WHERE seq = 2 AND lane = \
                        (SELECT id FROM lane WHERE number = 1)";
-            let values = [flip(&shop.own(0)[1].bytes)];
-            shop.sql(&shop.hq_dir().join("hq.db"), sql, values);
+            let values = [flip(&store.entries_of(0)[1].bytes)];
+            store.sql(&store.hq_dir().join("hq.db"), sql, values);
         },
         &[
             [SAME, "head office", "Entry 2 of lane 1 (11111111)"],
             [
                 HQ,
                 "head office",
-                "Entry 3 of lane 1 (11111111) does not continue",
+                "Entry 3 of lane 1 (11111111) does not link to",
             ],
             [
                 HQ,
@@ -481,46 +484,46 @@ fn head_office_has_another_entry() {
 }
 
 #[test]
-fn what_head_office_set_aside_is_told() {
+fn reports_entries_that_head_office_quarantined() {
     check(
-        |shop| {
-            let mut batch = shop.batch(shop.entries.len());
+        |store| {
+            let mut batch = store.batch(store.entries.len());
             let last = batch.entries.last_mut().unwrap();
-            last.entry = shop.other_last(2);
-            shop.send_batch(batch);
+            last.entry = store.forked_last_entry(2);
+            store.send_batch(batch);
         },
         &[[
             HQ,
             "head office",
-            "Entry 4 of lane 3 (13131313) was set aside: another entry",
+            "Entry 4 of lane 3 (13131313) was quarantined: a different entry",
         ]],
     );
 }
 
 #[test]
-fn entries_of_a_later_release_are_no_fault() {
-    let shop = Shop::built_after(|shop| {
-        shop.happen_in(LATER_VERSION, 0, Fact::LaneClosed);
-        shop.sell(0);
+fn accepts_entries_from_a_later_release() {
+    let store = StoreFixture::built_after(|store| {
+        store.record_with_version(LATER_VERSION, 0, Fact::LaneClosed);
+        store.sell(0);
     });
-    let said = verify_all(&shop);
-    said.assert_ok();
-    let notes = said.notes().join("\n");
+    let result = verify_all(&store);
+    result.assert_ok();
+    let notes = result.notes().join("\n");
     assert!(
-        notes.contains("1 entries are of a later release"),
+        notes.contains("1 entries are from a newer release"),
         "{notes}"
     );
-    assert!(notes.contains("was set aside"), "{notes}");
+    assert!(notes.contains("was quarantined"), "{notes}");
 }
 
 #[test]
-fn a_receipt_that_was_written_twice() {
-    let shop = Shop::built_after(|shop| {
-        let again = shop::receipt(shop.lane(1), "2-000001", 201);
-        shop.happen(1, shop::sold(again));
+fn detects_a_duplicate_receipt() {
+    let store = StoreFixture::built_after(|store| {
+        let again = fixture::receipt(store.lane(1), "2-000001", 201);
+        store.record(1, fixture::sold(again));
     });
     let message = "Receipt 2-000001";
-    verify_all(&shop).assert_found(&[
+    verify_all(&store).assert_found(&[
         [RECEIPTS, "lane-1/store.db", message],
         [RECEIPTS, "lane-2/store.db", message],
         [RECEIPTS, "lane-3/store.db", message],
@@ -529,49 +532,57 @@ fn a_receipt_that_was_written_twice() {
 }
 
 #[test]
-fn folders_that_do_not_belong_together() {
-    let shop = Shop::built(1);
-    let other = Shop::built(2);
+fn detects_directories_that_do_not_belong_together() {
+    let store = StoreFixture::built(1);
+    let other = StoreFixture::built(2);
     let with = |more: PathBuf| {
         let mut dirs = vec![more];
-        dirs.extend(shop.dirs());
+        dirs.extend(store.dirs());
         verify(&dirs, &[])
     };
-    with(other.dir(0)).assert_found(&[[FOLDERS, "lane-1", "belongs to store 02020202"]]);
-    with(shop.dir(2)).assert_found(&[[FOLDERS, "lane-3", "the same lane as in"]]);
-    with(shop.root().to_owned()).assert_found(&[[FOLDERS, "", "holds no lane"]]);
-    with(shop.root().join("nowhere")).assert_found(&[[FOLDERS, "nowhere", "holds no lane"]]);
-    verify(&[shop.hq_dir()], &[]).assert_found(&[[FOLDERS, "hq", "holds no lane"]]);
+    with(other.dir(0)).assert_found(&[[DIRECTORIES, "lane-1", "belongs to store 02020202"]]);
+    with(store.dir(2)).assert_found(&[[DIRECTORIES, "lane-3", "the same lane as in"]]);
+    with(store.root().to_owned()).assert_found(&[[DIRECTORIES, "", "not a lane's data directory"]]);
+    with(store.root().join("nowhere")).assert_found(&[[
+        DIRECTORIES,
+        "nowhere",
+        "not a lane's data directory",
+    ]]);
+    verify(&[store.hq_dir()], &[]).assert_found(&[[
+        DIRECTORIES,
+        "hq",
+        "not a lane's data directory",
+    ]]);
 }
 
 #[test]
-fn a_lane_file_that_cannot_be_read() {
+fn reports_an_unreadable_lane_file() {
     for text in ["", "format = 1\nstore = 7\n", "\u{0}\u{1}"] {
         check(
-            |shop| fs::write(shop.dir(1).join("lane.toml"), text).unwrap(),
-            &[[FOLDERS, "lane-2", "lane.toml cannot be read"]],
+            |store| fs::write(store.dir(1).join("lane.toml"), text).unwrap(),
+            &[[DIRECTORIES, "lane-2", "lane.toml cannot be read"]],
         );
     }
 }
 
 #[test]
-fn a_lane_that_was_never_started_is_no_fault() {
-    let shop = Shop::built(1);
-    for file in fs::read_dir(shop.dir(2)).unwrap() {
+fn accepts_a_lane_that_was_never_started() {
+    let store = StoreFixture::built(1);
+    for file in fs::read_dir(store.dir(2)).unwrap() {
         let path = file.unwrap().path();
         if !path.ends_with("lane.toml") {
             fs::remove_file(path).unwrap();
         }
     }
-    let said = verify_all(&shop);
-    said.assert_ok();
-    assert!(said.notes()[0].ends_with("lane-3 was never started."));
+    let result = verify_all(&store);
+    result.assert_ok();
+    assert!(result.notes()[0].ends_with("lane-3 was never started."));
 }
 
 #[test]
-fn damaged_database_files() {
+fn detects_damaged_database_files() {
     let damage = |file: &'static str, at: u64| {
-        move |shop: &Shop| overwrite(&shop.dir(1).join(file), at, &[0x55; 4096])
+        move |store: &StoreFixture| overwrite(&store.dir(1).join(file), at, &[0x55; 4096])
     };
     for (file, at) in [
         ("journal.db", 0),
@@ -580,32 +591,32 @@ fn damaged_database_files() {
         ("store.db", 0),
         ("store.db", 2 * 4096),
     ] {
-        let place = format!("lane-2/{file}");
+        let location = format!("lane-2/{file}");
         check(
             damage(file, at),
-            &[[FILES, &place, "What it holds was not checked"]],
+            &[[FILES, &location, "Its contents were not checked"]],
         );
     }
     check(
-        |shop| fs::remove_file(shop.journal(1)).unwrap(),
+        |store| fs::remove_file(store.journal(1)).unwrap(),
         &[[FILES, "lane-2/journal.db", "unable to open database file"]],
     );
     check(
-        |shop| overwrite(&shop.hq_dir().join("hq.db"), 4096, &[0x55; 4096]),
+        |store| overwrite(&store.hq_dir().join("hq.db"), 4096, &[0x55; 4096]),
         &[[HQ, "head office", "Head office could not be checked"]],
     );
 }
 
 #[test]
-fn a_lane_at_work_can_be_verified() {
-    let shop = Shop::built(1);
-    // Held as a running lane holds it.
-    let disk = shop.disk(&shop.dir(0));
-    let (_journal, _) = Journal::open(disk, shop.store).unwrap();
-    verify_all(&shop).assert_ok();
+fn verifies_a_running_lane() {
+    let store = StoreFixture::built(1);
+    // Lock the journal as a running lane would.
+    let disk = store.disk(&store.dir(0));
+    let (_journal, _) = Journal::open(disk, store.store).unwrap();
+    verify_all(&store).assert_ok();
 }
 
-/// A head office that answers on an address.
+/// A head office that serves HTTP.
 struct RunningHq {
     runtime: tokio::runtime::Runtime,
     running: hq_http::RunningHq,
@@ -613,10 +624,10 @@ struct RunningHq {
 }
 
 impl RunningHq {
-    fn of(shop: &Shop) -> RunningHq {
+    fn start(store: &StoreFixture) -> RunningHq {
         let runtime = tokio::runtime::Runtime::new().unwrap();
         let config = hq_http::HqConfig {
-            dir: shop.hq_dir(),
+            dir: store.hq_dir(),
             listen: ([127, 0, 0, 1], 0).into(),
         };
         let running = runtime.block_on(hq_http::serve(config)).unwrap();
@@ -627,72 +638,83 @@ impl RunningHq {
         }
     }
 
-    fn token_file(shop: &Shop) -> String {
-        shop.hq_dir().join(hq::TOKEN_FILE).display().to_string()
+    fn token_file(store: &StoreFixture) -> String {
+        store.hq_dir().join(hq::TOKEN_FILE).display().to_string()
     }
 
-    fn take(&self, batch: &wire::HqBatch) {
+    fn upload(&self, batch: &wire::HqBatch) {
         let url = format!("{}/v1/stores/{}/batches", self.url, batch.store);
         let request = reqwest::Client::new()
             .post(url)
             .bearer_auth(self.running.token())
             .body(wire::encode(batch).unwrap());
-        let answer = self.runtime.block_on(request.send()).unwrap();
-        assert!(answer.status().is_success());
+        let response = self.runtime.block_on(request.send()).unwrap();
+        assert!(response.status().is_success());
     }
 }
 
 #[test]
-fn head_office_is_asked_over_its_address() {
-    let shop = Shop::built(1);
-    let hq = RunningHq::of(&shop);
-    let token_file = RunningHq::token_file(&shop);
+fn verifies_head_office_over_http() {
+    let store = StoreFixture::built(1);
+    let hq = RunningHq::start(&store);
+    let token_file = RunningHq::token_file(&store);
     let known = ["--hq", &hq.url, "--hq-token-file", &token_file];
-    let said = verify(&shop.dirs(), &known);
-    said.assert_ok();
-    assert_eq!(said.counts()[HQ], shop.entries.len() as u64);
+    let result = verify(&store.dirs(), &known);
+    result.assert_ok();
+    assert_eq!(result.counts()[HQ], store.entries.len() as u64);
 
-    let unknown = verify(&shop.dirs(), &["--hq", &hq.url]);
+    let unknown = verify(&store.dirs(), &["--hq", &hq.url]);
     assert_eq!(unknown.code, 1);
     let error = unknown.json["error"].as_str().unwrap();
     assert!(error.contains("--hq-token-file"), "{error}");
-    // A lane's own key will do.
-    fs::copy(&token_file, shop.dir(1).join(hq::TOKEN_FILE)).unwrap();
-    verify(&shop.dirs(), &["--hq", &hq.url]).assert_ok();
+    // A token in a lane's data directory also works.
+    fs::copy(&token_file, store.dir(1).join(hq::TOKEN_FILE)).unwrap();
+    verify(&store.dirs(), &["--hq", &hq.url]).assert_ok();
 
-    fs::write(shop.dir(1).join(hq::TOKEN_FILE), "x".repeat(64)).unwrap();
-    verify(&shop.dirs(), &["--hq", &hq.url]).assert_found(&[[HQ, "", "401 Unauthorized"]]);
+    fs::write(store.dir(1).join(hq::TOKEN_FILE), "x".repeat(64)).unwrap();
+    verify(&store.dirs(), &["--hq", &hq.url]).assert_found(&[[HQ, "", "401 Unauthorized"]]);
     hq.runtime.block_on(hq.running.shutdown());
-    verify(&shop.dirs(), &known).assert_found(&[[HQ, "", "it does not answer"]]);
+    verify(&store.dirs(), &known).assert_found(&[[HQ, "", "it does not respond"]]);
 }
 
 #[test]
-fn what_a_running_store_has_yet_to_send_is_waited_for() {
-    let mut shop = Shop::built(1);
-    let before = shop.entries.len();
-    shop.sell(1);
-    shop.write_journal(1, &shop.entries[before..]);
-    // As a running lane leaves it.
-    fs::write(shop.dir(1).join("api.json"), "{}").unwrap();
-    let hq = RunningHq::of(&shop);
-    let token_file = RunningHq::token_file(&shop);
+fn waits_for_a_running_store_to_finish_uploading() {
+    let mut store = StoreFixture::built(1);
+    let before = store.entries.len();
+    store.sell(1);
+    store.write_journal(1, &store.entries[before..]);
+    // Make the lane look as if it were running.
+    fs::write(store.dir(1).join("api.json"), "{}").unwrap();
+    let hq = RunningHq::start(&store);
+    let token_file = RunningHq::token_file(&store);
     let mut command = command(
-        &shop.dirs(),
+        &store.dirs(),
         &["--hq", &hq.url, "--hq-token-file", &token_file],
     );
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let verifying = command.spawn().unwrap();
-    hq.take(&shop.batch(shop.entries.len()));
-    let said = said(&verifying.wait_with_output().unwrap());
-    said.assert_ok();
-    assert_eq!(said.counts()[HQ], shop.entries.len() as u64);
+    hq.upload(&store.batch(store.entries.len()));
+    let result = parse_result(&verifying.wait_with_output().unwrap());
+    result.assert_ok();
+    assert_eq!(result.counts()[HQ], store.entries.len() as u64);
 }
 
 #[test]
-fn the_checks_have_names_of_their_own() {
+fn check_names_are_unique() {
     let names = [
-        FOLDERS, FILES, CHAINS, SAME, WHOLE, APPLIED, RECEIPTS, TOTALS, STOCK, HASHES, AGREEMENT,
-        HQ, HQ_TOTALS,
+        DIRECTORIES,
+        FILES,
+        CHAINS,
+        SAME,
+        WHOLE,
+        APPLIED,
+        RECEIPTS,
+        TOTALS,
+        STOCK,
+        HASHES,
+        AGREEMENT,
+        HQ,
+        HQ_TOTALS,
     ];
     assert_eq!(BTreeSet::from(names).len(), names.len());
 }

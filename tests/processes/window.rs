@@ -1,4 +1,4 @@
-//! The window on a screen that nobody sees, with the keys and touches of whoever stands before it.
+//! Tests the window on a headless X server, with simulated keys and touches.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -8,23 +8,23 @@ use std::time::{Duration, Instant};
 
 use api::LaneView;
 use demo::processes::Process;
-use devices::nexo::{Behaviour, Script, Simulator};
+use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
 use lane_http::LaneClient;
 use tempfile::TempDir;
 
-use crate::common::{LIMIT, Store, lanemesh, plain_items, runtime, stop, text};
+use crate::common::{Store, TIMEOUT, lanemesh, path_str, plain_items, runtime, stop};
 
-/// What a person takes between two touches at least.
+/// The minimum time that a person takes between two touches.
 const PAUSE: Duration = Duration::from_millis(400);
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// Places on a screen of 1280 × 800, where no key ever moves.
+/// Button positions on a 1280 × 800 screen. Buttons never move.
 const SECOND_TILE: [u32; 2] = [850, 220];
 const EXACT_CASH: [u32; 2] = [682, 646];
 const CARD: [u32; 2] = [805, 742];
 const NEXT_CUSTOMER: [u32; 2] = [290, 713];
 
-/// An X server without a screen.
+/// A headless X server.
 struct Screen {
     server: Child,
     manager: Option<Child>,
@@ -41,7 +41,7 @@ impl Drop for Screen {
 }
 
 impl Screen {
-    /// None where this machine has no such server; in CI that is a failure.
+    /// Starts the server. Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
     fn new() -> Option<Screen> {
         let server = Command::new("Xvfb")
             .args(["-displayfd", "1", "-screen", "0", "1280x800x24", "-noreset"])
@@ -65,7 +65,7 @@ impl Screen {
         })
     }
 
-    /// The same with a window manager.
+    /// Like `new`, but also starts a window manager.
     fn managed() -> Option<Screen> {
         let mut screen = Screen::new()?;
         let manager = Command::new("openbox")
@@ -95,16 +95,17 @@ impl Screen {
     }
 
     /// Starts a lane with its window on this screen.
-    fn register(&self, folder: &Path, more: &[&str]) -> Process {
+    fn register(&self, dir: &Path, more: &[&str]) -> Process {
         let mut program = lanemesh();
         program
             .env("DISPLAY", &self.display)
-            .args(["lane", text(folder), "--window", "--fullscreen", "--json"])
+            .args(["lane", path_str(dir), "--window", "--fullscreen", "--json"])
             .args(more);
-        Process::start(program, &folder.with_extension("out")).expect("the binary runs")
+        Process::start(program, &dir.with_extension("out")).expect("the binary runs")
     }
 
-    /// Waits until the register's window with this number, from 0, has the keyboard; gives its process id.
+    /// Waits until the register's `nth` window (counting from 0) has keyboard focus, and returns its process
+    /// id.
     fn window(&self, register: &Process, nth: usize) -> u64 {
         let started = Instant::now();
         loop {
@@ -119,8 +120,8 @@ impl Screen {
                 sleep(PAUSE);
                 return *pid;
             }
-            assert!(started.elapsed() < LIMIT, "{}", register.said());
-            sleep(LOOK_EVERY);
+            assert!(started.elapsed() < TIMEOUT, "{}", register.output());
+            sleep(POLL_INTERVAL);
         }
     }
 
@@ -132,7 +133,7 @@ impl Screen {
         assert!(done.is_ok_and(|done| done.success()), "{arguments:?}");
     }
 
-    /// Types words, each with Enter behind it.
+    /// Types each word, followed by Enter.
     fn enter(&self, words: &[&str]) {
         for word in words {
             self.xdotool(&["type", "--delay", "5", word]);
@@ -147,51 +148,52 @@ impl Screen {
     }
 }
 
-/// Waits until the lane of a folder shows what is wanted.
-async fn shown(folder: &Path, what: &str, is_so: impl Fn(&LaneView) -> bool) -> LaneView {
+/// Waits until the view of the lane in `dir` satisfies `condition`.
+async fn wait_for_view(dir: &Path, what: &str, condition: impl Fn(&LaneView) -> bool) -> LaneView {
     let started = Instant::now();
     loop {
-        if let Ok(client) = LaneClient::of_folder(folder)
+        if let Ok(client) = LaneClient::from_dir(dir)
             && let Ok(view) = client.view().await
-            && is_so(&view)
+            && condition(&view)
         {
             return view;
         }
-        assert!(started.elapsed() < LIMIT, "{what} never came");
-        tokio::time::sleep(LOOK_EVERY).await;
+        assert!(started.elapsed() < TIMEOUT, "timed out waiting for {what}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
 #[test]
-fn a_new_shop_sells_without_a_window_manager() {
+fn a_new_store_sells_without_a_window_manager() {
     if let Some(screen) = Screen::new() {
         sell_by_keys_and_by_touch(&screen);
     }
 }
 
 #[test]
-fn a_new_shop_sells_under_a_window_manager() {
+fn a_new_store_sells_under_a_window_manager() {
     if let Some(screen) = Screen::managed() {
         sell_by_keys_and_by_touch(&screen);
     }
 }
 
-/// From an empty folder to four sales: cash and card by keys alone, then by touch alone.
+/// Sets up a store from an empty directory and makes four sales: cash and card using only the keyboard, then
+/// using only touch.
 fn sell_by_keys_and_by_touch(screen: &Screen) {
     let here = TempDir::new().expect("a temporary folder");
-    let folder = here.path().join("register");
-    let approves: Script = Box::new(|_| Behaviour::Approve);
+    let dir = here.path().join("register");
+    let approves: PaymentScript = Box::new(|_| PaymentBehavior::Approve);
     let terminal = Simulator::start(0, approves).expect("a free port");
     let at = format!("POI-1@{}", terminal.address());
-    let mut process = screen.register(&folder, &["--terminal", &at]);
+    let mut process = screen.register(&dir, &["--terminal", &at]);
     screen.window(&process, 0);
-    // English, a new shop, in Germany, by Ada, with the sample's goods.
+    // Choose English, a new store, Germany, Ada as the manager, and the sample items.
     screen.enter(&["1", "1", "Corner Shop", "5", "Ada", "1234", "2"]);
     let runtime = runtime();
-    let wait = |what: &str, is_so: &dyn Fn(&LaneView) -> bool| {
-        runtime.block_on(shown(&folder, what, is_so))
+    let wait = |what: &str, condition: &dyn Fn(&LaneView) -> bool| {
+        runtime.block_on(wait_for_view(&dir, what, condition))
     };
-    let view = wait("the shop", &|view| view.register.cashier.is_some());
+    let view = wait("the store", &|view| view.register.cashier.is_some());
     assert_eq!(view.store_name, "Corner Shop");
     assert_eq!(view.currency.code(), "EUR");
 
@@ -202,15 +204,15 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     screen.xdotool(&["key", "F11"]);
     wait("the card sale by keys", &|view| view.register.receipts == 2);
 
-    // A screen that has only just appeared ignores touches, and on a busy machine it appears late.
-    let touch_until = |places: &[[u32; 2]], is_so: &dyn Fn(&LaneView) -> bool| {
+    // A screen ignores touches just after it appears, and on a busy machine it appears late, so retry.
+    let touch_until = |places: &[[u32; 2]], condition: &dyn Fn(&LaneView) -> bool| {
         let mut tries = (0..15).map(|_| {
             places.iter().for_each(|place| screen.touch(*place));
             runtime.block_on(async {
-                tokio::time::timeout(PAUSE * 8, shown(&folder, "it", is_so)).await
+                tokio::time::timeout(PAUSE * 8, wait_for_view(&dir, "it", condition)).await
             })
         });
-        assert!(tries.any(|shown| shown.is_ok()), "{places:?} did nothing");
+        assert!(tries.any(|result| result.is_ok()), "{places:?} did nothing");
     };
     for (sales, money) in [(3, EXACT_CASH), (4, CARD)] {
         touch_until(&[NEXT_CUSTOMER, SECOND_TILE], &|view| {
@@ -236,11 +238,11 @@ fn a_register_joins_a_store_at_its_window() {
         .iter()
         .flat_map(|address| ["--peer", address])
         .collect();
-    let folder = store.lane_folder(2);
-    let mut register = screen.register(&folder, &peers);
+    let dir = store.lane_dir(2);
+    let mut register = screen.register(&dir, &peers);
     screen.window(&register, 0);
     screen.enter(&["1", "2", &invitation.code, "Bakery"]);
-    let view = runtime.block_on(shown(&folder, "the store's goods", |view| {
+    let view = runtime.block_on(wait_for_view(&dir, "the store's items", |view| {
         view.status.items > 0
     }));
     assert_eq!((view.lane_number, view.lane_name.as_str()), (2, "Bakery"));
@@ -254,7 +256,7 @@ fn kill(pid: u64) {
     assert!(killed.is_ok_and(|killed| killed.success()));
 }
 
-/// The items in the open cart, with their quantities.
+/// Returns the items in the open cart, with their quantities.
 fn cart(view: &LaneView) -> Vec<String> {
     let lines = view.register.cart.iter().flat_map(|cart| cart.live_lines());
     lines
@@ -262,9 +264,10 @@ fn cart(view: &LaneView) -> Vec<String> {
         .collect()
 }
 
-/// Twenty keys a second, while the leader dies and then the lane itself. At last the window dies, too.
+/// Types twenty keys per second while first the leader and then the lane itself are killed. Finally, the
+/// window is killed too.
 #[test]
-fn no_key_and_no_line_is_lost_whatever_is_killed() {
+fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     let Some(screen) = Screen::new() else {
         return;
     };
@@ -274,11 +277,11 @@ fn no_key_and_no_line_is_lost_whatever_is_killed() {
     let own = &mut store.lanes[(leader + 1) % 3];
     runtime.block_on(own.sign_in());
     own.stop();
-    let folder = own.folder.clone();
-    let mut register = screen.register(&folder, &[]);
+    let dir = own.dir.clone();
+    let mut register = screen.register(&dir, &[]);
     let lines = |count: usize| {
         let has_them = |view: &LaneView| cart(view).len() >= count;
-        cart(&runtime.block_on(shown(&folder, &format!("line {count}"), has_them)))
+        cart(&runtime.block_on(wait_for_view(&dir, &format!("line {count}"), has_them)))
     };
     lines(0);
     let window = screen.window(&register, 0);
@@ -289,7 +292,7 @@ fn no_key_and_no_line_is_lost_whatever_is_killed() {
         lines(3);
         store.lanes[leader].process.kill();
         lines(8);
-        let address = std::fs::read(folder.join(api::API_FILE)).expect("the lane runs");
+        let address = std::fs::read(dir.join(api::API_FILE)).expect("the lane runs");
         let address: api::ApiAddress = serde_json::from_slice(&address).expect("an address");
         kill(address.pid.into());
     });

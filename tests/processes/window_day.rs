@@ -1,4 +1,5 @@
-//! A day at the real view on real lanes, without a display. What is done and what must be seen is in `window_day.txt`.
+//! Plays a day through the real view on real lanes, without a display. `window_day.txt` has the steps and the
+//! expected screen contents.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -10,8 +11,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
-use api::{LanePort, Query, Ticket, Update};
-use devices::nexo::{Behaviour, Simulator};
+use api::{LanePort, Query, RequestId, Update};
+use devices::nexo::{PaymentBehavior, Simulator};
 use egui_kittest::Harness;
 use egui_kittest::kittest::{NodeT, Queryable};
 use sale::Command;
@@ -19,23 +20,22 @@ use serde_json::{Value, from_value, json};
 use ui::checkout::Checkout;
 use ui::{Event, Key, Modifiers};
 
-use crate::common::{LIMIT, Lane, Store, runtime, text};
+use crate::common::{Lane, Store, TIMEOUT, path_str, runtime};
 
-/// The commands and queries that a lane has carried out.
+/// The names of the commands and queries that have succeeded.
 type Succeeded = Rc<RefCell<BTreeSet<&'static str>>>;
 
-/// The window's connection to a lane, waiting for each answer as a patient cashier does.
-struct PatientLink {
+/// A connection from the window to a lane that blocks until each response arrives.
+struct BlockingLink {
     stream: TcpStream,
     updates: Receiver<Update>,
     received: Vec<Update>,
     succeeded: Succeeded,
 }
 
-impl PatientLink {
-    fn to(folder: &Path, succeeded: Succeeded) -> anyhow::Result<PatientLink> {
-        let mut address: Value =
-            serde_json::from_slice(&std::fs::read(folder.join("window.json"))?)?;
+impl BlockingLink {
+    fn connect(dir: &Path, succeeded: Succeeded) -> anyhow::Result<BlockingLink> {
+        let mut address: Value = serde_json::from_slice(&std::fs::read(dir.join("window.json"))?)?;
         let mut stream = TcpStream::connect(format!("127.0.0.1:{}", address["port"]))?;
         stream.write_all(&from_value::<Vec<u8>>(address["window_secret"].take())?)?;
         stream.read_exact(&mut [0; 16])?;
@@ -45,7 +45,7 @@ impl PatientLink {
                 let _ = sender.send(serde_json::from_str(&line).expect("an update"));
             }
         });
-        Ok(PatientLink {
+        Ok(BlockingLink {
             stream,
             updates,
             received: Vec::new(),
@@ -59,9 +59,9 @@ impl PatientLink {
             .expect("the lane listens");
         let is_done = loop {
             self.received
-                .push(self.updates.recv_timeout(LIMIT).expect("an answer"));
+                .push(self.updates.recv_timeout(TIMEOUT).expect("a response"));
             match self.received.last() {
-                Some(Update::Answer { answer, .. }) => break answer.is_ok(),
+                Some(Update::CommandResult { result, .. }) => break result.is_ok(),
                 Some(Update::Reply { reply, .. }) => break reply.is_ok(),
                 _ => {}
             }
@@ -70,15 +70,15 @@ impl PatientLink {
     }
 }
 
-impl LanePort for PatientLink {
-    fn submit(&mut self, ticket: Ticket, command: Command) {
+impl LanePort for BlockingLink {
+    fn submit(&mut self, ticket: RequestId, command: Command) {
         self.request(
             command.name(),
             &json!({ "command": [ticket, { "command": command }] }),
         );
     }
 
-    fn ask(&mut self, ticket: Ticket, query: Query) {
+    fn query(&mut self, ticket: RequestId, query: Query) {
         self.request(query.name(), &json!({ "query": [ticket, query] }));
     }
 
@@ -100,7 +100,8 @@ fn screen(lane: &Lane, succeeded: &Succeeded) -> Screen {
     let mut screen = Harness::builder()
         .with_size(egui::vec2(1296.0, 816.0))
         .build_ui_state(show, None);
-    let link = PatientLink::to(&lane.folder, succeeded.clone()).expect("the lane serves windows");
+    let link =
+        BlockingLink::connect(&lane.dir, succeeded.clone()).expect("the lane serves windows");
     *screen.state_mut() = Some(Checkout::new(Box::new(link), ui::sound::Speaker::silent()));
     screen
 }
@@ -112,23 +113,26 @@ fn wait_for(screen: &mut Screen, text: &str) {
             .root()
             .children_recursive()
             .map(|node| node.accesskit_node());
-        let told = Vec::from_iter(
+        let visible = Vec::from_iter(
             nodes
                 .flat_map(|node| [node.label(), node.value()])
                 .flatten(),
         )
         .join(" | ");
-        if told.contains(text) {
+        if visible.contains(text) {
             return;
         }
-        assert!(started.elapsed() < LIMIT / 2, "'{text}' is not in: {told}");
+        assert!(
+            started.elapsed() < TIMEOUT / 2,
+            "'{text}' is not in: {visible}"
+        );
         std::thread::sleep(Duration::from_millis(100));
         screen.step();
     }
 }
 
-/// The codes that paper would carry: of the last receipt, credit note and gift receipt.
-fn note_codes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]) {
+/// Records the barcodes that would be printed on the last receipt, store credit and gift receipt.
+fn record_barcodes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]) {
     if let Some(receipt) = screen
         .state()
         .as_ref()
@@ -173,19 +177,20 @@ fn play(screen: &mut Screen, step: &str) {
     screen.run_steps(2);
 }
 
-/// Declines the first card, loses its answer to the second, and falls silent with the fourth.
-fn troubled_terminal() -> Simulator {
+/// Starts a terminal that declines the first card, loses its response for the second, and stops responding at
+/// the fourth.
+fn faulty_terminal() -> Simulator {
     static CARDS: AtomicUsize = AtomicUsize::new(0);
     let terminal = Simulator::start(
         0,
         Box::new(|_| match CARDS.fetch_add(1, Ordering::SeqCst) {
-            0 => Behaviour::Decline,
-            1 | 3 => Behaviour::DropAfter,
-            _ => Behaviour::Approve,
+            0 => PaymentBehavior::Decline,
+            1 | 3 => PaymentBehavior::DisconnectAfterCharge,
+            _ => PaymentBehavior::Approve,
         }),
     )
     .expect("a free port");
-    terminal.set_losing(Box::new(|| CARDS.load(Ordering::SeqCst) > 3));
+    terminal.set_response_loss(Box::new(|| CARDS.load(Ordering::SeqCst) > 3));
     terminal
 }
 
@@ -193,23 +198,23 @@ fn troubled_terminal() -> Simulator {
 fn every_path_works_on_real_lanes() {
     let runtime = runtime();
     let mut store = runtime.block_on(Store::start(2, false));
-    let terminal = troubled_terminal();
-    let (terminal_at, papers) = (
+    let terminal = faulty_terminal();
+    let (terminal_at, printer_file) = (
         format!("POI-1@{}", terminal.address()),
-        store.folder.path().join("papers.txt"),
+        store.dir.path().join("papers.txt"),
     );
-    // The first lane's printer is switched off.
+    // The first lane's printer is turned off.
     let devices: [&[&str]; 2] = [
         &["--terminal", &terminal_at, "--printer", "127.0.0.1:9"],
-        &["--printer", text(&papers)],
+        &["--printer", path_str(&printer_file)],
     ];
     for (lane, devices) in store.lanes.iter_mut().zip(devices) {
         lane.stop();
-        *lane = runtime.block_on(Lane::start_with(&lane.folder.clone(), devices));
+        *lane = runtime.block_on(Lane::start_with(&lane.dir.clone(), devices));
     }
-    runtime.block_on(store.wait_together());
+    runtime.block_on(store.wait_connected());
     std::fs::write(
-        store.folder.path().join("odd.csv"),
+        store.dir.path().join("odd.csv"),
         "Name;Wieviel\nQuince jelly;3,40\n",
     )
     .expect("a file");
@@ -238,10 +243,10 @@ fn every_path_works_on_real_lanes() {
                             .replace("NOTE", &codes[1])
                             .replace("GIFT", &codes[2]),
                     );
-                    note_codes(&screens[lane - 1], &mut codes);
+                    record_barcodes(&screens[lane - 1], &mut codes);
                 }
             }
-            ("terminal", _) => terminal.set_losing(Box::new(|| false)),
+            ("terminal", _) => terminal.set_response_loss(Box::new(|| false)),
             ("elsewhere", _) => steps
                 .split(", ")
                 .for_each(|name| assert!(untried.remove(name))),
@@ -255,22 +260,22 @@ fn every_path_works_on_real_lanes() {
         runtime.block_on(store.settle());
     }
     untried.retain(|name| !succeeded.borrow().contains(name));
-    assert!(untried.is_empty(), "never carried out: {untried:?}");
+    assert!(untried.is_empty(), "never executed: {untried:?}");
     store.assert_verified();
 }
 
 #[test]
 fn the_first_run_ends_when_staff_are_imported() {
     let (runtime, here) = (runtime(), tempfile::tempdir().expect("a folder"));
-    let folder = here.path().join("lane");
+    let dir = here.path().join("lane");
     assert!(
-        crate::common::run(&["store", "create", text(&folder)])
+        crate::common::run(&["store", "create", path_str(&dir)])
             .status
             .success()
     );
-    let lane = runtime.block_on(Lane::start(&folder));
-    runtime.block_on(lane.wait("it serves windows", |status| {
-        status.is_leader && folder.join("window.json").exists()
+    let lane = runtime.block_on(Lane::start(&dir));
+    runtime.block_on(lane.wait("the lane serves windows", |status| {
+        status.is_leader && dir.join("window.json").exists()
     }));
     let mut screen = screen(&lane, &Succeeded::default());
     wait_for(&mut screen, "Welcome");

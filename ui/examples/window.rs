@@ -1,9 +1,11 @@
-//! The checkout window on a lane in memory, to try every screen without a node:
+//! Runs the checkout window on an in-memory lane, so that every screen can be tried without a node:
 //!
-//!     cargo run -p ui --example window -- [partial|alone|stop|slow|card-waits|de|fr|es] [--fullscreen] [SECONDS]
+//!     cargo run -p ui --example window -- [partial|offline|stopped|slow|card-waits|de|fr|es] [--fullscreen]
+//! [SECONDS]
 //!
-//! With a number of seconds the window closes itself, as a node does that is told to end.
-//! Sign in as 101 with 1234, or as supervisor 201 with 2222. PLU 4011 is weighed, 10007 is wine.
+//! If SECONDS is given, the window closes itself after that time, as it does when a node shuts down. Sign in
+//! as cashier 101 with PIN 1234, or as supervisor 201 with PIN 2222. PLU 4011 is sold by weight, and item
+//! 10007 is age-restricted.
 
 use std::time::Duration;
 use std::{env, thread};
@@ -25,42 +27,42 @@ fn main() -> Result<(), ui::WindowError> {
         ..ui::WindowOptions::default()
     };
     let (lane, handle) = support::lane();
-    handle.set(|inside| {
+    handle.set(|state| {
         if has("partial") {
-            inside.mode = Mode::Partial {
+            state.mode = Mode::Partial {
                 reachable: 2,
                 lanes: 3,
             };
-            inside.hq.lag_entries = 37;
+            state.hq.lag_entries = 37;
         }
-        if has("alone") {
+        if has("offline") {
             let since = Some(LocalTime {
                 unix_ms: 1_795_783_020_000,
                 offset_minutes: -300,
             });
-            inside.mode = Mode::Alone {
-                unshared: 12,
+            state.mode = Mode::Offline {
+                unreplicated: 12,
                 since,
             };
-            inside.hq = HqStatus {
+            state.hq = HqStatus {
                 configured: true,
                 lag_entries: 214,
                 published: 0,
                 problem: Some("connection refused".to_owned()),
             };
             let warning = "No multicast on this network: lanes are found by the static list.";
-            inside.warnings = vec![warning.to_owned()];
+            state.warnings = vec![warning.to_owned()];
         }
-        if has("stop") {
+        if has("stopped") {
             let reason = "The journal could not be written: no space left on the disk.".to_owned();
-            inside.mode = Mode::Stop { reason };
+            state.mode = Mode::Stopped { reason };
         }
-        let spoken = Language::ALL
+        let requested_language = Language::ALL
             .into_iter()
             .find(|language| has(language.code()));
-        inside.speak(spoken.unwrap_or_default());
-        inside.held = has("slow");
-        inside.terminal_answers = !has("card-waits");
+        state.set_language(requested_language.unwrap_or_default());
+        state.is_paused = has("slow");
+        state.auto_approve_cards = !has("card-waits");
     });
     let open_s = arguments.iter().find_map(|argument| argument.parse().ok());
     let connect = |context: ui::Context| -> Box<dyn api::LanePort> {

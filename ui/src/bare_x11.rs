@@ -1,5 +1,5 @@
-//! An X server without a window manager, as on a register that shows nothing else: nobody gives a window its size or
-//! the keyboard there.
+//! Support for an X server without a window manager, as on a dedicated register. There the window has to size
+//! itself and take keyboard focus.
 
 use egui::{Rect, pos2, vec2};
 use egui_winit::winit::window::Window;
@@ -8,20 +8,20 @@ use x11rb::connection::Connection;
 use x11rb::protocol::randr::ConnectionExt as _;
 use x11rb::protocol::xproto::{AtomEnum, ConfigureWindowAux, ConnectionExt, InputFocus};
 
-/// Where the customer's display goes.
+/// Where the customer display is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub enum CustomerScreen {
-    /// Into a window that somebody moves.
+    /// In an ordinary window that the user can move.
     #[default]
     Window,
-    /// Onto the second monitor, which is here, in pixels.
+    /// On the second monitor, whose bounds are given in pixels.
     Monitor(Rect),
-    /// Nowhere: it would cover the cashier's screen and could not be moved.
+    /// Not shown, because it would cover the cashier's screen and could not be moved.
     Missing,
 }
 
-/// Fills the first monitor and takes the keyboard where no window manager does it.
-pub fn take_over(window: &Window) -> Option<CustomerScreen> {
+/// If there is no window manager, makes the window fill the first monitor and gives it keyboard focus.
+pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
     let window = match window.window_handle().ok()?.as_raw() {
         RawWindowHandle::Xlib(handle) => u32::try_from(handle.window).ok()?,
         RawWindowHandle::Xcb(handle) => handle.window.get(),
@@ -32,14 +32,14 @@ pub fn take_over(window: &Window) -> Option<CustomerScreen> {
     let monitors = connection
         .randr_get_monitors(screen.root, true)
         .ok()
-        .and_then(|asked| asked.reply().ok());
+        .and_then(|cookie| cookie.reply().ok());
     let mut monitors = monitors.map(|reply| reply.monitors).unwrap_or_default();
     monitors.sort_by_key(|monitor| (!monitor.primary, monitor.x, monitor.y));
     let whole = (0, 0, screen.width_in_pixels, screen.height_in_pixels);
     let (x, y, width, height) = monitors
         .first()
         .map_or(whole, |first| (first.x, first.y, first.width, first.height));
-    // A monitor that mirrors the first is no second one.
+    // A monitor that mirrors the first one does not count as a second monitor.
     let second = monitors
         .iter()
         .find(|monitor| (monitor.x, monitor.y) != (x, y))
@@ -49,7 +49,7 @@ pub fn take_over(window: &Window) -> Option<CustomerScreen> {
                 vec2(at.width.into(), at.height.into()),
             ))
         });
-    // A window manager names a window of its own there (EWMH).
+    // A running window manager sets this property on the root window (EWMH).
     let check = connection.intern_atom(false, b"_NET_SUPPORTING_WM_CHECK");
     let check = check.ok()?.reply().ok()?.atom;
     let manager = connection.get_property(false, screen.root, check, AtomEnum::WINDOW, 0, 1);
@@ -64,6 +64,6 @@ pub fn take_over(window: &Window) -> Option<CustomerScreen> {
     connection.configure_window(window, &place).ok()?;
     let focus = connection.set_input_focus(InputFocus::PARENT, window, x11rb::CURRENT_TIME);
     focus.ok()?.check().ok()?;
-    tracing::info!("no window manager: the window has taken the screen and the keyboard");
+    tracing::info!("no window manager: the window has filled the screen and taken keyboard focus");
     second.or(Some(CustomerScreen::Missing))
 }

@@ -1,6 +1,6 @@
-//! The checkout of one lane: model, update and view put together, without a window around them.
+//! Combines the model, update and view into one lane's checkout, independent of any OS window.
 //!
-//! Whoever owns the frame calls [`Checkout::show`] in it: the real window, or a test.
+//! The owner of the frame, either the real window or a test, calls [`Checkout::show`].
 
 use std::time::Duration;
 
@@ -8,24 +8,24 @@ use api::LanePort;
 use egui::{Context, Ui, ViewportCommand};
 
 use crate::keys;
-use crate::memory::ScreenMemory;
 use crate::message::{Effect, Message};
-use crate::model::{Look, Model, RETRY_MS, SLOW_MS};
+use crate::model::{Appearance, Model, RETRY_MS, SLOW_MS};
+use crate::saved_state::SavedScreenState;
 use crate::sound::Speaker;
 use crate::update::update;
 use crate::view::view;
 
-/// How often a lane that answers at once is asked again within one frame.
+/// The maximum number of times that the lane is polled in a row, in case it responds immediately.
 const POLLS_MAX: usize = 64;
 
 pub struct Checkout {
     model: Model,
     lane: Box<dyn LanePort>,
     speaker: Speaker,
-    cut: Vec<String>,
-    /// The lines of the sale in the last frame; none before the first one.
+    truncated: Vec<String>,
+    /// The number of sale lines in the last frame, or `None` before the first frame.
     drawn_lines: Option<usize>,
-    /// What the window is called.
+    /// The window title.
     title: String,
 }
 
@@ -35,24 +35,24 @@ impl Checkout {
             model: Model::new(),
             lane,
             speaker,
-            cut: Vec::new(),
+            truncated: Vec::new(),
             drawn_lines: None,
             title: String::new(),
         }
     }
 
-    pub(crate) fn remembering(mut self, memory: ScreenMemory) -> Checkout {
-        (self.model.look, self.model.locked) = (memory.look, memory.locked);
+    pub(crate) fn with_saved_state(mut self, saved: SavedScreenState) -> Checkout {
+        (self.model.appearance, self.model.locked) = (saved.appearance, saved.locked);
         self
     }
 
-    pub fn set_look(&mut self, look: Look) {
-        self.model.look = look;
+    pub fn set_appearance(&mut self, appearance: Appearance) {
+        self.model.appearance = appearance;
     }
 
-    /// The words of the last frame that did not fit.
-    pub fn cut_off(&self) -> &[String] {
-        &self.cut
+    /// Returns the texts that were truncated in the last frame.
+    pub fn truncated_texts(&self) -> &[String] {
+        &self.truncated
     }
 
     pub fn title(&self) -> &str {
@@ -67,17 +67,17 @@ impl Checkout {
         &self.model
     }
 
-    /// Takes in what the lane has said and how late it is. Works without a visible window.
+    /// Applies the lane's updates and advances the clock. Works without a visible window.
     pub fn poll(&mut self, ctx: &Context) {
         let open_s = ctx.input(|input| input.time);
-        self.take(ctx, Message::Clock((open_s * 1000.0) as u64));
-        self.listen(ctx);
-        self.name_window(ctx);
-        self.wake_later(ctx);
+        self.handle(ctx, Message::Clock((open_s * 1000.0) as u64));
+        self.poll_lane(ctx);
+        self.update_title(ctx);
+        self.schedule_repaint(ctx);
     }
 
-    /// A store may be given another name while its lanes sell.
-    fn name_window(&mut self, ctx: &Context) {
+    /// Keeps the title current, because a store can be renamed while its lanes are running.
+    fn update_title(&mut self, ctx: &Context) {
         let view = self.model.view.as_ref();
         let title = view.map(|view| format!("{} · {}", view.lane_name, view.store_name));
         if let Some(title) = title.filter(|title| *title != self.title) {
@@ -86,7 +86,7 @@ impl Checkout {
         }
     }
 
-    /// One frame: the lane's news, the keyboard, then the screen and what was touched on it.
+    /// Runs one frame: applies lane updates and keyboard input, draws the screen, then handles touches.
     pub fn show(&mut self, ui: &mut Ui) {
         let ctx = ui.ctx().clone();
         self.poll(&ctx);
@@ -94,34 +94,34 @@ impl Checkout {
             for input in keys::inputs(&event) {
                 if let Some(message) = keys::message(input) {
                     self.model.by_touch = false;
-                    self.take(&ctx, message);
+                    self.handle(&ctx, message);
                 }
             }
         }
-        self.listen(&ctx);
+        self.poll_lane(&ctx);
         let mut touched = Vec::new();
         self.drawn_lines = Some(self.model.lines().len());
-        self.cut = view(&self.model, ui, &mut touched);
+        self.truncated = view(&self.model, ui, &mut touched);
         if !touched.is_empty() {
-            // What was drawn is out of date now.
+            // The frame that was just drawn is already out of date.
             ctx.request_repaint();
         }
         for message in touched {
-            if self.model.is_meant(&message) {
+            if self.model.is_intentional_touch(&message) {
                 self.model.by_touch = true;
-                self.take(&ctx, message);
+                self.handle(&ctx, message);
             }
         }
-        self.listen(&ctx);
-        self.wake_later(&ctx);
+        self.poll_lane(&ctx);
+        self.schedule_repaint(&ctx);
     }
 
-    /// Something that happened outside.
-    pub fn take(&mut self, ctx: &Context, message: Message) {
+    /// Passes a message to `update` and performs the resulting effects.
+    pub fn handle(&mut self, ctx: &Context, message: Message) {
         for effect in update(&mut self.model, message) {
             match effect {
                 Effect::Submit { ticket, command } => self.lane.submit(ticket, command),
-                Effect::Ask { ticket, query } => self.lane.ask(ticket, query),
+                Effect::Query { ticket, query } => self.lane.query(ticket, query),
                 Effect::Sound(sound) => self.speaker.play(sound),
                 Effect::ToggleFullscreen => {
                     let is_full = ctx.input(|input| input.viewport().fullscreen.unwrap_or(false));
@@ -132,30 +132,30 @@ impl Checkout {
         }
     }
 
-    fn listen(&mut self, ctx: &Context) {
+    fn poll_lane(&mut self, ctx: &Context) {
         for _ in 0..POLLS_MAX {
             let updates = self.lane.poll();
             if updates.is_empty() {
                 return;
             }
             for update in updates {
-                self.take(ctx, Message::Lane(update));
+                self.handle(ctx, Message::Lane(update));
             }
         }
         ctx.request_repaint();
     }
 
-    /// Nothing moves by itself but the clock, so there is no reason to draw before it does.
-    fn wake_later(&self, ctx: &Context) {
+    /// Schedules the next repaint. Without input, only the clock and timeouts change the screen.
+    fn schedule_repaint(&self, ctx: &Context) {
         let later = |ms: u64| ctx.request_repaint_after(Duration::from_millis(ms));
         if let Some(ms) = self.model.ms_to_next_minute() {
             later(ms);
         }
-        if self.model.sent.is_some() && !self.model.is_slow() {
+        if self.model.in_flight.is_some() && !self.model.is_slow() {
             later(SLOW_MS);
         }
         let retries = self.model.lane_down.is_some() && !self.model.outbox.is_empty();
-        if retries || self.model.tiles_due().is_some() {
+        if retries || self.model.tiles_version_to_load().is_some() {
             later(RETRY_MS);
         }
     }

@@ -1,14 +1,14 @@
-//! The one table of what a person can do at the window: it drives buttons, keys, menus, the list of keys and
-//! tests. Knows no egui.
+//! The table of all actions available in the window. It drives buttons, keys, menus, the help screen and
+//! tests. This module does not depend on egui.
 //!
-//! A key means one thing everywhere. Digits that are typed first are its argument.
+//! A key has the same meaning on every screen. Digits typed before a key are its argument.
 
 use std::borrow::Cow;
 
 use catalog::Role;
 use lucide_icons::Icon;
 
-/// A key of the keyboard that is not text.
+/// A keyboard key that does not produce text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Key {
     Enter,
@@ -24,13 +24,13 @@ pub enum Key {
     End,
     /// F1 to F12.
     F(u8),
-    /// A letter with the control key.
+    /// A letter pressed together with Ctrl.
     Ctrl(char),
     CtrlDelete,
 }
 
 impl Key {
-    /// As it is printed on a keyboard.
+    /// Returns the name printed on the keycap.
     pub fn name(self) -> Cow<'static, str> {
         Cow::Borrowed(match self {
             Key::Enter => "Enter",
@@ -51,12 +51,12 @@ impl Key {
     }
 }
 
-/// Something a person can do at any one moment.
+/// An action that the user can trigger.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Takes what was typed or scanned.
+    /// Submits the typed or scanned text.
     Submit,
-    /// One step back, never more than one.
+    /// Goes back exactly one step.
     Back,
     Erase,
     Clear,
@@ -69,51 +69,51 @@ pub enum Action {
     Help,
     Find,
     Quantity,
-    /// Takes a line out; pressed again, it comes back.
-    Strike,
+    /// Voids the selected line. Pressing it again restores the line.
+    VoidLine,
     Customer,
     Price,
-    /// Puts the sale aside; without one, takes one up.
-    Hold,
+    /// Suspends the open sale, or resumes a suspended one if no sale is open.
+    SuspendOrResume,
     Returns,
     More,
     PriceCheck,
     Card,
-    /// The total; pressed again, exact cash.
+    /// Shows the total. Pressing it again takes exact cash.
     Total,
-    OtherWays,
+    OtherTenders,
     Lock,
     Print,
     GiftReceipt,
     Email,
     Approvals,
-    /// How the lanes, head office and the devices stand.
-    State,
-    /// Gives the last part of a payment, a coupon or a discount back.
-    TakeBack,
+    /// Shows the status of the lanes, head office and the devices.
+    Status,
+    /// Voids the most recent tender, discount or coupon.
+    VoidLast,
     Fullscreen,
-    // Menus and what stands in them.
+    // Menus and their entries.
     Note,
     Reference,
     Tax,
-    Why,
-    NewestPrices,
-    KeepQuote,
-    KeepOrder,
+    ExplainPrice,
+    Reprice,
+    SaveQuote,
+    SaveOrder,
     VoidSale,
     Drawer,
     Day,
     Training,
-    PrintElsewhere,
+    RedirectPrinting,
     CustomerDisplay,
-    Look,
-    Letters,
+    ColorScheme,
+    TextSize,
     Calibrate,
     SignOut,
     OpenDrawer,
     AssignDrawer,
     NoSale,
-    Drop,
+    CashDrop,
     PayIn,
     PayOut,
     CountDrawer,
@@ -126,25 +126,25 @@ pub enum Action {
     Stock,
     Exceptions,
     Invite,
-    ImportGoods,
-    /// Goods that were scanned and have no name yet.
-    NameItem,
+    ImportItems,
+    /// Adds a scanned item that is not in the catalog yet.
+    AddItem,
     GiftCard,
     Points,
     Voucher,
-    CreditNote,
+    StoreCredit,
     Account,
-    Cheque,
-    FoodStamps,
+    Check,
+    Ebt,
     ForeignCash,
-    /// The price with another tender.
-    PriceWith,
-    RefundOtherwise,
+    /// Shows the price for a different tender type.
+    PriceForTender,
+    RefundToOtherTender,
     TakeOver,
-    GiveAllBack,
+    CancelPayment,
     CancelCard,
-    LeaveCard,
-    OtherCustomer,
+    AbandonCardPayment,
+    ChangeCustomer,
     NewCustomer,
     UnsetCustomer,
     PayAccount,
@@ -154,54 +154,54 @@ pub enum Action {
     EraseCustomer,
     LastReceipt,
     ReceiptByNumber,
-    ReturnLoose,
-    Empties,
+    ReturnWithoutReceipt,
+    BottleReturn,
     VoidReceipt,
-    /// Takes back what is marked on a receipt.
-    TakeGoodsBack,
+    /// Returns the items that are selected on a receipt.
+    ReturnItems,
 }
 
-/// Where somebody is: what the screen asks for.
+/// The state of the screen, which determines what input it expects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Situation {
+pub enum ScreenState {
     Starting,
-    /// There is no shop here yet.
+    /// The store has not been set up yet.
     FirstRun,
     SignIn,
     Locked,
-    /// Something must be answered before the sale goes on.
-    Question,
-    /// Something was opened in the place of the tiles.
+    /// A prompt must be answered before the sale can continue.
+    Prompt,
+    /// A panel is open in place of the item tiles.
     Panel,
     Sale,
     Paying,
-    /// The sale is paid, and what goes back is shown.
-    Change,
+    /// The sale is paid, and the change due is shown.
+    ChangeDue,
 }
 
-const EVERYWHERE: &[Situation] = &[
-    Situation::Starting,
-    Situation::FirstRun,
-    Situation::SignIn,
-    Situation::Locked,
-    Situation::Question,
-    Situation::Panel,
-    Situation::Sale,
-    Situation::Paying,
-    Situation::Change,
+const EVERYWHERE: &[ScreenState] = &[
+    ScreenState::Starting,
+    ScreenState::FirstRun,
+    ScreenState::SignIn,
+    ScreenState::Locked,
+    ScreenState::Prompt,
+    ScreenState::Panel,
+    ScreenState::Sale,
+    ScreenState::Paying,
+    ScreenState::ChangeDue,
 ];
-/// Where somebody works and nothing has to be answered first.
-const WORK: &[Situation] = &[
-    Situation::Panel,
-    Situation::Sale,
-    Situation::Paying,
-    Situation::Change,
+/// The states in which a cashier is signed in and no prompt is blocking input.
+const WHILE_WORKING: &[ScreenState] = &[
+    ScreenState::Panel,
+    ScreenState::Sale,
+    ScreenState::Paying,
+    ScreenState::ChangeDue,
 ];
 
-/// Keys that are opened together.
+/// A group of actions that are shown together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Menu {
-    /// What can be done with a line of the sale.
+    /// Actions on a line of the sale.
     Line,
     More,
     Drawer,
@@ -212,8 +212,8 @@ pub enum Menu {
 }
 
 impl Menu {
-    /// The id of its title.
-    pub fn text(self) -> &'static str {
+    /// Returns the message id of the menu's title.
+    pub fn title_id(self) -> &'static str {
         match self {
             Menu::Line => "do-line",
             Menu::More => "do-more",
@@ -225,45 +225,45 @@ impl Menu {
         }
     }
 
-    /// What stands in it, in the order of the table.
-    pub fn rows(self) -> impl Iterator<Item = &'static CommandInfo> {
+    /// Returns the menu's entries in table order.
+    pub fn entries(self) -> impl Iterator<Item = &'static CommandInfo> {
         COMMANDS.iter().filter(move |row| row.menus.contains(&self))
     }
 }
 
-/// One row of the table.
+/// One row of the command table.
 #[derive(Clone, Copy, Debug)]
 pub struct CommandInfo {
     pub action: Action,
     pub key: Option<Key>,
-    /// The id of the words on its button. What it does with digits before it is said by the same id with
-    /// `-digits` behind it.
-    pub text: &'static str,
+    /// The message id of the button label.
+    pub label_id: &'static str,
     pub icon: Icon,
-    pub places: &'static [Situation],
+    pub available_in: &'static [ScreenState],
     pub menus: &'static [Menu],
-    /// What it does with what is typed before it, or pressed again: the id of the words for that.
-    pub digits: Option<&'static str>,
-    /// Who may do it in a store that sets nothing else.
+    /// The message id of the help text that explains what the key does after typed input or when pressed
+    /// again.
+    pub help_id: Option<&'static str>,
+    /// The minimum role required under the default store settings.
     pub role: Role,
-    /// Nobody can approve it for others, so they are not offered it.
-    pub is_exclusive: bool,
-    /// The commands and queries of a lane that it leads to.
-    pub gives: &'static [&'static str],
+    /// Whether the action is hidden from lower roles because it cannot be approved on their behalf.
+    pub is_restricted: bool,
+    /// The names of the lane commands and queries that this action can send.
+    pub sends: &'static [&'static str],
 }
 
-const fn row(action: Action, text: &'static str, icon: Icon) -> CommandInfo {
+const fn row(action: Action, label_id: &'static str, icon: Icon) -> CommandInfo {
     CommandInfo {
         action,
         key: None,
-        text,
+        label_id,
         icon,
-        places: WORK,
+        available_in: WHILE_WORKING,
         menus: &[],
-        digits: None,
+        help_id: None,
         role: Role::Cashier,
-        is_exclusive: false,
-        gives: &[],
+        is_restricted: false,
+        sends: &[],
     }
 }
 
@@ -275,71 +275,71 @@ impl CommandInfo {
         }
     }
 
-    const fn f(self, number: u8) -> CommandInfo {
+    const fn function_key(self, number: u8) -> CommandInfo {
         self.key(Key::F(number))
     }
 
-    const fn digits(self, text: &'static str) -> CommandInfo {
+    const fn help_id(self, text: &'static str) -> CommandInfo {
         CommandInfo {
-            digits: Some(text),
+            help_id: Some(text),
             ..self
         }
     }
 
     const fn everywhere(self) -> CommandInfo {
         CommandInfo {
-            places: EVERYWHERE,
+            available_in: EVERYWHERE,
             ..self
         }
     }
 
-    const fn within(self, menus: &'static [Menu]) -> CommandInfo {
+    const fn in_menus(self, menus: &'static [Menu]) -> CommandInfo {
         CommandInfo { menus, ..self }
     }
 
-    const fn by(self, role: Role) -> CommandInfo {
+    const fn requires(self, role: Role) -> CommandInfo {
         CommandInfo { role, ..self }
     }
 
     const fn managers_only(self) -> CommandInfo {
         CommandInfo {
-            is_exclusive: true,
-            ..self.by(Role::Manager)
+            is_restricted: true,
+            ..self.requires(Role::Manager)
         }
     }
 
-    const fn gives(self, gives: &'static [&'static str]) -> CommandInfo {
-        CommandInfo { gives, ..self }
+    const fn sends(self, sends: &'static [&'static str]) -> CommandInfo {
+        CommandInfo { sends, ..self }
     }
 }
 
-/// Everything that can be done, in the order of menus and of the list of keys.
+/// All actions, in the order in which menus and the help screen list them.
 #[rustfmt::skip]
 pub const COMMANDS: &[CommandInfo] = &[
-    row(Action::Submit, "do-submit", Icon::CornerDownLeft).key(Key::Enter).everywhere().digits("do-submit-digits")
-        .gives(&["scan", "sell", "set-up", "join", "sign-in", "confirm-age", "confirm-birth", "coupon", "prove"]),
-    row(Action::Help, "do-help", Icon::CircleQuestionMark).f(1).everywhere(),
-    row(Action::Find, "do-find", Icon::Search).f(2).digits("do-find-digits").gives(&["items", "tiles"]),
-    row(Action::Quantity, "do-quantity", Icon::Hash).f(3).digits("do-quantity-digits").within(&[Menu::Line]).gives(&["set-quantity"]),
-    row(Action::Strike, "do-strike", Icon::Trash2).f(4).digits("do-strike-digits").within(&[Menu::Line]).gives(&["void-line"]),
-    row(Action::Customer, "do-customer", Icon::User).f(5).digits("do-customer-digits")
-        .gives(&["set-customer", "customers", "customer"]),
-    row(Action::Price, "do-price", Icon::Percent).f(6).digits("do-price-digits").within(&[Menu::Line])
-        .gives(&["override-price", "discount"]),
-    row(Action::Hold, "do-hold", Icon::Layers).f(7).digits("do-hold-digits").gives(&["suspend", "resume", "slips"]),
-    row(Action::Returns, "do-returns", Icon::Undo2).f(8).digits("do-returns-digits").gives(&["receipt"]),
-    row(Action::More, "do-more", Icon::Ellipsis).f(9),
-    row(Action::PriceCheck, "do-price-check", Icon::Tag).f(10).digits("do-price-check-digits").gives(&["price"]),
-    row(Action::Card, "do-card", Icon::CreditCard).f(11).digits("do-card-digits").gives(&["tender"]),
-    row(Action::Total, "do-total", Icon::Banknote).f(12).digits("do-total-digits").gives(&["tender-cash"]),
-    row(Action::OtherWays, "do-other-ways", Icon::Wallet).key(Key::Insert),
+    row(Action::Submit, "do-submit", Icon::CornerDownLeft).key(Key::Enter).everywhere().help_id("do-submit-digits")
+        .sends(&["scan", "sell", "set-up", "join", "sign-in", "confirm-age", "confirm-birth-date", "coupon", "unlock"]),
+    row(Action::Help, "do-help", Icon::CircleQuestionMark).function_key(1).everywhere(),
+    row(Action::Find, "do-find", Icon::Search).function_key(2).help_id("do-find-digits").sends(&["items", "tiles"]),
+    row(Action::Quantity, "do-quantity", Icon::Hash).function_key(3).help_id("do-quantity-digits").in_menus(&[Menu::Line]).sends(&["set-quantity"]),
+    row(Action::VoidLine, "do-strike", Icon::Trash2).function_key(4).help_id("do-strike-digits").in_menus(&[Menu::Line]).sends(&["void-line"]),
+    row(Action::Customer, "do-customer", Icon::User).function_key(5).help_id("do-customer-digits")
+        .sends(&["set-customer", "customers", "customer"]),
+    row(Action::Price, "do-price", Icon::Percent).function_key(6).help_id("do-price-digits").in_menus(&[Menu::Line])
+        .sends(&["override-price", "discount"]),
+    row(Action::SuspendOrResume, "do-hold", Icon::Layers).function_key(7).help_id("do-hold-digits").sends(&["suspend", "resume", "suspended-sales"]),
+    row(Action::Returns, "do-returns", Icon::Undo2).function_key(8).help_id("do-returns-digits").sends(&["receipt"]),
+    row(Action::More, "do-more", Icon::Ellipsis).function_key(9),
+    row(Action::PriceCheck, "do-price-check", Icon::Tag).function_key(10).help_id("do-price-check-digits").sends(&["price"]),
+    row(Action::Card, "do-card", Icon::CreditCard).function_key(11).help_id("do-card-digits").sends(&["tender"]),
+    row(Action::Total, "do-total", Icon::Banknote).function_key(12).help_id("do-total-digits").sends(&["tender-cash"]),
+    row(Action::OtherTenders, "do-other-ways", Icon::Wallet).key(Key::Insert),
     row(Action::Back, "do-back", Icon::ArrowLeft).key(Key::Escape).everywhere(),
-    row(Action::TakeBack, "do-take-back", Icon::X).key(Key::CtrlDelete)
-        .gives(&["void-tender", "void-coupon", "void-discount"]),
-    row(Action::Print, "do-print", Icon::Printer).key(Key::Ctrl('P')).gives(&["print"]),
-    row(Action::Email, "do-email", Icon::Mail).key(Key::Ctrl('M')).gives(&["email"]),
-    row(Action::GiftReceipt, "do-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).gives(&["print"]),
-    row(Action::Approvals, "do-approvals", Icon::MessageSquare).key(Key::Ctrl('A')).gives(&["approve", "ask-approval", "approved", "at-risk"]),
+    row(Action::VoidLast, "do-take-back", Icon::X).key(Key::CtrlDelete)
+        .sends(&["void-tender", "void-coupon", "void-discount"]),
+    row(Action::Print, "do-print", Icon::Printer).key(Key::Ctrl('P')).sends(&["print"]),
+    row(Action::Email, "do-email", Icon::Mail).key(Key::Ctrl('M')).sends(&["email"]),
+    row(Action::GiftReceipt, "do-gift-receipt", Icon::Gift).key(Key::Ctrl('G')).sends(&["print"]),
+    row(Action::Approvals, "do-approvals", Icon::MessageSquare).key(Key::Ctrl('A')).sends(&["approve", "ask-approval", "approved", "at-risk"]),
     row(Action::Up, "do-up", Icon::ArrowUp).key(Key::Up).everywhere(),
     row(Action::Down, "do-down", Icon::ArrowDown).key(Key::Down).everywhere(),
     row(Action::PageUp, "do-up", Icon::ArrowUp).key(Key::PageUp).everywhere(),
@@ -349,91 +349,91 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Erase, "do-erase", Icon::Delete).key(Key::Backspace).everywhere(),
     row(Action::Clear, "do-clear", Icon::Eraser).key(Key::Delete).everywhere(),
 
-    row(Action::Drawer, "do-drawer", Icon::Vault).within(&[Menu::More]),
-    row(Action::Day, "do-day", Icon::CalendarDays).within(&[Menu::More]),
-    row(Action::Note, "do-note", Icon::StickyNote).within(&[Menu::More, Menu::Line]).gives(&["note"]),
-    row(Action::Reference, "do-reference", Icon::FileText).within(&[Menu::More]).gives(&["open-cart"]),
-    row(Action::Tax, "do-tax", Icon::Landmark).within(&[Menu::More, Menu::Line]).by(Role::Supervisor).gives(&["override-tax"]),
-    row(Action::Why, "do-why", Icon::BadgePercent).within(&[Menu::More, Menu::Line]).gives(&["why"]),
-    row(Action::NewestPrices, "do-newest-prices", Icon::RefreshCw).within(&[Menu::More]).gives(&["requote"]),
-    row(Action::KeepQuote, "do-keep-quote", Icon::ScrollText).within(&[Menu::More]).gives(&["keep"]),
-    row(Action::KeepOrder, "do-keep-order", Icon::Package).within(&[Menu::More]).gives(&["keep"]),
-    row(Action::TakeOver, "do-take-over", Icon::MonitorUp).within(&[Menu::More]).gives(&["open-sales", "take-over"]),
-    row(Action::VoidSale, "do-void-sale", Icon::Ban).within(&[Menu::More]).gives(&["void-cart"]),
-    row(Action::PrintElsewhere, "do-print-elsewhere", Icon::Printer).within(&[Menu::More]).gives(&["print-elsewhere"]),
-    row(Action::State, "do-state", Icon::Network).within(&[Menu::More]),
-    row(Action::Training, "do-training", Icon::GraduationCap).within(&[Menu::More]).by(Role::Supervisor)
-        .gives(&["begin-training", "end-training"]),
-    row(Action::CustomerDisplay, "do-customer-display", Icon::Monitor).within(&[Menu::More]),
-    row(Action::Look, "do-look", Icon::Contrast).within(&[Menu::More]),
-    row(Action::Letters, "do-letters", Icon::ALargeSmall).within(&[Menu::More]),
-    row(Action::Fullscreen, "do-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere().within(&[Menu::More]),
-    row(Action::Lock, "do-lock", Icon::Lock).key(Key::Ctrl('L')).within(&[Menu::More]).gives(&["prove"]),
-    row(Action::SignOut, "do-sign-out", Icon::LogOut).within(&[Menu::More]).gives(&["sign-out"]),
-    row(Action::Calibrate, "do-calibrate", Icon::Ruler).everywhere().within(&[Menu::More]),
+    row(Action::Drawer, "do-drawer", Icon::Vault).in_menus(&[Menu::More]),
+    row(Action::Day, "do-day", Icon::CalendarDays).in_menus(&[Menu::More]),
+    row(Action::Note, "do-note", Icon::StickyNote).in_menus(&[Menu::More, Menu::Line]).sends(&["note"]),
+    row(Action::Reference, "do-reference", Icon::FileText).in_menus(&[Menu::More]).sends(&["open-cart"]),
+    row(Action::Tax, "do-tax", Icon::Landmark).in_menus(&[Menu::More, Menu::Line]).requires(Role::Supervisor).sends(&["override-tax"]),
+    row(Action::ExplainPrice, "do-why", Icon::BadgePercent).in_menus(&[Menu::More, Menu::Line]).sends(&["explain-price"]),
+    row(Action::Reprice, "do-newest-prices", Icon::RefreshCw).in_menus(&[Menu::More]).sends(&["reprice"]),
+    row(Action::SaveQuote, "do-keep-quote", Icon::ScrollText).in_menus(&[Menu::More]).sends(&["save-document"]),
+    row(Action::SaveOrder, "do-keep-order", Icon::Package).in_menus(&[Menu::More]).sends(&["save-document"]),
+    row(Action::TakeOver, "do-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).sends(&["open-sales", "take-over"]),
+    row(Action::VoidSale, "do-void-sale", Icon::Ban).in_menus(&[Menu::More]).sends(&["void-cart"]),
+    row(Action::RedirectPrinting, "do-print-elsewhere", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
+    row(Action::Status, "do-state", Icon::Network).in_menus(&[Menu::More]),
+    row(Action::Training, "do-training", Icon::GraduationCap).in_menus(&[Menu::More]).requires(Role::Supervisor)
+        .sends(&["begin-training", "end-training"]),
+    row(Action::CustomerDisplay, "do-customer-display", Icon::Monitor).in_menus(&[Menu::More]),
+    row(Action::ColorScheme, "do-look", Icon::Contrast).in_menus(&[Menu::More]),
+    row(Action::TextSize, "do-letters", Icon::ALargeSmall).in_menus(&[Menu::More]),
+    row(Action::Fullscreen, "do-fullscreen", Icon::Maximize).key(Key::Ctrl('F')).everywhere().in_menus(&[Menu::More]),
+    row(Action::Lock, "do-lock", Icon::Lock).key(Key::Ctrl('L')).in_menus(&[Menu::More]).sends(&["unlock"]),
+    row(Action::SignOut, "do-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
+    row(Action::Calibrate, "do-calibrate", Icon::Ruler).everywhere().in_menus(&[Menu::More]),
 
-    row(Action::NoSale, "do-no-sale", Icon::PackageOpen).within(&[Menu::Drawer]).gives(&["no-sale"]),
-    row(Action::Drop, "do-drop", Icon::ArrowDownToLine).within(&[Menu::Drawer]).gives(&["drop"]),
-    row(Action::PayIn, "do-pay-in", Icon::Plus).within(&[Menu::Drawer]).gives(&["pay-in"]),
-    row(Action::PayOut, "do-pay-out", Icon::Minus).within(&[Menu::Drawer]).by(Role::Supervisor).gives(&["pay-out"]),
-    row(Action::OpenDrawer, "do-open-drawer", Icon::Coins).within(&[Menu::Drawer]).gives(&["open-drawer"]),
-    row(Action::AssignDrawer, "do-assign-drawer", Icon::Users).within(&[Menu::Drawer]).by(Role::Supervisor).gives(&["assign-drawer"]),
-    row(Action::CountDrawer, "do-count-drawer", Icon::Calculator).within(&[Menu::Drawer]).gives(&["count-drawer"]),
+    row(Action::NoSale, "do-no-sale", Icon::PackageOpen).in_menus(&[Menu::Drawer]).sends(&["no-sale"]),
+    row(Action::CashDrop, "do-drop", Icon::ArrowDownToLine).in_menus(&[Menu::Drawer]).sends(&["cash-drop"]),
+    row(Action::PayIn, "do-pay-in", Icon::Plus).in_menus(&[Menu::Drawer]).sends(&["pay-in"]),
+    row(Action::PayOut, "do-pay-out", Icon::Minus).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["pay-out"]),
+    row(Action::OpenDrawer, "do-open-drawer", Icon::Coins).in_menus(&[Menu::Drawer]).sends(&["open-drawer"]),
+    row(Action::AssignDrawer, "do-assign-drawer", Icon::Users).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["assign-drawer"]),
+    row(Action::CountDrawer, "do-count-drawer", Icon::Calculator).in_menus(&[Menu::Drawer]).sends(&["count-drawer"]),
 
-    row(Action::OpenDay, "do-open-day", Icon::Sun).within(&[Menu::Day]).gives(&["open-day"]),
-    row(Action::ReportX, "do-report-x", Icon::FileText).within(&[Menu::Day]).by(Role::Supervisor).gives(&["report-x"]),
-    row(Action::ReportZ, "do-report-z", Icon::ScrollText).within(&[Menu::Day]).by(Role::Supervisor).gives(&["report-z"]),
-    row(Action::CloseDay, "do-close-day", Icon::Moon).within(&[Menu::Day]).by(Role::Supervisor).gives(&["close-day"]),
-    row(Action::CloseStore, "do-close-store", Icon::Store).within(&[Menu::Day]).by(Role::Manager).gives(&["close-store"]),
-    row(Action::Stock, "do-stock", Icon::Package).within(&[Menu::Day]).by(Role::Supervisor).gives(&["stock"]),
+    row(Action::OpenDay, "do-open-day", Icon::Sun).in_menus(&[Menu::Day]).sends(&["open-day"]),
+    row(Action::ReportX, "do-report-x", Icon::FileText).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["report-x"]),
+    row(Action::ReportZ, "do-report-z", Icon::ScrollText).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["report-z"]),
+    row(Action::CloseDay, "do-close-day", Icon::Moon).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["close-day"]),
+    row(Action::CloseStore, "do-close-store", Icon::Store).in_menus(&[Menu::Day]).requires(Role::Manager).sends(&["close-store"]),
+    row(Action::Stock, "do-stock", Icon::Package).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["stock"]),
 
-    row(Action::NameItem, "do-name-item", Icon::PackagePlus).within(&[Menu::Day]).by(Role::Supervisor).gives(&["add-item"]),
-    row(Action::ConfirmDate, "do-confirm-date", Icon::Sun).within(&[Menu::Day]).gives(&["confirm-date"]),
-    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).within(&[Menu::Day]).managers_only().gives(&["exceptions", "settle"]),
-    row(Action::Invite, "do-invite", Icon::MonitorUp).within(&[Menu::Day]).managers_only().gives(&["invite"]),
-    row(Action::ImportGoods, "do-import", Icon::FileInput).within(&[Menu::Day]).managers_only()
-        .gives(&["goods-files", "import-goods"]),
+    row(Action::AddItem, "do-name-item", Icon::PackagePlus).in_menus(&[Menu::Day]).requires(Role::Supervisor).sends(&["add-item"]),
+    row(Action::ConfirmDate, "do-confirm-date", Icon::Sun).in_menus(&[Menu::Day]).sends(&["confirm-date"]),
+    row(Action::Exceptions, "do-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Day]).managers_only().sends(&["exceptions", "settle"]),
+    row(Action::Invite, "do-invite", Icon::MonitorUp).in_menus(&[Menu::Day]).managers_only().sends(&["invite"]),
+    row(Action::ImportItems, "do-import", Icon::FileInput).in_menus(&[Menu::Day]).managers_only()
+        .sends(&["item-files", "import-items"]),
 
-    row(Action::GiftCard, "do-gift-card", Icon::Gift).within(&[Menu::Pay]).gives(&["tender", "gift-card"]),
-    row(Action::Points, "do-points", Icon::Star).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::Voucher, "do-voucher", Icon::Ticket).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::CreditNote, "do-credit-note", Icon::Receipt).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::Account, "do-account", Icon::UserCheck).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::Cheque, "do-cheque", Icon::PenLine).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::ForeignCash, "do-foreign-cash", Icon::Globe).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::FoodStamps, "do-food-stamps", Icon::Ticket).within(&[Menu::Pay]).gives(&["tender"]),
-    row(Action::PriceWith, "do-price-with", Icon::Tag).within(&[Menu::Pay]).gives(&["quote"]),
-    row(Action::RefundOtherwise, "do-refund-otherwise", Icon::Undo2).within(&[Menu::Pay]).by(Role::Manager)
-        .gives(&["refund-otherwise"]),
-    row(Action::GiveAllBack, "do-give-all-back", Icon::Undo2).within(&[Menu::Pay]).gives(&["cancel-tender"]),
-    row(Action::CancelCard, "do-cancel-card", Icon::Ban).gives(&["cancel-card"]),
-    row(Action::LeaveCard, "do-leave-card", Icon::UserCheck).within(&[Menu::Pay]).by(Role::Supervisor).gives(&["leave-card"]),
+    row(Action::GiftCard, "do-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),
+    row(Action::Points, "do-points", Icon::Star).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Voucher, "do-voucher", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::StoreCredit, "do-credit-note", Icon::Receipt).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Account, "do-account", Icon::UserCheck).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Check, "do-cheque", Icon::PenLine).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::ForeignCash, "do-foreign-cash", Icon::Globe).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::Ebt, "do-food-stamps", Icon::Ticket).in_menus(&[Menu::Pay]).sends(&["tender"]),
+    row(Action::PriceForTender, "do-price-with", Icon::Tag).in_menus(&[Menu::Pay]).sends(&["quote"]),
+    row(Action::RefundToOtherTender, "do-refund-otherwise", Icon::Undo2).in_menus(&[Menu::Pay]).requires(Role::Manager)
+        .sends(&["override-refund-method"]),
+    row(Action::CancelPayment, "do-give-all-back", Icon::Undo2).in_menus(&[Menu::Pay]).sends(&["cancel-tender"]),
+    row(Action::CancelCard, "do-cancel-card", Icon::Ban).sends(&["cancel-card"]),
+    row(Action::AbandonCardPayment, "do-leave-card", Icon::UserCheck).in_menus(&[Menu::Pay]).requires(Role::Supervisor).sends(&["defer-card"]),
 
-    row(Action::OtherCustomer, "do-other-customer", Icon::Users).within(&[Menu::Customer]).gives(&["customers"]),
-    row(Action::UnsetCustomer, "do-unset-customer", Icon::X).within(&[Menu::Customer]).gives(&["unset-customer"]),
-    row(Action::PayAccount, "do-pay-account", Icon::Coins).within(&[Menu::Customer]).gives(&["pay-account"]),
-    row(Action::Purchases, "do-purchases", Icon::History).within(&[Menu::Customer]).gives(&["purchases"]),
-    row(Action::EditCustomer, "do-edit-customer", Icon::Pencil).within(&[Menu::Customer]).gives(&["edit-customer"]),
-    row(Action::MergeCustomer, "do-merge-customer", Icon::Merge).within(&[Menu::Customer]).by(Role::Manager).gives(&["merge-customers"]),
-    row(Action::EraseCustomer, "do-erase-customer", Icon::UserX).within(&[Menu::Customer]).by(Role::Manager).gives(&["erase-customer"]),
-    row(Action::NewCustomer, "do-new-customer", Icon::UserPlus).gives(&["create-customer"]),
+    row(Action::ChangeCustomer, "do-other-customer", Icon::Users).in_menus(&[Menu::Customer]).sends(&["customers"]),
+    row(Action::UnsetCustomer, "do-unset-customer", Icon::X).in_menus(&[Menu::Customer]).sends(&["unset-customer"]),
+    row(Action::PayAccount, "do-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
+    row(Action::Purchases, "do-purchases", Icon::History).in_menus(&[Menu::Customer]).sends(&["purchases"]),
+    row(Action::EditCustomer, "do-edit-customer", Icon::Pencil).in_menus(&[Menu::Customer]).sends(&["edit-customer"]),
+    row(Action::MergeCustomer, "do-merge-customer", Icon::Merge).in_menus(&[Menu::Customer]).requires(Role::Manager).sends(&["merge-customers"]),
+    row(Action::EraseCustomer, "do-erase-customer", Icon::UserX).in_menus(&[Menu::Customer]).requires(Role::Manager).sends(&["erase-customer"]),
+    row(Action::NewCustomer, "do-new-customer", Icon::UserPlus).sends(&["create-customer"]),
 
-    row(Action::LastReceipt, "do-last-receipt", Icon::Receipt).within(&[Menu::Returns]).gives(&["receipt"]),
-    row(Action::ReturnLoose, "do-return-loose", Icon::PackageOpen).within(&[Menu::Returns]).by(Role::Supervisor)
-        .gives(&["return-unreceipted"]),
-    row(Action::Empties, "do-empties", Icon::Recycle).within(&[Menu::Returns]).gives(&["return-empties"]),
-    row(Action::ReceiptByNumber, "do-receipt-number", Icon::Hash).within(&[Menu::Returns]).gives(&["receipt"]),
-    row(Action::VoidReceipt, "do-void-receipt", Icon::Ban).by(Role::Supervisor).gives(&["void-receipt"]),
-    row(Action::TakeGoodsBack, "do-take-goods-back", Icon::Undo2).gives(&["return"]),
+    row(Action::LastReceipt, "do-last-receipt", Icon::Receipt).in_menus(&[Menu::Returns]).sends(&["receipt"]),
+    row(Action::ReturnWithoutReceipt, "do-return-loose", Icon::PackageOpen).in_menus(&[Menu::Returns]).requires(Role::Supervisor)
+        .sends(&["return-unreceipted"]),
+    row(Action::BottleReturn, "do-empties", Icon::Recycle).in_menus(&[Menu::Returns]).sends(&["bottle-return"]),
+    row(Action::ReceiptByNumber, "do-receipt-number", Icon::Hash).in_menus(&[Menu::Returns]).sends(&["receipt"]),
+    row(Action::VoidReceipt, "do-void-receipt", Icon::Ban).requires(Role::Supervisor).sends(&["void-receipt"]),
+    row(Action::ReturnItems, "do-take-goods-back", Icon::Undo2).sends(&["return"]),
 ];
 
-/// The table's row for an action.
+/// Returns the command table row for an action.
 pub fn info(action: Action) -> &'static CommandInfo {
     let row = COMMANDS.iter().find(|row| row.action == action);
     row.unwrap_or(&COMMANDS[0])
 }
 
-/// What a key does.
+/// Returns the action bound to a key.
 pub fn action_for(key: Key) -> Option<Action> {
     let row = COMMANDS.iter().find(|row| row.key == Some(key));
     row.map(|row| row.action)
@@ -444,24 +444,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_means_one_thing_everywhere() {
+    fn actions_and_keys_are_unique() {
         for (i, one) in COMMANDS.iter().enumerate() {
             for other in &COMMANDS[i + 1..] {
                 assert_ne!(one.action, other.action, "{one:?} is listed twice");
                 let same = one.key.is_some() && one.key == other.key;
-                assert!(
-                    !same,
-                    "{:?} and {:?} have one key",
-                    one.action, other.action
-                );
+                assert!(!same, "{:?} and {:?} share a key", one.action, other.action);
             }
         }
     }
 
     #[test]
-    fn every_place_has_a_way_out() {
+    fn escape_works_on_every_screen() {
         let back = info(Action::Back);
-        assert_eq!(back.places, EVERYWHERE);
+        assert_eq!(back.available_in, EVERYWHERE);
         assert_eq!(action_for(Key::Escape), Some(Action::Back));
     }
 }

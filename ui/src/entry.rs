@@ -1,20 +1,21 @@
-//! What is typed, and what it means: a code, `3*code`, a weight, or a number.
+//! The input line and how its text is parsed: as a code, `3*code`, a weight or a number.
 //!
-//! A scanner types like a person, only faster, and ends with Enter. Whatever the screen asks for, a
-//! text that can only be a barcode is never taken for a number.
+//! A scanner sends keystrokes like a fast typist and ends with Enter. Regardless of what the screen asks for,
+//! text that can only be a barcode is never treated as a number.
 
 use std::fmt;
 
-use crate::numbers::plain;
+use crate::numbers::normalize_number;
 
-/// The most characters kept; more than any code has, so a longer text is refused as a whole when it
-/// is entered, never taken in part.
+/// The maximum length of the input in characters. It exceeds the length of any code, so overlong input is
+/// refused instead of being truncated to a valid code.
 pub const ENTRY_CHARS_MAX: usize = 200;
 
-/// As many digits in a row are a barcode and neither an amount nor a quantity: the shortest GTIN.
+/// The length of the shortest GTIN. Input with at least this many digits is a barcode, not an amount or a
+/// quantity.
 const BARCODE_DIGITS_MIN: usize = 8;
 
-/// The text being typed. Its `Debug` gives the length only, because it may be a PIN.
+/// The text being typed. Its `Debug` output shows only the length, because the text may be a PIN.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct EntryText(String);
 
@@ -27,11 +28,11 @@ impl EntryText {
         self.0.is_empty()
     }
 
-    /// Adds what can be shown, up to [`ENTRY_CHARS_MAX`].
+    /// Appends the printable characters of `text`, up to a total of [`ENTRY_CHARS_MAX`].
     pub fn push(&mut self, text: &str) {
-        let room = ENTRY_CHARS_MAX.saturating_sub(self.0.chars().count());
-        let shown = text.chars().filter(|c| !c.is_control());
-        self.0.extend(shown.take(room));
+        let remaining = ENTRY_CHARS_MAX.saturating_sub(self.0.chars().count());
+        let printable = text.chars().filter(|c| !c.is_control());
+        self.0.extend(printable.take(remaining));
     }
 
     pub fn erase(&mut self) {
@@ -42,7 +43,7 @@ impl EntryText {
         self.0.clear();
     }
 
-    /// Gives the text away and leaves nothing.
+    /// Returns the text and clears the input.
     pub fn take(&mut self) -> String {
         std::mem::take(&mut self.0)
     }
@@ -54,10 +55,10 @@ impl fmt::Debug for EntryText {
     }
 }
 
-/// What a text means where an item is asked for.
+/// The parsed input when an item is expected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ItemEntry {
-    Nothing,
+    Empty,
     /// A quantity without an item yet: `3*`.
     QuantityOnly {
         quantity: String,
@@ -68,13 +69,13 @@ pub enum ItemEntry {
     },
 }
 
-/// Reads `code`, `3*code`, `0.455*code`, and `3 x code` with a space on either side of the x.
+/// Parses `code`, `3*code`, `0.455*code` and `3 x code`. The `x` needs a space on at least one side.
 pub fn parse(text: &str) -> ItemEntry {
     let text = text.trim();
     if text.is_empty() {
-        return ItemEntry::Nothing;
+        return ItemEntry::Empty;
     }
-    let (quantity, code) = match split_times(text) {
+    let (quantity, code) = match split_quantity(text) {
         Some((quantity, code)) => (Some(quantity), code),
         None => (None, text),
     };
@@ -87,22 +88,22 @@ pub fn parse(text: &str) -> ItemEntry {
     }
 }
 
-fn split_times(text: &str) -> Option<(String, &str)> {
+fn split_quantity(text: &str) -> Option<(String, &str)> {
     let digits_end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | ','))?;
     let (quantity, rest) = text.split_at(digits_end);
     let signs = quantity.bytes().filter(|b| !b.is_ascii_digit()).count();
-    let quantity = plain(quantity).filter(|_| signs <= 1)?;
+    let quantity = normalize_number(quantity).filter(|_| signs <= 1)?;
     let bare = rest.trim_start();
     if let Some(code) = bare.strip_prefix(['*', '×']) {
         return Some((quantity, code.trim_start()));
     }
-    // Without a space an x may be part of a store's own code, such as 2x4.
+    // Without a space, an `x` may be part of a store's own code, such as `2x4`.
     let code = bare.strip_prefix(['x', 'X'])?;
     let spaced = rest.len() != bare.len() || code.starts_with(' ');
     spaced.then(|| (quantity, code.trim_start()))
 }
 
-/// Whether a text can only be a scanned barcode.
+/// Returns whether the text can only be a scanned barcode.
 pub fn is_barcode(text: &str) -> bool {
     let text = text.trim();
     text.len() >= BARCODE_DIGITS_MIN && text.bytes().all(|b| b.is_ascii_digit())
@@ -113,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quantities_are_read_in_front_of_a_code() {
+    fn parses_a_quantity_before_a_code() {
         let check = |text: &str, quantity: Option<&str>, code: &str| {
             let expected = ItemEntry::Code {
                 code: code.to_owned(),
@@ -136,7 +137,7 @@ mod tests {
         check("*4011", None, "*4011");
         check("1.2.3*4011", None, "1.2.3*4011");
         check("4006381333931", None, "4006381333931");
-        assert_eq!(parse("  "), ItemEntry::Nothing);
+        assert_eq!(parse("  "), ItemEntry::Empty);
         let three = ItemEntry::QuantityOnly {
             quantity: "3".to_owned(),
         };
@@ -155,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_typed_is_bounded_and_secret() {
+    fn input_is_bounded_and_redacted_in_debug_output() {
         let mut entry = EntryText::default();
         entry.push("12\u{8}34\n");
         assert_eq!(entry.text(), "1234");

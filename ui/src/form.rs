@@ -1,33 +1,33 @@
-//! What is asked of a person before something can be done, and the command that comes of the answers. Knows no
+//! Forms that collect the input for an action and turn it into a command. This module does not depend on
 //! egui.
 //!
-//! Everything that needs more than a key is a [`Form`]: a few fields, asked for one after the other in the place
-//! of the tiles. A choice is answered by its number, or by touch.
+//! Every action that needs more than a key press uses a [`Form`]: a few fields that are shown one at a time
+//! in place of the item tiles. The user picks a choice by typing its number or by touching it.
 
 use catalog::{CustomerField, CustomerId, Language};
 use money::{Currency, Money};
-use sale::{Command, CountedCash, DocumentKind, PayWith, Pin, StockWork};
+use sale::{Command, CountedCash, DocumentKind, PaymentMethod, Pin, StockOperation};
 
-use crate::numbers::{day, pieces, plain, total};
-use crate::words::{fill, say};
-use api::{FirstGoods, Query};
+use crate::numbers::{denominations, format_total, normalize_number, parse_date};
+use crate::texts::{localize, localize_with};
+use api::{InitialCatalog, Query};
 
-/// What the answers are for.
+/// The action that a form collects input for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Purpose {
+pub enum FormKind {
     Quantity {
         line: u32,
     },
-    /// The store wants a reason for another quantity.
+    /// The store requires a reason for a quantity change.
     QuantityReason {
         line: u32,
         quantity: String,
     },
-    /// Another price, or something off, of a line or of the sale.
+    /// A price override, or a discount on a line or on the whole sale.
     Price {
         line: u32,
     },
-    /// The same, where the price or the percentage was typed first.
+    /// The reason for a price override or discount whose price or percentage was already typed.
     PriceReason {
         line: u32,
         typed: String,
@@ -44,16 +44,16 @@ pub enum Purpose {
     VoidReceipt {
         receipt: String,
     },
-    /// Lines of a receipt, with how much of each comes back.
+    /// A return of receipt lines, each with the quantity to return.
     Return {
         receipt: String,
         lines: Vec<(u32, Option<String>)>,
     },
-    ReturnLoose,
-    Empties,
+    ReturnWithoutReceipt,
+    BottleReturn,
     Receipt,
     PriceCheck,
-    Keep {
+    SaveDocument {
         kind: DocumentKind,
     },
     NewCustomer,
@@ -69,94 +69,95 @@ pub enum Purpose {
     PayAccount,
     GiftCard,
     Voucher,
-    CreditNote,
-    Cheque,
-    FoodStamps,
+    StoreCredit,
+    Check,
+    Ebt,
     ConfirmDate,
     ForeignCash {
         currencies: Vec<Currency>,
     },
-    PriceWith,
+    PriceForTender,
     Email {
         receipt: String,
         has_customer: bool,
     },
-    RefundOtherwise,
-    /// What the other lanes cannot confirm.
+    RefundToOtherTender,
+    /// An override for a command that the other lanes cannot confirm.
     AtRisk {
         command: Box<Command>,
     },
-    LeaveCard,
+    AbandonCardPayment,
     OpenDrawer,
     AssignDrawer,
     NoSale,
-    Drop,
+    CashDrop,
     PayIn,
     PayOut,
     CountDrawer {
         currency: Currency,
         foreign: Vec<Currency>,
     },
-    /// Something that is done on a yes.
-    Sure {
-        text: &'static str,
+    /// A command that is sent once the user confirms it.
+    Confirm {
+        title_id: &'static str,
         command: Command,
     },
     Stock,
-    /// Somebody with another role approves a command here; others are asked meanwhile.
+    /// Approval of a command at this lane by someone with a higher role. Other lanes are asked at the same
+    /// time.
     Approval {
         command: Box<Command>,
     },
-    /// Somebody approves what others ask for.
-    Vouch {
+    /// Approval of a request picked from the list of pending approvals.
+    RemoteApproval {
         id: String,
         about: String,
     },
-    /// A manager decides on an exception.
-    Settle(api::OpenException),
+    /// A manager's decision on an exception.
+    ResolveException(api::OpenException),
     CloseWindow,
-    /// The language, and whether a shop begins here.
+    /// The first setup step: choose the language, and whether to create a store or join one.
     Welcome {
         can_join: bool,
     },
-    NewShop {
-        /// A sales tax is added to prices: its rate is asked for.
+    NewStore {
+        /// Whether to ask for the rate of a sales tax that is added to prices.
         asks_tax: bool,
     },
-    JoinShop,
-    /// Goods that were scanned and have no name yet.
+    JoinStore,
+    /// A scanned item that is not in the catalog yet.
     NewItem {
         code: String,
         taxes: Vec<Choice>,
     },
 }
 
-/// A question and its answers so far, among which may be a PIN.
+/// A form and the values entered so far, which may include a PIN.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Form {
-    pub purpose: Purpose,
+    pub kind: FormKind,
     pub values: Vec<String>,
-    /// The choice that is marked, where one is to be made.
-    pub chosen: usize,
+    /// The index of the highlighted option, if the current field is a choice.
+    pub selected: usize,
 }
 
 impl std::fmt::Debug for Form {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Form({:?}, {} answers)", self.purpose, self.values.len())
+        write!(f, "Form({:?}, {} answers)", self.kind, self.values.len())
     }
 }
 
-/// What a field takes.
+/// The kind of input that a field accepts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FieldKind {
     /// An amount or a quantity.
     Number,
-    /// Whole pieces.
+    /// A whole number.
     Count,
-    /// Like a number, and with `%` behind it a percentage.
-    Off,
+    /// An amount, or a percentage if it ends in `%`.
+    AmountOrPercent,
     Text,
-    /// Digits that are not shown.
+    /// Digits that are masked on screen.
     Secret,
     Choice(Vec<Choice>),
 }
@@ -167,82 +168,82 @@ pub struct Choice {
     pub value: String,
 }
 
-/// One thing that is asked for.
+/// One input of a form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Field {
     pub label: String,
-    pub ask: FieldKind,
+    pub kind: FieldKind,
     pub optional: bool,
 }
 
-/// What is to be done with the answers.
+/// The action to take once a form is complete.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FormResult {
     Commands(Vec<Command>),
     Query(Query),
-    /// A receipt or a customer is shown.
+    /// Looks up a receipt or a price and shows it.
     Show(Query),
-    /// Something else is asked then.
-    Next(Purpose),
+    /// Opens another form.
+    Next(FormKind),
     Close,
 }
 
-/// Makes the fields of a form in a language.
+/// Builds form fields with labels in the given language.
 #[derive(Clone, Copy)]
-struct Fields(Language);
+struct FieldBuilder(Language);
 
-impl Fields {
-    fn of(self, text: &'static str, ask: FieldKind) -> Field {
+impl FieldBuilder {
+    fn field(self, text: &'static str, kind: FieldKind) -> Field {
         Field {
-            label: say(self.0, text).to_owned(),
-            ask,
+            label: localize(self.0, text).to_owned(),
+            kind,
             optional: false,
         }
     }
 
     fn number(self, text: &'static str) -> Field {
-        self.of(text, FieldKind::Number)
+        self.field(text, FieldKind::Number)
     }
 
     fn text(self, text: &'static str) -> Field {
-        self.of(text, FieldKind::Text)
+        self.field(text, FieldKind::Text)
     }
 
     fn optional(self, text: &'static str, ask: FieldKind) -> Field {
         Field {
             optional: true,
-            ..self.of(text, ask)
+            ..self.field(text, ask)
         }
     }
 
-    /// One of a few texts, which is its own value.
+    /// A choice between localized texts, where each label is also the value.
     fn one_of(self, text: &'static str, of: &[&'static str]) -> Field {
         let choices = of.iter().map(|id| {
-            let label = say(self.0, id).to_owned();
+            let label = localize(self.0, id).to_owned();
             Choice {
                 value: label.clone(),
                 label,
             }
         });
-        self.of(text, FieldKind::Choice(choices.collect()))
+        self.field(text, FieldKind::Choice(choices.collect()))
     }
 
-    /// One of a few things that are known by a name.
-    fn named(self, text: &'static str, of: &[(&'static str, &str)]) -> Field {
+    /// A choice between options given as pairs of message id and value.
+    fn choice(self, text: &'static str, of: &[(&'static str, &str)]) -> Field {
         let choices = of.iter().map(|(id, value)| Choice {
-            label: say(self.0, id).to_owned(),
+            label: localize(self.0, id).to_owned(),
             value: (*value).to_owned(),
         });
-        self.of(text, FieldKind::Choice(choices.collect()))
+        self.field(text, FieldKind::Choice(choices.collect()))
     }
 
-    /// Each in its own words.
+    /// A choice of language, with each option labeled in its own language.
     fn languages(self) -> Field {
         let choices = Language::ALL.map(|language| Choice {
-            label: say(language, "first-language").to_owned(),
+            label: localize(language, "first-language").to_owned(),
             value: language.code().to_owned(),
         });
-        self.of("first-speak", FieldKind::Choice(choices.into()))
+        self.field("first-speak", FieldKind::Choice(choices.into()))
     }
 
     fn reason(self, of: &[&'static str]) -> Field {
@@ -258,11 +259,11 @@ const RECEIPT_REASONS: &[&str] = &[
     "why-changed-mind",
     "why-other",
 ];
-const WORK_REASONS: &[&str] = &["why-asked", "why-mistake", "why-work", "why-other"];
+const GENERAL_REASONS: &[&str] = &["why-asked", "why-mistake", "why-work", "why-other"];
 const DRAWER_REASONS: &[&str] = &["why-coins", "why-look", "why-work", "why-other"];
 const MONEY_REASONS: &[&str] = &["why-coins", "why-bill", "why-goods", "why-other"];
 const COUNT_REASONS: &[&str] = &["why-miscounted", "why-more", "why-fewer", "why-other"];
-/// Why goods come back, and whether they can be sold again.
+/// The return reasons, each with whether the item can be restocked.
 pub const RETURN_REASONS: [(&str, bool); 4] = [
     ("why-changed-mind", true),
     ("why-wrong-item", true),
@@ -270,8 +271,8 @@ pub const RETURN_REASONS: [(&str, bool); 4] = [
     ("why-spoiled", false),
 ];
 
-const BEGINNINGS: &[(&str, &str)] = &[("first-new", "new"), ("first-join", "join")];
-const FIRST_GOODS: &[(&str, &str)] = &[
+const SETUP_MODES: &[(&str, &str)] = &[("first-new", "new"), ("first-join", "join")];
+const INITIAL_ITEM_SOURCES: &[(&str, &str)] = &[
     ("first-scan", "none"),
     ("first-sample", "sample"),
     ("do-import", "file"),
@@ -304,7 +305,7 @@ const PRICED_TENDERS: &[(&str, &str)] = &[
     ("tender-any", ""),
 ];
 
-const OFF_KINDS: &[(&str, &str)] = &[
+const PRICE_CHANGE_KINDS: &[(&str, &str)] = &[
     ("off-price", "price"),
     ("off-line-percent", "line-percent"),
     ("off-line-amount", "line-amount"),
@@ -312,7 +313,7 @@ const OFF_KINDS: &[(&str, &str)] = &[
     ("off-sale-amount", "sale-amount"),
 ];
 
-const STOCK_WORK: &[(&str, &str)] = &[
+const STOCK_OPERATIONS: &[(&str, &str)] = &[
     ("stock-receive", "receive"),
     ("stock-count", "count"),
     ("stock-adjust", "adjust"),
@@ -320,160 +321,159 @@ const STOCK_WORK: &[(&str, &str)] = &[
     ("stock-out", "out"),
 ];
 
-impl Purpose {
-    /// The id of its title.
-    pub fn text(&self) -> &'static str {
+impl FormKind {
+    /// Returns the message id of the form's title.
+    pub fn title_id(&self) -> &'static str {
         match self {
-            Purpose::Quantity { .. } | Purpose::QuantityReason { .. } => "do-quantity",
-            Purpose::Price { .. } | Purpose::PriceReason { .. } => "do-price",
-            Purpose::Tax { .. } => "do-tax",
-            Purpose::Note { .. } => "do-note",
-            Purpose::Reference => "do-reference",
-            Purpose::VoidSale => "do-void-sale",
-            Purpose::VoidReceipt { .. } => "do-void-receipt",
-            Purpose::Return { .. } => "do-take-goods-back",
-            Purpose::ReturnLoose => "do-return-loose",
-            Purpose::Empties => "do-empties",
-            Purpose::Receipt => "do-receipt-number",
-            Purpose::PriceCheck => "do-price-check",
-            Purpose::Keep {
+            FormKind::Quantity { .. } | FormKind::QuantityReason { .. } => "do-quantity",
+            FormKind::Price { .. } | FormKind::PriceReason { .. } => "do-price",
+            FormKind::Tax { .. } => "do-tax",
+            FormKind::Note { .. } => "do-note",
+            FormKind::Reference => "do-reference",
+            FormKind::VoidSale => "do-void-sale",
+            FormKind::VoidReceipt { .. } => "do-void-receipt",
+            FormKind::Return { .. } => "do-take-goods-back",
+            FormKind::ReturnWithoutReceipt => "do-return-loose",
+            FormKind::BottleReturn => "do-empties",
+            FormKind::Receipt => "do-receipt-number",
+            FormKind::PriceCheck => "do-price-check",
+            FormKind::SaveDocument {
                 kind: DocumentKind::Quote,
             } => "do-keep-quote",
-            Purpose::Keep {
+            FormKind::SaveDocument {
                 kind: DocumentKind::Order,
             } => "do-keep-order",
-            Purpose::NewCustomer => "do-new-customer",
-            Purpose::EditCustomer { .. } => "do-edit-customer",
-            Purpose::MergeCustomer { .. } => "do-merge-customer",
-            Purpose::EraseCustomer { .. } => "do-erase-customer",
-            Purpose::PayAccount => "do-pay-account",
-            Purpose::GiftCard => "do-gift-card",
-            Purpose::Voucher => "do-voucher",
-            Purpose::CreditNote => "do-credit-note",
-            Purpose::Cheque => "do-cheque",
-            Purpose::FoodStamps => "do-food-stamps",
-            Purpose::ConfirmDate => "do-confirm-date",
-            Purpose::ForeignCash { .. } => "do-foreign-cash",
-            Purpose::PriceWith => "do-price-with",
-            Purpose::AtRisk { .. } => "ask-at-risk",
-            Purpose::RefundOtherwise => "do-refund-otherwise",
-            Purpose::LeaveCard => "do-leave-card",
-            Purpose::OpenDrawer => "do-open-drawer",
-            Purpose::AssignDrawer => "do-assign-drawer",
-            Purpose::NoSale => "do-no-sale",
-            Purpose::Drop => "do-drop",
-            Purpose::PayIn => "do-pay-in",
-            Purpose::PayOut => "do-pay-out",
-            Purpose::CountDrawer { .. } => "do-count-drawer",
-            Purpose::Sure { text, .. } => text,
-            Purpose::Stock => "do-stock",
-            Purpose::Approval { .. } => "ask-approval",
-            Purpose::Vouch { .. } => "do-approvals",
-            Purpose::Settle { .. } => "do-exceptions",
-            Purpose::CloseWindow => "ask-close-window",
-            Purpose::Welcome { .. } => "first-welcome",
-            Purpose::NewShop { .. } => "first-new",
-            Purpose::JoinShop => "first-join",
-            Purpose::NewItem { .. } => "do-name-item",
-            Purpose::Email { .. } => "do-email",
+            FormKind::NewCustomer => "do-new-customer",
+            FormKind::EditCustomer { .. } => "do-edit-customer",
+            FormKind::MergeCustomer { .. } => "do-merge-customer",
+            FormKind::EraseCustomer { .. } => "do-erase-customer",
+            FormKind::PayAccount => "do-pay-account",
+            FormKind::GiftCard => "do-gift-card",
+            FormKind::Voucher => "do-voucher",
+            FormKind::StoreCredit => "do-credit-note",
+            FormKind::Check => "do-cheque",
+            FormKind::Ebt => "do-food-stamps",
+            FormKind::ConfirmDate => "do-confirm-date",
+            FormKind::ForeignCash { .. } => "do-foreign-cash",
+            FormKind::PriceForTender => "do-price-with",
+            FormKind::AtRisk { .. } => "ask-at-risk",
+            FormKind::RefundToOtherTender => "do-refund-otherwise",
+            FormKind::AbandonCardPayment => "do-leave-card",
+            FormKind::OpenDrawer => "do-open-drawer",
+            FormKind::AssignDrawer => "do-assign-drawer",
+            FormKind::NoSale => "do-no-sale",
+            FormKind::CashDrop => "do-drop",
+            FormKind::PayIn => "do-pay-in",
+            FormKind::PayOut => "do-pay-out",
+            FormKind::CountDrawer { .. } => "do-count-drawer",
+            FormKind::Confirm { title_id, .. } => title_id,
+            FormKind::Stock => "do-stock",
+            FormKind::Approval { .. } => "ask-approval",
+            FormKind::RemoteApproval { .. } => "do-approvals",
+            FormKind::ResolveException { .. } => "do-exceptions",
+            FormKind::CloseWindow => "ask-close-window",
+            FormKind::Welcome { .. } => "first-welcome",
+            FormKind::NewStore { .. } => "first-new",
+            FormKind::JoinStore => "first-join",
+            FormKind::NewItem { .. } => "do-name-item",
+            FormKind::Email { .. } => "do-email",
         }
     }
 
-    /// Whether it is about the open sale, and goes with it.
-    pub fn is_about_sale(&self) -> bool {
+    /// Returns whether the form applies to the open sale and must close when that sale ends.
+    pub fn applies_to_sale(&self) -> bool {
         matches!(
             self,
-            Purpose::Quantity { .. }
-                | Purpose::QuantityReason { .. }
-                | Purpose::Price { .. }
-                | Purpose::PriceReason { .. }
-                | Purpose::Tax { .. }
-                | Purpose::VoidSale
-                | Purpose::Keep { .. }
-                | Purpose::LeaveCard
-                | Purpose::RefundOtherwise
+            FormKind::Quantity { .. }
+                | FormKind::QuantityReason { .. }
+                | FormKind::Price { .. }
+                | FormKind::PriceReason { .. }
+                | FormKind::Tax { .. }
+                | FormKind::VoidSale
+                | FormKind::SaveDocument { .. }
+                | FormKind::AbandonCardPayment
+                | FormKind::RefundToOtherTender
         )
     }
 
-    /// Whether it wants a number or a touch: an Enter too many must not do it.
-    pub fn wants_choice(&self) -> bool {
+    /// Returns whether the user must type a number or touch an option, so that a stray Enter cannot confirm
+    /// the form.
+    pub fn requires_explicit_choice(&self) -> bool {
         matches!(
             self,
-            Purpose::VoidSale
-                | Purpose::VoidReceipt { .. }
-                | Purpose::EraseCustomer { .. }
-                | Purpose::Sure { .. }
-                | Purpose::Settle { .. }
-                | Purpose::CloseWindow
+            FormKind::VoidSale
+                | FormKind::VoidReceipt { .. }
+                | FormKind::EraseCustomer { .. }
+                | FormKind::Confirm { .. }
+                | FormKind::ResolveException { .. }
+                | FormKind::CloseWindow
         )
     }
 
-    /// Whether a code is what it asks for first, so that a scan answers it.
-    pub fn takes_codes(&self) -> bool {
+    /// Returns whether a scanned code fills in the current field instead of selling an item.
+    pub fn accepts_scans(&self) -> bool {
         matches!(
             self,
-            Purpose::PriceCheck
-                | Purpose::Empties
-                | Purpose::ReturnLoose
-                | Purpose::Stock
-                | Purpose::GiftCard
-                | Purpose::Voucher
-                | Purpose::CreditNote
-                | Purpose::Cheque
-                | Purpose::MergeCustomer { .. }
-                | Purpose::NewCustomer
-                | Purpose::EditCustomer { .. }
-                | Purpose::Reference
-                | Purpose::Note { .. }
-                | Purpose::Vouch { .. }
-                | Purpose::Welcome { .. }
-                | Purpose::NewShop { .. }
-                | Purpose::JoinShop
+            FormKind::PriceCheck
+                | FormKind::BottleReturn
+                | FormKind::ReturnWithoutReceipt
+                | FormKind::Stock
+                | FormKind::GiftCard
+                | FormKind::Voucher
+                | FormKind::StoreCredit
+                | FormKind::Check
+                | FormKind::MergeCustomer { .. }
+                | FormKind::NewCustomer
+                | FormKind::EditCustomer { .. }
+                | FormKind::Reference
+                | FormKind::Note { .. }
+                | FormKind::RemoteApproval { .. }
+                | FormKind::Welcome { .. }
+                | FormKind::NewStore { .. }
+                | FormKind::JoinStore
         )
     }
 
-    /// What is asked for, in order.
+    /// Returns the form's fields in order.
     pub fn fields(&self, language: Language) -> Vec<Field> {
-        let f = Fields(language);
-        let found = self.fields_of_sale(f).or_else(|| self.fields_of_money(f));
-        found
-            .or_else(|| self.fields_of_people(f))
-            .unwrap_or_default()
+        let f = FieldBuilder(language);
+        let found = self.sale_fields(f).or_else(|| self.money_fields(f));
+        found.or_else(|| self.other_fields(f)).unwrap_or_default()
     }
 
-    fn fields_of_sale(&self, f: Fields) -> Option<Vec<Field>> {
+    fn sale_fields(&self, f: FieldBuilder) -> Option<Vec<Field>> {
         let back = RETURN_REASONS.map(|(id, _)| id);
         Some(match self {
-            Purpose::Quantity { .. } => vec![f.number("ask-quantity")],
-            Purpose::QuantityReason { .. } => vec![f.reason(COUNT_REASONS)],
-            Purpose::Price { .. } => vec![
-                f.named("ask-what", OFF_KINDS),
-                f.of("ask-amount", FieldKind::Off),
+            FormKind::Quantity { .. } => vec![f.number("ask-quantity")],
+            FormKind::QuantityReason { .. } => vec![f.reason(COUNT_REASONS)],
+            FormKind::Price { .. } => vec![
+                f.choice("ask-what", PRICE_CHANGE_KINDS),
+                f.field("ask-amount", FieldKind::AmountOrPercent),
                 f.reason(PRICE_REASONS),
             ],
-            Purpose::PriceReason { .. } => vec![f.reason(PRICE_REASONS)],
-            Purpose::Tax { taxes, .. } => vec![
-                f.of("ask-tax", FieldKind::Choice(taxes.clone())),
-                f.reason(WORK_REASONS),
+            FormKind::PriceReason { .. } => vec![f.reason(PRICE_REASONS)],
+            FormKind::Tax { taxes, .. } => vec![
+                f.field("ask-tax", FieldKind::Choice(taxes.clone())),
+                f.reason(GENERAL_REASONS),
             ],
-            Purpose::Note { .. } => vec![f.text("ask-note")],
-            Purpose::Reference => vec![f.text("ask-reference")],
-            Purpose::VoidSale => vec![f.reason(VOID_REASONS)],
-            Purpose::VoidReceipt { .. } => vec![f.reason(RECEIPT_REASONS)],
-            Purpose::Return { .. } => vec![f.reason(&back)],
-            Purpose::ReturnLoose => vec![
+            FormKind::Note { .. } => vec![f.text("ask-note")],
+            FormKind::Reference => vec![f.text("ask-reference")],
+            FormKind::VoidSale => vec![f.reason(VOID_REASONS)],
+            FormKind::VoidReceipt { .. } => vec![f.reason(RECEIPT_REASONS)],
+            FormKind::Return { .. } => vec![f.reason(&back)],
+            FormKind::ReturnWithoutReceipt => vec![
                 f.text("ask-item"),
                 f.optional("ask-quantity", FieldKind::Number),
                 f.optional("ask-document", FieldKind::Text),
                 f.reason(&back),
             ],
-            Purpose::Empties => vec![f.text("ask-empties")],
-            Purpose::Receipt => vec![f.text("ask-receipt")],
-            Purpose::PriceCheck => vec![f.text("ask-item")],
-            Purpose::Keep { .. } => vec![f.optional("ask-until", FieldKind::Text)],
-            Purpose::Stock => vec![
+            FormKind::BottleReturn => vec![f.text("ask-empties")],
+            FormKind::Receipt => vec![f.text("ask-receipt")],
+            FormKind::PriceCheck => vec![f.text("ask-item")],
+            FormKind::SaveDocument { .. } => vec![f.optional("ask-until", FieldKind::Text)],
+            FormKind::Stock => vec![
                 f.text("ask-item"),
-                f.named("ask-what", STOCK_WORK),
+                f.choice("ask-what", STOCK_OPERATIONS),
                 f.number("ask-quantity"),
                 f.optional("ask-stock-note", FieldKind::Text),
             ],
@@ -481,85 +481,98 @@ impl Purpose {
         })
     }
 
-    fn fields_of_money(&self, f: Fields) -> Option<Vec<Field>> {
+    fn money_fields(&self, f: FieldBuilder) -> Option<Vec<Field>> {
         let amount = || f.optional("ask-amount", FieldKind::Number);
         Some(match self {
-            Purpose::PayAccount | Purpose::FoodStamps => vec![amount()],
-            Purpose::ConfirmDate => vec![f.text("ask-today"), f.text("ask-time")],
-            Purpose::GiftCard => vec![f.text("ask-gift-card"), amount()],
-            Purpose::Voucher => vec![f.text("ask-voucher"), amount()],
-            Purpose::CreditNote => vec![f.text("ask-credit-note")],
-            Purpose::Cheque => vec![f.text("ask-cheque"), amount()],
-            Purpose::ForeignCash { currencies } => {
+            FormKind::PayAccount | FormKind::Ebt => vec![amount()],
+            FormKind::ConfirmDate => vec![f.text("ask-today"), f.text("ask-time")],
+            FormKind::GiftCard => vec![f.text("ask-gift-card"), amount()],
+            FormKind::Voucher => vec![f.text("ask-voucher"), amount()],
+            FormKind::StoreCredit => vec![f.text("ask-credit-note")],
+            FormKind::Check => vec![f.text("ask-cheque"), amount()],
+            FormKind::ForeignCash { currencies } => {
                 let codes = currencies.iter().map(|code| Choice {
                     label: code.to_string(),
                     value: code.to_string(),
                 });
-                let currency = f.of("ask-currency", FieldKind::Choice(codes.collect()));
+                let currency = f.field("ask-currency", FieldKind::Choice(codes.collect()));
                 vec![currency, f.number("ask-amount")]
             }
-            Purpose::PriceWith => vec![f.named("ask-tender", PRICED_TENDERS)],
-            Purpose::AtRisk { .. } => vec![f.reason(&["why-checked", "why-asked", "why-other"])],
-            Purpose::RefundOtherwise => vec![f.reason(&["why-no-card", "why-asked", "why-other"])],
-            Purpose::LeaveCard => vec![f.reason(&["why-terminal-silent", "why-slip", "why-other"])],
-            Purpose::OpenDrawer => vec![f.number("ask-float")],
-            Purpose::AssignDrawer => vec![f.number("ask-cashier")],
-            Purpose::NoSale => vec![f.reason(DRAWER_REASONS)],
-            Purpose::Drop => vec![f.number("ask-amount")],
-            Purpose::PayIn | Purpose::PayOut => {
+            FormKind::PriceForTender => vec![f.choice("ask-tender", PRICED_TENDERS)],
+            FormKind::AtRisk { .. } => vec![f.reason(&["why-checked", "why-asked", "why-other"])],
+            FormKind::RefundToOtherTender => {
+                vec![f.reason(&["why-no-card", "why-asked", "why-other"])]
+            }
+            FormKind::AbandonCardPayment => {
+                vec![f.reason(&["why-terminal-silent", "why-slip", "why-other"])]
+            }
+            FormKind::OpenDrawer => vec![f.number("ask-float")],
+            FormKind::AssignDrawer => vec![f.number("ask-cashier")],
+            FormKind::NoSale => vec![f.reason(DRAWER_REASONS)],
+            FormKind::CashDrop => vec![f.number("ask-amount")],
+            FormKind::PayIn | FormKind::PayOut => {
                 vec![f.number("ask-amount"), f.reason(MONEY_REASONS)]
             }
-            Purpose::CountDrawer { currency, foreign } => count_fields(f, *currency, foreign),
+            FormKind::CountDrawer { currency, foreign } => count_fields(f, *currency, foreign),
             _ => return None,
         })
     }
 
-    fn fields_of_people(&self, f: Fields) -> Option<Vec<Field>> {
-        let approver = || vec![f.number("ask-approver"), f.of("ask-pin", FieldKind::Secret)];
+    fn other_fields(&self, f: FieldBuilder) -> Option<Vec<Field>> {
+        let approver = || {
+            vec![
+                f.number("ask-approver"),
+                f.field("ask-pin", FieldKind::Secret),
+            ]
+        };
         Some(match self {
-            Purpose::NewCustomer | Purpose::EditCustomer { .. } => {
+            FormKind::NewCustomer | FormKind::EditCustomer { .. } => {
                 let name = match self {
-                    Purpose::NewCustomer => f.text("ask-name"),
+                    FormKind::NewCustomer => f.text("ask-name"),
                     _ => f.optional("ask-name", FieldKind::Text),
                 };
                 let phone = f.optional("ask-phone", FieldKind::Text);
                 vec![name, phone, f.optional("ask-email", FieldKind::Text)]
             }
-            Purpose::MergeCustomer { .. } => vec![f.text("ask-merge"), f.reason(WORK_REASONS)],
-            Purpose::EraseCustomer { .. } => vec![f.reason(ERASE_REASONS)],
-            Purpose::Approval { command } if has_reason(command) => approver(),
-            Purpose::Approval { .. } => {
-                let reason = vec![f.reason(WORK_REASONS)];
+            FormKind::MergeCustomer { .. } => vec![f.text("ask-merge"), f.reason(GENERAL_REASONS)],
+            FormKind::EraseCustomer { .. } => vec![f.reason(ERASE_REASONS)],
+            FormKind::Approval { command } if has_reason(command) => approver(),
+            FormKind::Approval { .. } => {
+                let reason = vec![f.reason(GENERAL_REASONS)];
                 reason.into_iter().chain(approver()).collect()
             }
-            Purpose::Vouch { .. } => approver(),
-            Purpose::Settle(open) if open.holds_back => vec![f.one_of("ask-version", VERSIONS)],
-            Purpose::Settle(_) => vec![f.one_of("ask-decision", DECISIONS)],
-            Purpose::CloseWindow | Purpose::Sure { .. } => vec![f.one_of("ask-sure", &["yes"])],
-            Purpose::Welcome { can_join } => {
-                let begin = can_join.then(|| f.named("first-what", BEGINNINGS));
+            FormKind::RemoteApproval { .. } => approver(),
+            FormKind::ResolveException(open) if open.blocks_publication => {
+                vec![f.one_of("ask-version", VERSIONS)]
+            }
+            FormKind::ResolveException(_) => vec![f.one_of("ask-decision", DECISIONS)],
+            FormKind::CloseWindow | FormKind::Confirm { .. } => {
+                vec![f.one_of("ask-sure", &["yes"])]
+            }
+            FormKind::Welcome { can_join } => {
+                let begin = can_join.then(|| f.choice("first-what", SETUP_MODES));
                 [f.languages()].into_iter().chain(begin).collect()
             }
-            Purpose::NewShop { asks_tax } => {
+            FormKind::NewStore { asks_tax } => {
                 let tax = f.optional("first-tax", FieldKind::Number);
-                let begin = [f.text("first-name"), f.named("first-country", COUNTRIES)];
+                let begin = [f.text("first-name"), f.choice("first-country", COUNTRIES)];
                 let person = [
                     f.text("first-person"),
-                    f.of("first-pin", FieldKind::Secret),
-                    f.named("first-goods", FIRST_GOODS),
+                    f.field("first-pin", FieldKind::Secret),
+                    f.choice("first-goods", INITIAL_ITEM_SOURCES),
                 ];
                 let tax = asks_tax.then_some(tax);
                 begin.into_iter().chain(tax).chain(person).collect()
             }
-            Purpose::JoinShop => vec![f.text("first-code"), f.text("first-lane")],
-            Purpose::Email { has_customer, .. } => vec![match has_customer {
+            FormKind::JoinStore => vec![f.text("first-code"), f.text("first-lane")],
+            FormKind::Email { has_customer, .. } => vec![match has_customer {
                 true => f.optional("ask-email-other", FieldKind::Text),
                 false => f.text("ask-email"),
             }],
-            Purpose::NewItem { taxes, .. } => {
+            FormKind::NewItem { taxes, .. } => {
                 let mut fields = vec![f.text("ask-item-name"), f.number("ask-price")];
                 fields.extend(
-                    (taxes.len() > 1).then(|| f.of("ask-tax", FieldKind::Choice(taxes.clone()))),
+                    (taxes.len() > 1).then(|| f.field("ask-tax", FieldKind::Choice(taxes.clone()))),
                 );
                 fields
             }
@@ -567,55 +580,60 @@ impl Purpose {
         })
     }
 
-    /// What comes of the answers; `None` where they do not fit, which the fields have seen to.
-    pub fn given(&self, values: &[String], language: Language) -> Option<FormResult> {
+    /// Converts the entered values to a result. Returns `None` if they are invalid, which field validation
+    /// prevents.
+    pub fn finish(&self, values: &[String], language: Language) -> Option<FormResult> {
         let command = match self {
-            Purpose::PriceCheck => {
+            FormKind::PriceCheck => {
                 let code = text(values, 0);
                 return Some(FormResult::Show(Query::Price { code }));
             }
-            Purpose::Receipt => {
+            FormKind::Receipt => {
                 let receipt = text(values, 0);
                 return Some(FormResult::Show(Query::Receipt { receipt }));
             }
-            Purpose::Vouch { id, .. } => {
+            FormKind::RemoteApproval { id, .. } => {
                 return Some(FormResult::Query(Query::Approve {
                     id: id.clone(),
                     employee: text(values, 0).as_str().into(),
                     pin: Pin(text(values, 1)),
                 }));
             }
-            Purpose::Settle(open) => return Some(settled(open, text(values, 0), language)),
-            Purpose::CloseWindow => return Some(FormResult::Close),
-            Purpose::Welcome { .. } => {
+            FormKind::ResolveException(open) => {
+                return Some(resolve_exception(open, text(values, 0), language));
+            }
+            FormKind::CloseWindow => return Some(FormResult::Close),
+            FormKind::Welcome { .. } => {
                 return Some(FormResult::Next(match text(values, 1).as_str() {
-                    "join" => Purpose::JoinShop,
-                    _ => Purpose::NewShop { asks_tax: false },
+                    "join" => FormKind::JoinStore,
+                    _ => FormKind::NewStore { asks_tax: false },
                 }));
             }
-            Purpose::NewShop { asks_tax } => {
-                return Some(FormResult::Query(new_shop(values, language, *asks_tax)));
+            FormKind::NewStore { asks_tax } => {
+                return Some(FormResult::Query(new_store_query(
+                    values, language, *asks_tax,
+                )));
             }
-            Purpose::JoinShop => {
+            FormKind::JoinStore => {
                 return Some(FormResult::Query(Query::Join {
                     code: text(values, 0),
                     lane_name: text(values, 1),
                 }));
             }
-            Purpose::Email { receipt, .. } => {
+            FormKind::Email { receipt, .. } => {
                 let (receipt, to) = (receipt.clone(), text(values, 0));
                 return Some(FormResult::Query(Query::Email { receipt, to }));
             }
-            Purpose::NewItem { code, .. } => {
+            FormKind::NewItem { code, .. } => {
                 return Some(FormResult::Query(Query::AddItem {
                     code: code.clone(),
                     description: text(values, 0),
                     price: text(values, 1),
-                    tax: some(values, 2).map(catalog::TaxId),
+                    tax: optional_value(values, 2).map(catalog::TaxId),
                 }));
             }
-            Purpose::Return { receipt, lines } => {
-                return Some(FormResult::Commands(returns(
+            FormKind::Return { receipt, lines } => {
+                return Some(FormResult::Commands(return_commands(
                     receipt,
                     lines,
                     &text(values, 0),
@@ -623,152 +641,162 @@ impl Purpose {
                 )));
             }
             _ => self
-                .of_sale(values, language)
-                .or_else(|| self.of_money(values))
-                .or_else(|| self.of_people(values, language))?,
+                .sale_command(values, language)
+                .or_else(|| self.money_command(values))
+                .or_else(|| self.other_command(values, language))?,
         };
         Some(FormResult::Commands(vec![command]))
     }
 
-    fn of_sale(&self, values: &[String], language: Language) -> Option<Command> {
+    fn sale_command(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
-            Purpose::Quantity { line } => Command::SetQuantity {
+            FormKind::Quantity { line } => Command::SetQuantity {
                 line: *line,
                 quantity: text(values, 0),
                 reason: None,
             },
-            Purpose::QuantityReason { line, quantity } => Command::SetQuantity {
+            FormKind::QuantityReason { line, quantity } => Command::SetQuantity {
                 line: *line,
                 quantity: quantity.clone(),
                 reason: Some(text(values, 0)),
             },
-            Purpose::Price { line } => {
+            FormKind::Price { line } => {
                 price(*line, &text(values, 0), &text(values, 1), text(values, 2))
             }
-            Purpose::PriceReason { line, typed } => price(*line, "price", typed, text(values, 0)),
-            Purpose::Tax { line, .. } => Command::OverrideTax {
+            FormKind::PriceReason { line, typed } => price(*line, "price", typed, text(values, 0)),
+            FormKind::Tax { line, .. } => Command::OverrideTax {
                 line: *line,
                 tax: text(values, 0).as_str().into(),
                 reason: text(values, 1),
             },
-            Purpose::Note { line } => Command::Note {
+            FormKind::Note { line } => Command::Note {
                 line: *line,
                 text: text(values, 0),
             },
-            Purpose::Reference => Command::OpenCart {
+            FormKind::Reference => Command::OpenCart {
                 reference: Some(text(values, 0)),
             },
-            Purpose::VoidSale => Command::VoidCart {
+            FormKind::VoidSale => Command::VoidCart {
                 reason: text(values, 0),
             },
-            Purpose::VoidReceipt { receipt } => Command::VoidReceipt {
+            FormKind::VoidReceipt { receipt } => Command::VoidReceipt {
                 receipt: receipt.clone(),
                 reason: text(values, 0),
             },
-            Purpose::Empties => {
-                let (quantity, code) = with_quantity(&text(values, 0));
-                Command::ReturnEmpties { code, quantity }
+            FormKind::BottleReturn => {
+                let (quantity, code) = split_quantity(&text(values, 0));
+                Command::BottleReturn { code, quantity }
             }
-            Purpose::Keep { kind } => Command::Keep {
+            FormKind::SaveDocument { kind } => Command::SaveDocument {
                 kind: *kind,
-                until: some(values, 0)
-                    .map(|typed| sale::BusinessDay(day(&typed, language).unwrap_or(typed))),
+                until: optional_value(values, 0)
+                    .map(|typed| sale::BusinessDay(parse_date(&typed, language).unwrap_or(typed))),
             },
-            Purpose::Sure { command, .. } => command.clone(),
+            FormKind::Confirm { command, .. } => command.clone(),
             _ => return None,
         })
     }
 
-    fn of_money(&self, values: &[String]) -> Option<Command> {
+    fn money_command(&self, values: &[String]) -> Option<Command> {
         let number = || text(values, 0);
         let tender = |with, amount| Command::Tender { with, amount };
         Some(match self {
-            Purpose::PayAccount => Command::PayAccount {
-                amount: some(values, 0),
+            FormKind::PayAccount => Command::PayAccount {
+                amount: optional_value(values, 0),
             },
-            Purpose::GiftCard => tender(PayWith::GiftCard { number: number() }, some(values, 1)),
-            Purpose::Voucher => tender(PayWith::Voucher { number: number() }, some(values, 1)),
-            Purpose::CreditNote => tender(PayWith::StoreCredit { number: number() }, None),
-            Purpose::FoodStamps => tender(PayWith::FoodStamps, some(values, 0)),
-            Purpose::Cheque => tender(PayWith::Cheque { number: number() }, some(values, 1)),
-            Purpose::ForeignCash { .. } => {
-                tender(PayWith::ForeignCash { currency: number() }, some(values, 1))
-            }
-            Purpose::PriceWith => Command::Quote {
-                tender: some(values, 0),
+            FormKind::GiftCard => tender(
+                PaymentMethod::GiftCard { number: number() },
+                optional_value(values, 1),
+            ),
+            FormKind::Voucher => tender(
+                PaymentMethod::Voucher { number: number() },
+                optional_value(values, 1),
+            ),
+            FormKind::StoreCredit => tender(PaymentMethod::StoreCredit { number: number() }, None),
+            FormKind::Ebt => tender(PaymentMethod::Ebt, optional_value(values, 0)),
+            FormKind::Check => tender(
+                PaymentMethod::Check { number: number() },
+                optional_value(values, 1),
+            ),
+            FormKind::ForeignCash { .. } => tender(
+                PaymentMethod::ForeignCash { currency: number() },
+                optional_value(values, 1),
+            ),
+            FormKind::PriceForTender => Command::Quote {
+                tender: optional_value(values, 0),
             },
-            Purpose::AtRisk { command } => Command::AtRisk {
+            FormKind::AtRisk { command } => Command::AtRisk {
                 command: command.clone(),
                 reason: number(),
             },
-            Purpose::RefundOtherwise => Command::RefundOtherwise { reason: number() },
-            Purpose::LeaveCard => Command::LeaveCard { reason: number() },
-            Purpose::OpenDrawer => Command::OpenDrawer { float: number() },
-            Purpose::NoSale => Command::NoSale { reason: number() },
-            Purpose::Drop => Command::Drop {
+            FormKind::RefundToOtherTender => Command::OverrideRefundMethod { reason: number() },
+            FormKind::AbandonCardPayment => Command::DeferCard { reason: number() },
+            FormKind::OpenDrawer => Command::OpenDrawer { float: number() },
+            FormKind::NoSale => Command::NoSale { reason: number() },
+            FormKind::CashDrop => Command::CashDrop {
                 amount: number(),
-                of: None,
+                kind: None,
             },
-            Purpose::PayIn => Command::PayIn {
-                amount: number(),
-                reason: text(values, 1),
-            },
-            Purpose::PayOut => Command::PayOut {
+            FormKind::PayIn => Command::PayIn {
                 amount: number(),
                 reason: text(values, 1),
             },
-            Purpose::CountDrawer { currency, foreign } => Command::CountDrawer {
-                counted: counted(*currency, foreign, values),
+            FormKind::PayOut => Command::PayOut {
+                amount: number(),
+                reason: text(values, 1),
+            },
+            FormKind::CountDrawer { currency, foreign } => Command::CountDrawer {
+                counted: drawer_counts(*currency, foreign, values),
             },
             _ => return None,
         })
     }
 
-    fn of_people(&self, values: &[String], language: Language) -> Option<Command> {
+    fn other_command(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
-            Purpose::ConfirmDate => Command::ConfirmDate {
-                day: sale::BusinessDay(day(&text(values, 0), language).unwrap_or_default()),
+            FormKind::ConfirmDate => Command::ConfirmDate {
+                day: sale::BusinessDay(parse_date(&text(values, 0), language).unwrap_or_default()),
                 time: text(values, 1).replace(['.', ',', 'h'], ":"),
             },
-            Purpose::AssignDrawer => Command::AssignDrawer {
+            FormKind::AssignDrawer => Command::AssignDrawer {
                 employee: text(values, 0).as_str().into(),
             },
-            Purpose::NewCustomer => Command::CreateCustomer {
+            FormKind::NewCustomer => Command::CreateCustomer {
                 customer: None,
                 fields: customer_fields(values),
             },
-            Purpose::EditCustomer { customer } => Command::EditCustomer {
+            FormKind::EditCustomer { customer } => Command::EditCustomer {
                 customer: customer.clone(),
                 fields: customer_fields(values),
             },
-            Purpose::MergeCustomer { customer } => Command::MergeCustomers {
+            FormKind::MergeCustomer { customer } => Command::MergeCustomers {
                 from: text(values, 0).as_str().into(),
                 into: customer.clone(),
                 reason: text(values, 1),
             },
-            Purpose::EraseCustomer { customer } => Command::EraseCustomer {
+            FormKind::EraseCustomer { customer } => Command::EraseCustomer {
                 customer: customer.clone(),
                 reason: text(values, 0),
             },
-            Purpose::ReturnLoose => {
+            FormKind::ReturnWithoutReceipt => {
                 let reason = text(values, 3);
                 Command::ReturnUnreceipted {
                     code: text(values, 0),
-                    quantity: some(values, 1),
+                    quantity: optional_value(values, 1),
                     price: None,
                     serial: None,
-                    document: some(values, 2),
-                    restock: is_sold_again(&reason, language),
+                    document: optional_value(values, 2),
+                    restock: can_restock(&reason, language),
                     reason,
                 }
             }
-            Purpose::Stock => Command::Stock {
+            FormKind::Stock => Command::Stock {
                 code: text(values, 0),
                 quantity: text(values, 2),
-                work: stock_work(&text(values, 1), text(values, 3)),
+                operation: stock_operation(&text(values, 1), text(values, 3)),
                 lot: None,
             },
-            Purpose::Approval { command } => {
+            FormKind::Approval { command } => {
                 let by = if has_reason(command) { 0 } else { 1 };
                 Command::Approved {
                     employee: text(values, by).as_str().into(),
@@ -787,42 +815,42 @@ impl Purpose {
 }
 
 impl Form {
-    pub fn new(purpose: Purpose) -> Form {
+    pub fn new(kind: FormKind) -> Form {
         Form {
-            purpose,
+            kind,
             values: Vec::new(),
-            chosen: 0,
+            selected: 0,
         }
     }
 
-    /// What is asked for now; none once all is answered.
-    pub fn field(&self, language: Language) -> Option<Field> {
-        self.purpose
+    /// Returns the current field, or `None` once the form is complete.
+    pub fn current_field(&self, language: Language) -> Option<Field> {
+        self.kind
             .fields(language)
             .into_iter()
             .nth(self.values.len())
     }
 
-    /// Whether a PIN is asked for that somebody chooses.
+    /// Returns whether the current field asks the user to choose a new PIN.
     pub fn is_new_pin(&self) -> bool {
-        let place = match self.purpose {
-            Purpose::NewShop { asks_tax } => 3 + usize::from(asks_tax),
+        let place = match self.kind {
+            FormKind::NewStore { asks_tax } => 3 + usize::from(asks_tax),
             _ => return false,
         };
         self.values.len() == place
     }
 
-    /// What was answered, with what was asked. A PIN is not repeated.
-    pub fn answered(&self, language: Language) -> Vec<(String, String)> {
-        let fields = self.purpose.fields(language).into_iter();
+    /// Returns the label and value of each completed field. PINs are masked.
+    pub fn completed_fields(&self, language: Language) -> Vec<(String, String)> {
+        let fields = self.kind.fields(language).into_iter();
         let answered = fields.zip(&self.values).map(|(field, value)| {
-            let shown = match &field.ask {
+            let shown = match &field.kind {
                 FieldKind::Secret => "••••".to_owned(),
                 FieldKind::Choice(choices) => {
                     let choice = choices.iter().find(|choice| choice.value == *value);
                     choice.map_or(value.clone(), |choice| choice.label.clone())
                 }
-                FieldKind::Number | FieldKind::Off => language.decimal(value),
+                FieldKind::Number | FieldKind::AmountOrPercent => language.format_decimal(value),
                 FieldKind::Text | FieldKind::Count => value.clone(),
             };
             let label = field.label.trim_end_matches(['?', ' ']).to_owned();
@@ -832,40 +860,45 @@ impl Form {
     }
 }
 
-/// The answers about a new shop, as a lane takes them.
-fn new_shop(values: &[String], language: Language, asks_tax: bool) -> Query {
+/// Builds the query that sets up a new store from the form's values.
+fn new_store_query(values: &[String], language: Language, asks_tax: bool) -> Query {
     let mut values = values.iter().cloned();
     let mut next = || values.next().unwrap_or_default();
     let (name, country) = (next(), next());
     let tax_percent = asks_tax
         .then(&mut next)
         .filter(|percent| !percent.is_empty());
-    let (person, pin, goods) = (next(), next(), next());
+    let (manager_name, pin, item_source) = (next(), next(), next());
     Query::SetUp {
         name,
         country,
         language,
         tax_percent,
-        person,
+        manager_name,
         pin: Pin(pin),
-        goods: match goods.as_str() {
-            "sample" => FirstGoods::Sample,
-            _ => FirstGoods::None,
+        catalog: match item_source.as_str() {
+            "sample" => InitialCatalog::Sample,
+            _ => InitialCatalog::None,
         },
     }
 }
 
-/// Whether a command says why it is to be done.
+/// Returns whether a command already includes a reason.
 pub fn has_reason(command: &Command) -> bool {
     command
         .reason()
         .is_some_and(|reason| !reason.trim().is_empty())
 }
 
-fn settled(open: &api::OpenException, decision: String, language: Language) -> FormResult {
+fn resolve_exception(
+    open: &api::OpenException,
+    decision: String,
+    language: Language,
+) -> FormResult {
     FormResult::Query(Query::Settle {
         number: open.number,
-        takes_published: open.holds_back && decision == say(language, "decided-theirs"),
+        accept_published: open.blocks_publication
+            && decision == localize(language, "decided-theirs"),
         decision,
     })
 }
@@ -874,12 +907,12 @@ fn text(values: &[String], place: usize) -> String {
     values.get(place).cloned().unwrap_or_default()
 }
 
-fn some(values: &[String], place: usize) -> Option<String> {
+fn optional_value(values: &[String], place: usize) -> Option<String> {
     values.get(place).filter(|value| !value.is_empty()).cloned()
 }
 
-/// `3*code` as its parts.
-fn with_quantity(typed: &str) -> (Option<String>, String) {
+/// Splits `3*code` into the quantity and the code.
+fn split_quantity(typed: &str) -> (Option<String>, String) {
     match crate::entry::parse(typed) {
         crate::entry::ItemEntry::Code { code, quantity } => (quantity, code),
         _ => (None, typed.to_owned()),
@@ -914,13 +947,13 @@ fn price(line: u32, kind: &str, typed: &str, reason: String) -> Command {
     }
 }
 
-fn returns(
+fn return_commands(
     receipt: &str,
     lines: &[(u32, Option<String>)],
     reason: &str,
     language: Language,
 ) -> Vec<Command> {
-    let restock = is_sold_again(reason, language);
+    let restock = can_restock(reason, language);
     let back = lines.iter().map(|(line, quantity)| Command::Return {
         receipt: receipt.to_owned(),
         line: *line,
@@ -932,77 +965,78 @@ fn returns(
     back.collect()
 }
 
-fn is_sold_again(reason: &str, language: Language) -> bool {
+fn can_restock(reason: &str, language: Language) -> bool {
     let mut reasons = RETURN_REASONS.into_iter();
-    reasons.any(|(id, restock)| restock && say(language, id) == reason)
+    reasons.any(|(id, restock)| restock && localize(language, id) == reason)
 }
 
 fn customer_fields(values: &[String]) -> std::collections::BTreeMap<CustomerField, String> {
-    let asked = [
+    let form_fields = [
         CustomerField::Name,
         CustomerField::Phone,
         CustomerField::Email,
     ];
-    let told = asked.into_iter().enumerate();
-    told.filter_map(|(place, field)| Some((field, some(values, place)?)))
+    let indexed = form_fields.into_iter().enumerate();
+    indexed
+        .filter_map(|(place, field)| Some((field, optional_value(values, place)?)))
         .collect()
 }
 
-fn stock_work(name: &str, note: String) -> StockWork {
+fn stock_operation(name: &str, note: String) -> StockOperation {
     match name {
-        "count" => StockWork::Count,
-        "adjust" => StockWork::Adjust { reason: note },
-        "in" => StockWork::TransferIn { from: note },
-        "out" => StockWork::TransferOut { to: note },
-        _ => StockWork::Receive {
+        "count" => StockOperation::Count,
+        "adjust" => StockOperation::Adjust { reason: note },
+        "in" => StockOperation::TransferIn { from: note },
+        "out" => StockOperation::TransferOut { to: note },
+        _ => StockOperation::Receive {
             reference: Some(note).filter(|note| !note.is_empty()),
         },
     }
 }
 
-/// What a drawer is counted by besides the store's own cash: one sum each.
-const COUNTED_BESIDES: [(&str, &str); 2] =
-    [("count-cheques", "cheque"), ("count-vouchers", "voucher")];
+/// The tenders other than cash that are counted in a drawer. Each is entered as a single total.
+const NON_CASH_TENDERS: [(&str, &str); 2] =
+    [("count-cheques", "check"), ("count-vouchers", "voucher")];
 
-fn count_fields(f: Fields, currency: Currency, foreign: &[Currency]) -> Vec<Field> {
-    let cash = pieces(currency).into_iter().map(|value| {
-        let value = total(Money::from_minor(value, currency), f.0);
+fn count_fields(f: FieldBuilder, currency: Currency, foreign: &[Currency]) -> Vec<Field> {
+    let cash = denominations(currency).into_iter().map(|value| {
+        let value = format_total(Money::from_minor(value, currency), f.0);
         Field {
-            label: fill(f.0, "count-pieces", &[("value", &value)]),
-            ask: FieldKind::Count,
+            label: localize_with(f.0, "count-pieces", &[("value", &value)]),
+            kind: FieldKind::Count,
             optional: true,
         }
     });
-    let besides = COUNTED_BESIDES.map(|(text, _)| f.optional(text, FieldKind::Number));
+    let non_cash = NON_CASH_TENDERS.map(|(text, _)| f.optional(text, FieldKind::Number));
     let foreign = foreign.iter().map(|of| Field {
-        label: fill(f.0, "count-foreign", &[("value", of.code())]),
-        ask: FieldKind::Number,
+        label: localize_with(f.0, "count-foreign", &[("value", of.code())]),
+        kind: FieldKind::Number,
         optional: true,
     });
-    cash.chain(besides).chain(foreign).collect()
+    cash.chain(non_cash).chain(foreign).collect()
 }
 
-fn counted(currency: Currency, foreign: &[Currency], values: &[String]) -> Vec<CountedCash> {
-    let pieces = pieces(currency);
+fn drawer_counts(currency: Currency, foreign: &[Currency], values: &[String]) -> Vec<CountedCash> {
+    let pieces = denominations(currency);
     let cash = pieces.iter().zip(values).filter_map(|(value, count)| {
         Some(CountedCash {
             value: Money::from_minor(*value, currency).to_string(),
             pieces: count.parse().ok().filter(|count| *count > 0)?,
-            of: None,
+            kind: None,
         })
     });
     let sums = values.get(pieces.len()..).unwrap_or_default();
-    let besides = COUNTED_BESIDES
+    let non_cash = NON_CASH_TENDERS
         .iter()
         .map(|(_, of)| *of)
         .chain(foreign.iter().map(Currency::code))
         .zip(sums)
         .filter_map(|(of, sum)| {
             Some(CountedCash {
-                value: plain(sum)?,
+                value: normalize_number(sum)?,
                 pieces: 1,
-                of: Some(of.to_owned()),
+                kind: Some(of.to_owned()),
             })
         });
-    cash.chain(besides).collect()
+    cash.chain(non_cash).collect()
 }

@@ -1,29 +1,28 @@
-//! From egui's input events to messages: the one place that knows what a keyboard sends.
+//! Translates egui input events into messages. This is the only module that handles raw keyboard events.
 //!
-//! Events are taken in the order in which they came, so a whole burst of a scanner inside one frame
-//! keeps its codes apart. Widgets never get the keyboard: no button can be pressed by the Enter that
-//! ends a barcode.
+//! Events are processed in arrival order, so several barcodes scanned within one frame stay separate. Widgets
+//! never get keyboard focus, so the Enter that ends a barcode cannot press a button.
 
 use egui::{Event, ImeEvent};
 
 use crate::commands::{Key, action_for};
 use crate::message::Message;
 
-/// What an event means.
+/// Keyboard input decoded from an egui event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum KeyInput {
     Text(String),
     Key(Key),
 }
 
-/// Reads one event; text with line ends, as a pasted list has them, becomes several inputs.
+/// Decodes one event. Text with line breaks, such as a pasted list, becomes several inputs.
 pub fn inputs(event: &Event) -> Vec<KeyInput> {
     match event {
         Event::Text(text) | Event::Ime(ImeEvent::Commit(text)) => {
             vec![KeyInput::Text(text.clone())]
         }
-        Event::Paste(text) => pasted(text),
-        // How a scanner types the separator between GS1 elements.
+        Event::Paste(text) => split_pasted_text(text),
+        // Scanners type the GS1 group separator as Ctrl+].
         Event::Key {
             physical_key: Some(egui::Key::CloseBracket),
             pressed: true,
@@ -38,8 +37,8 @@ pub fn inputs(event: &Event) -> Vec<KeyInput> {
             ..
         } if !modifiers.alt => {
             let key = match modifiers.command {
-                true => with_control(*key),
-                false => key_of(*key),
+                true => control_key(*key),
+                false => plain_key(*key),
             };
             let key = key.filter(|key| !*repeat || may_repeat(*key));
             key.map(KeyInput::Key).into_iter().collect()
@@ -48,7 +47,7 @@ pub fn inputs(event: &Event) -> Vec<KeyInput> {
     }
 }
 
-/// What an input means.
+/// Returns the message for an input, if it has one.
 pub fn message(input: KeyInput) -> Option<Message> {
     match input {
         KeyInput::Text(text) => Some(Message::Typed(text)),
@@ -56,7 +55,7 @@ pub fn message(input: KeyInput) -> Option<Message> {
     }
 }
 
-fn pasted(text: &str) -> Vec<KeyInput> {
+fn split_pasted_text(text: &str) -> Vec<KeyInput> {
     let mut inputs = Vec::new();
     for line in text.split_inclusive('\n') {
         inputs.push(KeyInput::Text(line.trim_end().to_owned()));
@@ -67,7 +66,7 @@ fn pasted(text: &str) -> Vec<KeyInput> {
     inputs
 }
 
-/// A key that is held down moves a mark or erases; it never pays twice.
+/// Only navigation keys and Backspace auto-repeat, so holding a key down can never pay twice.
 fn may_repeat(key: Key) -> bool {
     matches!(
         key,
@@ -75,7 +74,7 @@ fn may_repeat(key: Key) -> bool {
     )
 }
 
-fn with_control(key: egui::Key) -> Option<Key> {
+fn control_key(key: egui::Key) -> Option<Key> {
     Some(match key {
         egui::Key::A => Key::Ctrl('A'),
         egui::Key::F => Key::Ctrl('F'),
@@ -88,7 +87,7 @@ fn with_control(key: egui::Key) -> Option<Key> {
     })
 }
 
-fn key_of(key: egui::Key) -> Option<Key> {
+fn plain_key(key: egui::Key) -> Option<Key> {
     const F: [egui::Key; 12] = [
         egui::Key::F1,
         egui::Key::F2,

@@ -1,12 +1,13 @@
 //! The checkout window.
 //!
-//! Three parts that know nothing of each other: [`model`] remembers, [`update`](mod@update) decides
-//! what happens next (neither knows egui), [`view`](mod@view) draws and changes nothing. One command
-//! table ([`commands`]) drives buttons, keys and help; what needs more than a key is a [`form`]; one file has
-//! every colour and size ([`theme`]), and one the way to every text ([`words`]).
+//! It has three independent parts: [`model`] holds the state, [`update`](mod@update) changes it in response
+//! to messages (neither depends on egui), and [`view`](mod@view) draws it without changing it. A single
+//! command table ([`commands`]) drives buttons, keys and help. Any action that needs further input uses a
+//! [`form`]. All colors and sizes are defined in [`theme`], and all localized text is looked up through
+//! [`texts`].
 //!
-//! The window holds no sale: a lane does, behind [`api::LanePort`]. Nothing here reads the time of day or the network,
-//! and no file but the one that says how this screen looks.
+//! The sale is owned by the lane, which the window reaches through [`api::LanePort`]. This crate never reads
+//! the wall clock or uses the network, and the only file it reads holds this screen's display settings.
 
 mod bare_x11;
 pub mod checkout;
@@ -14,21 +15,21 @@ pub mod commands;
 pub mod entry;
 pub mod fit;
 pub mod form;
+pub mod images;
 pub mod keys;
-mod memory;
 pub mod message;
 pub mod model;
 pub mod numbers;
 pub mod panel;
-pub mod pictures;
+mod saved_state;
 mod screen;
 pub mod sound;
 pub mod status;
+pub mod texts;
 pub mod theme;
 pub mod update;
 pub mod view;
 mod window;
-pub mod words;
 
 pub use egui::{Context, Event, Key, Modifiers};
 pub use window::{WindowError, WindowOptions, close, run};

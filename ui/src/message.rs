@@ -1,78 +1,79 @@
-//! What can happen to the window, and what the window wants done. Knows no egui.
+//! The messages that the window receives and the effects that it requests. This module does not depend on
+//! egui.
 
-use api::{Query, Ticket, Update};
+use api::{Query, RequestId, Update};
 use sale::Command;
 
 use crate::commands::Action;
 
-/// Something that happened: to the window, or to the lane.
+/// An event from the user, the window system or the lane.
 #[derive(Clone, Debug)]
 pub enum Message {
-    /// Text from a keyboard, a scanner or the keys on the screen, without line ends.
+    /// Text from a keyboard, a scanner or the on-screen keyboard, without line breaks.
     Typed(String),
-    /// The Shift key on the screen.
+    /// The on-screen Shift key was pressed.
     Shift,
-    /// A key or a button of the command table.
+    /// A key or button from the command table was pressed.
     Do(Action),
     /// A line of the sale was touched.
-    MarkLine(u32),
-    /// A key on the newest line, which is about that line whatever is marked.
-    DoToNewest(Action),
-    /// The lines of the sale were pulled down by so many points, to see older ones.
+    SelectLine(u32),
+    /// A button on the newest line was pressed. It applies to that line even if another line is selected.
+    NewestLineAction(Action),
+    /// The content was scrolled by this many points.
     Scroll(f32),
-    /// What was touched of what is offered: a row, a choice, a key of a menu.
+    /// A list row, form choice or menu entry was touched. The value is its index.
     Pick(usize),
-    /// Why the marked goods of a receipt come back, by its place among the reasons.
-    TakeGoodsBack(usize),
-    /// Goods with this code have no name here yet.
-    NameItem(String),
-    /// Goods on a tile.
+    /// Returns the selected items of a receipt. The value is the index of the return reason.
+    ReturnItems(usize),
+    /// Adds the unknown item with this code to the catalog.
+    AddItem(String),
+    /// The tile of the item with this code was touched.
     Sell(String),
-    /// Another page of tiles; none for the keypad.
+    /// Switches to a page of item tiles, or to the keypad if `None`.
     Page(Option<usize>),
-    /// An amount of cash, as text; none for what is due.
+    /// A cash button was touched. The value is the amount as text, or `None` for the exact amount due.
     Cash(Option<String>),
-    /// The × beside a part of the sale.
-    TakeBack(Part),
-    /// The next page of the parts of a payment.
-    OtherParts,
-    /// The × beside a code that was not sold.
+    /// The × next to a tender, coupon or discount was touched.
+    Void(VoidTarget),
+    /// Shows the next page of tenders.
+    NextTenderPage,
+    /// Dismisses the refused scan at this index.
     Dismiss(usize),
-    /// Somebody who signed in here today.
+    /// Starts signing in an employee from the list of recent sign-ins.
     SignInAs(String),
-    /// The window is to be closed.
-    CloseAsked,
-    /// The customer's display has no place.
+    /// The user asked to close the window.
+    CloseRequested,
+    /// There is no screen to show the customer display on.
     NoSecondScreen,
     CustomerDisplayClosed,
-    /// The lane said something.
+    /// An update from the lane.
     Lane(Update),
-    /// So many milliseconds the window has been open.
+    /// The number of milliseconds since the window opened.
     Clock(u64),
 }
 
-/// What can be handed back, each counted from 1.
+/// A tender, coupon or discount that can be voided, identified by its 1-based position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
+pub enum VoidTarget {
     Tender(u32),
     Coupon(u32),
     Discount(u32),
 }
 
-/// Four tones that cannot be taken for one another.
+/// The feedback tones. They are designed to be easy to tell apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sound {
     Sold,
     Refused,
-    Question,
+    Prompt,
     Stop,
 }
 
-/// Something that has to be done outside the model.
+/// A side effect that `update` asks its caller to perform.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    Submit { ticket: Ticket, command: Command },
-    Ask { ticket: Ticket, query: Query },
+    Submit { ticket: RequestId, command: Command },
+    Query { ticket: RequestId, query: Query },
     Sound(Sound),
     ToggleFullscreen,
     Close,

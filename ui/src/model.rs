@@ -1,288 +1,294 @@
-//! Everything a checkout window remembers. Knows no egui and no clock: the lane says what is sold,
-//! the window says how long it has been open.
+//! The state of the checkout window. It depends on neither egui nor a clock: the lane supplies the sale, and
+//! the window supplies the elapsed time.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use api::{CustomerKnown, FirstRun, ItemFound, LaneView, Mode, Query, Ticket};
+use api::{CustomerProfile, FirstRun, ItemMatch, LaneView, Mode, Query, RequestId};
 use catalog::Language;
-use devices::{PrintKind, ReceiptStyle, document, text_of};
+use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
 use money::{Money, Unit};
-use sale::{ApprovalAsked, CardOpen, Cart, CartPhase, Command, Line, LocalTime, Pin, Receipt};
+use sale::{
+    ApprovalRequest, Cart, CartPhase, Command, Line, LocalTime, PendingCardRequest, Pin, Receipt,
+};
 use serde::{Deserialize, Serialize};
 
-use crate::commands::{Action, Situation};
+use crate::commands::{Action, ScreenState};
 use crate::entry::EntryText;
 use crate::form::Form;
 use crate::message::{Effect, Message};
-use crate::panel::{ListOf, Panel};
-use crate::words::say;
+use crate::panel::{ListKind, Panel};
+use crate::texts::localize;
 
-/// The most jobs that wait for the lane. A scan beyond that is refused aloud.
+/// The maximum number of jobs waiting for the lane. Further scans are refused with an error notice.
 pub const OUTBOX_MAX: usize = 500;
 
-/// The most codes that were not sold and are kept in sight.
+/// The maximum number of refused scans that are kept on screen.
 pub const REFUSED_MAX: usize = 20;
 
-/// The most people who are offered to sign in by a touch.
-pub const PEOPLE_MAX: usize = 8;
+/// The maximum number of recent employees offered on the sign-in screen.
+pub const RECENT_EMPLOYEES_MAX: usize = 8;
 
-/// From when on an unanswered command is worth telling the cashier about, in milliseconds.
+/// How long a command may go unanswered before the cashier is told, in milliseconds.
 pub const SLOW_MS: u64 = 400;
 
-/// How long after a lane said that it takes nothing it is asked again, in milliseconds.
+/// The delay before retrying when the lane is unavailable, in milliseconds.
 pub const RETRY_MS: u64 = 1_000;
 
-/// How long a finger may stay on what it has touched, in milliseconds: a second touch within that is none.
-pub const FINGER_MS: u64 = 250;
+/// How long touches are ignored after the controls under the finger have changed, in milliseconds.
+pub const TOUCH_DEBOUNCE_MS: u64 = 250;
 
 /// The most search results shown.
-pub const FOUND_MAX: usize = 50;
+pub const SEARCH_RESULTS_MAX: usize = 50;
 
-/// How a notice is meant.
+/// The severity of a notice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NoticeKind {
-    /// Something to know.
+    /// Information only.
     Info,
-    /// Something was not done.
+    /// The action was refused.
     Refused,
-    /// The lane could not do it.
+    /// The lane failed to perform the action.
     Failed,
 }
 
-/// Words for the cashier that need no answer. They stand where is typed, until something else is said there.
+/// A message for the cashier that needs no response. It is shown in the input line until something replaces
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Notice {
     pub kind: NoticeKind,
     pub message: String,
     pub hint: String,
-    /// Inputs entered up to this stamp do not clear the notice: the cashier had not seen it yet.
-    pub stamp: u64,
+    /// Inputs with a sequence number up to this one do not clear the notice, because the cashier had not seen
+    /// it yet.
+    pub input_seq: u64,
 }
 
-/// A code that was scanned and not sold. It stays in sight until somebody has dealt with it.
+/// A scanned code that was not sold. It stays on screen until it is sold or dismissed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefusedScan {
     pub code: String,
-    pub why: String,
-    /// Nobody has named it yet.
+    pub reason: String,
+    /// Whether the code is missing from the catalog.
     pub is_unknown: bool,
 }
 
-/// Something to do in its turn.
+/// A unit of work that waits in the outbox.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Job {
     Send(Command),
-    Ask(Query),
-    /// A key whose meaning depends on what was entered before it, with what was typed for it.
+    Query(Query),
+    /// A key press whose meaning depends on earlier input, together with the text typed before it.
     Press {
         action: Action,
         typed: String,
     },
-    /// Sells a line again that was just removed.
+    /// Restores a line that was just voided by selling it again.
     Restore {
         line: u32,
     },
-    /// An amount of cash that was touched; none for what is due.
+    /// A touch on a cash button. An `amount` of `None` means the exact amount due.
     Cash {
         amount: Option<String>,
     },
 }
 
-/// A job and when it was entered, as a running number.
+/// A job with the sequence number of the input that created it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Queued {
+pub struct QueuedJob {
     pub job: Job,
-    pub stamp: u64,
+    pub input_seq: u64,
 }
 
-/// The command that the lane is working on.
+/// The command that the lane is currently processing.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sent {
-    pub ticket: Ticket,
+pub struct InFlightCommand {
+    pub ticket: RequestId,
     pub command: Command,
-    pub stamp: u64,
+    pub input_seq: u64,
     /// When it was sent, in milliseconds since the window opened.
     pub at_ms: u64,
 }
 
-/// The lane takes nothing at the moment: it is starting or closing.
+/// The lane is not accepting commands because it is starting or shutting down.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LaneDown {
     pub message: String,
-    /// When what waits is tried again, in milliseconds since the window opened.
+    /// When to retry the queued jobs, in milliseconds since the window opened.
     pub retry_at_ms: u64,
 }
 
-/// What must be answered before the sale goes on; scans wait behind it.
+/// A prompt that must be answered before the sale can continue. Later scans are queued until then.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Question {
-    pub lack: Lack,
+pub struct ItemPrompt {
+    pub missing: MissingInput,
     pub description: String,
-    /// The scan or the sale that is tried again with the answer.
-    pub sell: Command,
-    pub stamp: u64,
+    /// The command to retry once the prompt is answered.
+    pub command: Command,
+    pub input_seq: u64,
 }
 
-/// What an item lacks to be sold.
+/// The information that is still needed to sell an item.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Lack {
-    /// The buyer must be so old; they were born on this day or before.
+pub enum MissingInput {
+    /// The customer must be at least `years` old, that is, born on or before `born`.
     Age {
         years: u8,
         born: String,
     },
-    /// Per piece, kilogram or pound.
+    /// The price per unit, kilogram or pound.
     Price,
     Weight(Unit),
     Serial,
-    /// The number of a gift card.
+    /// A gift card number.
     GiftCard,
     Lot,
-    /// One of so many pieces that are still to be put into a kit.
-    Piece {
+    /// The next kit component. `left` is the number of components still to be chosen.
+    KitComponent {
         left: u32,
-        of: String,
+        options: String,
     },
 }
 
-/// A command that others are asked to approve.
+/// A command that is waiting for approval.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PendingApproval {
     pub command: Command,
     pub reason: String,
-    /// What it is known as; none while it is being asked.
+    /// The id of the approval request, or `None` until the lane has assigned one.
     pub id: Option<String>,
-    /// Something was done here since, which withdraws the question: it is asked again.
-    pub disturbed: bool,
-    /// Somebody approves it here.
-    pub answered: bool,
+    /// Whether another command has been sent since. That withdraws the request, so it must be sent again.
+    pub needs_resend: bool,
+    /// Whether the command is being approved at this lane.
+    pub approved_locally: bool,
 }
 
-/// A set of colours.
+/// A color scheme.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Scheme {
+pub enum ColorScheme {
     #[default]
     Light,
     Dark,
     Contrast,
 }
 
-/// How large letters and keys are.
+/// The size of text and buttons.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TextScale {
     #[default]
-    Plain,
+    Normal,
     Large,
     Largest,
 }
 
-/// How the window looks, which is nobody's business but that of who stands before it.
+/// The display preferences of this screen. They are local and never shared with other lanes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Look {
-    pub scheme: Scheme,
+pub struct Appearance {
+    pub scheme: ColorScheme,
     pub scale: TextScale,
-    /// How wide a bank card is on this screen, in points at zoom 1; none until somebody has measured it.
+    /// The width of a bank card on this screen, in points at zoom 1, or `None` until the screen is
+    /// calibrated.
     pub card_width: Option<u16>,
-    /// A second window shows the customer what is sold.
+    /// Whether the customer display is shown in a second window.
     pub customer_display: bool,
 }
 
-/// A shop that is being set up, and what is remembered for it.
+/// The state of first-time setup.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Opening {
+pub struct SetupState {
     pub kind: FirstRun,
-    /// That of whoever stands here.
+    /// The language chosen by the person doing the setup.
     pub language: Language,
-    /// What was answered last, for where it cannot be done.
+    /// The most recently submitted form, which is reopened if the request fails.
     pub form: Option<Form>,
-    /// Signs the new manager in.
+    /// The PIN used to sign in the new manager once setup completes.
     pub pin: Option<Pin>,
-    /// The first goods come from a file.
-    pub has_file: bool,
+    /// Whether the initial items will be imported from a file.
+    pub imports_file: bool,
 }
 
 #[derive(Clone, Debug, Default)]
 pub struct Model {
-    /// Set until there is a shop to sell in.
-    pub opening: Option<Opening>,
-    /// What the lane shows; none until it has started.
+    /// Present until first-time setup is complete.
+    pub setup: Option<SetupState>,
+    /// The lane's latest view, or `None` until the lane has started.
     pub view: Option<Arc<LaneView>>,
-    /// When `view` came, in milliseconds since the window opened.
+    /// When `view` was received, in milliseconds since the window opened.
     pub view_at_ms: u64,
     /// Milliseconds since the window opened.
     pub clock_ms: u64,
     pub entry: EntryText,
-    /// The number of who is signing in, once it was entered; the PIN is being typed then.
+    /// The employee number entered during sign-in. While it is set, the input line takes the PIN.
     pub signing_in: Option<String>,
-    /// Who signed in here since the window opened: number and name, the last one first.
-    pub people: Vec<(String, String)>,
+    /// The number and name of each employee who has signed in since the window opened, most recent first.
+    pub recent_employees: Vec<(String, String)>,
     pub locked: bool,
-    /// The total is shown, and money is taken.
+    /// Whether the payment screen is shown.
     pub paying: bool,
-    /// The sale that was just paid, until the next one begins.
+    /// The receipt of the sale that was just paid, kept until the next sale begins.
     pub receipt: Option<Box<Receipt>>,
-    pub question: Option<Question>,
-    /// What is opened in the place of the tiles, the last on top.
+    pub prompt: Option<ItemPrompt>,
+    /// The stack of panels shown in place of the item tiles. The last one is on top.
     pub panels: Vec<Panel>,
     pub notice: Option<Notice>,
-    pub refused: Vec<RefusedScan>,
-    /// Somebody was told that something was not sold, and pays all the same.
+    pub refused_scans: Vec<RefusedScan>,
+    /// Whether the cashier has been warned about refused scans, so that the next attempt to pay proceeds.
     pub warned: bool,
-    /// What is done where the same key is pressed again.
+    /// A job awaiting confirmation. It is queued if the given action is triggered next.
     pub confirm: Option<(Action, Job)>,
-    /// The line that the last key took out, to be brought back by the same key.
-    pub struck: Option<u32>,
-    /// When a part of the sale was last handed back, in milliseconds since the window opened.
-    pub taken_back_ms: u64,
-    pub pending: Option<PendingApproval>,
-    /// The cash that the customer gets back once the lane has given up a payment.
-    pub giving_back: Option<Money>,
-    /// The code of goods that are being named: sold once they are.
-    pub naming: Option<String>,
-    /// A name that was typed, and the code of the goods that were found by it.
-    pub meant: Option<(String, String)>,
-    /// The line the cashier marked; the last one counts where none is.
+    /// The line voided by the last key press. Pressing the same key again restores it.
+    pub just_voided_line: Option<u32>,
+    /// When a tender, coupon or discount was last voided, in milliseconds since the window opened.
+    pub last_void_ms: u64,
+    pub pending_approval: Option<PendingApproval>,
+    /// The cash to hand back to the customer once the lane has voided the payment.
+    pub cash_to_return: Option<Money>,
+    /// The code of the item being added to the catalog. The item is sold once it has been added.
+    pub new_item_code: Option<String>,
+    /// The search text that was typed, and the code of the item that it matched.
+    pub name_match: Option<(String, String)>,
+    /// The line selected by the cashier. If `None`, line actions apply to the newest line.
     pub selected: Option<u32>,
     /// The line that was added or changed last.
-    pub fresh: Option<u32>,
-    /// By how much the lines are pulled down, and how far a text is scrolled, in points.
-    pub scrolled: f32,
-    /// Which page of the parts of a payment is shown, from the newest.
-    pub parts_page: usize,
-    /// What is known of the customer of the sale.
-    pub customer: Option<Box<CustomerKnown>>,
-    /// What naming the customer took off the sale, until that is said.
+    pub last_changed_line: Option<u32>,
+    /// The scroll offset of the sale lines or of a text panel, in points.
+    pub scroll_offset: f32,
+    /// The page of tenders that is shown, counting from the newest.
+    pub tender_page: usize,
+    /// The details of the sale's customer.
+    pub customer: Option<Box<CustomerProfile>>,
+    /// The amount saved by adding the customer to the sale, kept until it has been shown.
     pub customer_saving: Option<Money>,
-    /// Goods without a barcode, by department.
-    pub tiles: Vec<(String, Vec<ItemFound>)>,
-    /// The items of this version have their tiles.
-    pub tiles_of: Option<u64>,
-    /// Until when tiles are not asked for again, in milliseconds since the window opened.
-    pub tiles_kept_ms: u64,
-    /// Which page of tiles is shown; none for the keypad.
+    /// The items without a barcode, grouped by department.
+    pub tiles: Vec<(String, Vec<ItemMatch>)>,
+    /// The price book version that the tiles were requested for.
+    pub tiles_version: Option<u64>,
+    /// The earliest time to request the tiles again, in milliseconds since the window opened.
+    pub tiles_refresh_at_ms: u64,
+    /// The page of tiles that is shown, or `None` for the keypad.
     pub page: Option<usize>,
-    pub look: Look,
-    /// Since when something else stands in the place of the tiles, and since when something else is asked there, in
-    /// milliseconds since the window opened.
-    pub opened_ms: u64,
-    pub asked_ms: u64,
-    /// The last thing that was done here was done by touch: whoever did it may have no keyboard.
+    pub appearance: Appearance,
+    /// When the current panel appeared, in milliseconds since the window opened. `field_shown_ms` is the
+    /// corresponding time for its current field.
+    pub panel_shown_ms: u64,
+    pub field_shown_ms: u64,
+    /// Whether the last input was a touch, in which case the user may have no keyboard.
     pub by_touch: bool,
-    /// The next letter that is touched is a capital or a sign.
+    /// Whether the on-screen keyboard shows capitals and symbols for the next key.
     pub shifted: bool,
-    pub outbox: VecDeque<Queued>,
-    /// While a job has its turn: the place in `outbox` for what comes of it, before all that was entered later.
-    pub turn: Option<usize>,
-    pub sent: Option<Sent>,
-    /// The answer that opens something.
-    pub awaited: Option<Ticket>,
-    /// Set while the lane takes nothing.
+    pub outbox: VecDeque<QueuedJob>,
+    /// While a job is running, the position in `outbox` where its follow-up jobs are inserted, ahead of all
+    /// later input.
+    pub insert_at: Option<usize>,
+    pub in_flight: Option<InFlightCommand>,
+    /// The ticket of the query whose reply will open a panel.
+    pub awaited_reply: Option<RequestId>,
+    /// Set while the lane is unavailable.
     pub lane_down: Option<LaneDown>,
-    pub next_ticket: Ticket,
-    /// Counts what the cashier entered.
-    pub stamp: u64,
-    /// What is to be done outside, until it is handed out.
+    pub next_ticket: RequestId,
+    /// The sequence number of the cashier's latest input.
+    pub input_seq: u64,
+    /// Effects that `update` has not yet returned to its caller.
     pub effects: Vec<Effect>,
 }
 
@@ -304,15 +310,15 @@ impl Model {
         view.is_some_and(|view| view.register.cashier.is_some())
     }
 
-    /// The role of whoever is signed in.
+    /// Returns the role of the signed-in employee.
     pub fn role(&self) -> Option<catalog::Role> {
         Some(self.view.as_ref()?.register.cashier.as_ref()?.role)
     }
 
-    /// Whether the lane must not sell.
+    /// Returns whether the lane is stopped and must not sell.
     pub fn is_stopped(&self) -> bool {
         let view = self.view.as_ref();
-        view.is_some_and(|view| matches!(view.status.mode, Mode::Stop { .. }))
+        view.is_some_and(|view| matches!(view.status.mode, Mode::Stopped { .. }))
     }
 
     pub fn is_training(&self) -> bool {
@@ -320,22 +326,25 @@ impl Model {
         view.is_some_and(|view| view.register.is_training)
     }
 
-    /// Lines that count, oldest first.
+    /// Returns the lines that have not been voided, oldest first.
     pub fn lines(&self) -> Vec<&Line> {
         let cart = self.cart();
         cart.map(|cart| cart.live_lines().collect())
             .unwrap_or_default()
     }
 
-    /// The line that stands large under the others: the one that changed last, or the last one.
-    pub fn newest(&self) -> Option<&Line> {
+    /// Returns the line that is shown enlarged below the others: the most recently changed line, or else the
+    /// last one.
+    pub fn newest_line(&self) -> Option<&Line> {
         let lines = self.lines();
-        let fresh = lines.iter().find(|line| Some(line.number) == self.fresh);
+        let fresh = lines
+            .iter()
+            .find(|line| Some(line.number) == self.last_changed_line);
         fresh.or(lines.last()).copied()
     }
 
-    /// The lines as they are shown: scans of the same goods, one after the other, make one row. While the cashier
-    /// marks lines, each has its own.
+    /// Groups the lines into display rows. Consecutive scans of the same item share a row, except while a
+    /// line is selected.
     pub fn rows(&self) -> Vec<Vec<&Line>> {
         let is_plain = |line: &Line| {
             line.quantity.pieces().is_some_and(|pieces| pieces > 0)
@@ -352,7 +361,7 @@ impl Model {
         self.lines().chunk_by(alike).map(<[_]>::to_vec).collect()
     }
 
-    /// The row that shows a line.
+    /// Returns the row that contains a line.
     pub fn row_of(&self, line: u32) -> Vec<&Line> {
         self.rows()
             .into_iter()
@@ -360,14 +369,14 @@ impl Model {
             .unwrap_or_default()
     }
 
-    /// The line that the next line command is about.
-    pub fn marked(&self) -> Option<&Line> {
+    /// Returns the line that the next line action applies to.
+    pub fn current_line(&self) -> Option<&Line> {
         let lines = self.lines();
         let marked = lines.iter().find(|line| Some(line.number) == self.selected);
-        marked.copied().or_else(|| self.newest())
+        marked.copied().or_else(|| self.newest_line())
     }
 
-    /// What is to be paid for the open cart.
+    /// Returns the total due for the open cart.
     pub fn due(&self) -> Option<Money> {
         let view = self.view.as_ref()?;
         match view.register.cart.as_ref()?.phase {
@@ -376,75 +385,76 @@ impl Model {
         }
     }
 
-    /// What is still missing; below zero what is owed to the customer.
-    pub fn rest(&self) -> Option<Money> {
+    /// Returns the balance still due. It is negative if money is owed to the customer.
+    pub fn balance_due(&self) -> Option<Money> {
         let due = self.due()?;
         let paid = self.cart()?.paid();
         Some(paid.map_or(due, |paid| due - paid))
     }
 
-    /// Whether parts of the sale are paid.
-    pub fn has_paid(&self) -> bool {
+    /// Returns whether the sale has at least one tender.
+    pub fn has_tenders(&self) -> bool {
         self.cart().is_some_and(|cart| !cart.tenders.is_empty())
     }
 
-    /// What the card terminal is asked for the open sale.
-    pub fn card(&self) -> Option<&CardOpen> {
+    /// Returns the pending card terminal request for the open sale.
+    pub fn pending_card_request(&self) -> Option<&PendingCardRequest> {
         let view = self.view.as_ref()?;
-        view.register.cards.open.as_deref()
+        view.register.cards.in_flight.as_deref()
     }
 
-    /// Where the cashier is: the topmost thing that takes input.
-    pub fn place(&self) -> Situation {
+    /// Returns the screen state, which is determined by the topmost element that takes input.
+    pub fn screen_state(&self) -> ScreenState {
         match &self.view {
-            _ if self.opening.is_some() && !self.panels.is_empty() => Situation::FirstRun,
-            _ if self.opening.is_some() => Situation::Starting,
-            None => Situation::Starting,
-            Some(_) if !self.signed_in() => Situation::SignIn,
-            Some(_) if self.locked => Situation::Locked,
-            Some(_) if self.question.is_some() => Situation::Question,
-            Some(_) if !self.panels.is_empty() => Situation::Panel,
-            Some(_) if self.receipt.is_some() => Situation::Change,
-            Some(_) if self.is_paying() => Situation::Paying,
-            Some(_) => Situation::Sale,
+            _ if self.setup.is_some() && !self.panels.is_empty() => ScreenState::FirstRun,
+            _ if self.setup.is_some() => ScreenState::Starting,
+            None => ScreenState::Starting,
+            Some(_) if !self.signed_in() => ScreenState::SignIn,
+            Some(_) if self.locked => ScreenState::Locked,
+            Some(_) if self.prompt.is_some() => ScreenState::Prompt,
+            Some(_) if !self.panels.is_empty() => ScreenState::Panel,
+            Some(_) if self.receipt.is_some() => ScreenState::ChangeDue,
+            Some(_) if self.is_paying() => ScreenState::Paying,
+            Some(_) => ScreenState::Sale,
         }
     }
 
-    /// Whether a touch was meant for what stands there now, and not for what stood there a moment ago.
-    pub fn is_meant(&self, message: &Message) -> bool {
+    /// Returns whether a touch was meant for the control now on screen, and not for one that was there a
+    /// moment ago.
+    pub fn is_intentional_touch(&self, message: &Message) -> bool {
         let since_ms = match message {
-            Message::Pick(_) | Message::TakeGoodsBack(_) => self.asked_ms,
-            Message::TakeBack(_) => self.taken_back_ms,
+            Message::Pick(_) | Message::ReturnItems(_) => self.field_shown_ms,
+            Message::Void(_) => self.last_void_ms,
             Message::Typed(_)
             | Message::Sell(_)
             | Message::Page(_)
-            | Message::Do(Action::Submit | Action::Erase | Action::Back) => self.opened_ms,
+            | Message::Do(Action::Submit | Action::Erase | Action::Back) => self.panel_shown_ms,
             _ => return true,
         };
-        since_ms == 0 || self.clock_ms.saturating_sub(since_ms) >= FINGER_MS
+        since_ms == 0 || self.clock_ms.saturating_sub(since_ms) >= TOUCH_DEBOUNCE_MS
     }
 
     pub fn is_paying(&self) -> bool {
         let is_due = self
             .cart()
             .is_some_and(|cart| matches!(cart.phase, CartPhase::Paying { .. }));
-        self.paying || is_due || self.card().is_some()
+        self.paying || is_due || self.pending_card_request().is_some()
     }
 
-    /// Whether items are looked for while their name is typed.
-    pub fn is_finding(&self) -> bool {
+    /// Returns whether the item search list is open.
+    pub fn is_searching_items(&self) -> bool {
         let top = self.panels.last();
-        matches!(top, Some(Panel::List(list)) if matches!(list.of, ListOf::Items { .. }))
+        matches!(top, Some(Panel::List(list)) if matches!(list.kind, ListKind::Items { .. }))
     }
 
-    /// What cashiers ask others to approve, the oldest question of this lane first.
-    pub fn approvals(&self) -> &[ApprovalAsked] {
+    /// Returns the pending approval requests, starting with this lane's oldest.
+    pub fn approvals(&self) -> &[ApprovalRequest] {
         let view = self.view.as_ref();
         view.map_or(&[], |view| &view.approvals)
     }
 
-    /// The receipt that keys for papers are about: the one on the screen, or the last.
-    pub fn receipt_in_hand(&self) -> Option<&Receipt> {
+    /// Returns the receipt that print and email actions apply to: the one on screen, or else the last one.
+    pub fn current_receipt(&self) -> Option<&Receipt> {
         if let Some(Panel::Receipt(of)) = self.panels.last() {
             return Some(&of.found.receipt);
         }
@@ -452,29 +462,30 @@ impl Model {
         self.receipt.as_deref().or(register.last_receipt.as_deref())
     }
 
-    /// What the lane calls that receipt. Another store's may have the number of one of this store's.
+    /// Returns the lane's name for the current receipt. The number alone is ambiguous, because a receipt from
+    /// another store may have the same number.
     pub fn receipt_name(&self) -> Option<String> {
         match self.panels.last() {
             Some(Panel::Receipt(of)) => Some(of.found.name.clone()),
-            _ => self.receipt_in_hand().map(|receipt| receipt.id.clone()),
+            _ => self.current_receipt().map(|receipt| receipt.id.clone()),
         }
     }
 
-    /// In which the lane answers and prints, and the window speaks.
+    /// Returns the language of the window, which the lane also uses for messages and printing.
     pub fn language(&self) -> Language {
-        if let Some(opening) = &self.opening {
+        if let Some(opening) = &self.setup {
             return opening.language;
         }
         let view = self.view.as_ref();
         view.map(|view| view.language).unwrap_or_default()
     }
 
-    pub fn say(&self, id: &'static str) -> &'static str {
-        say(self.language(), id)
+    pub fn localize(&self, id: &'static str) -> &'static str {
+        localize(self.language(), id)
     }
 
-    /// A receipt as it stands on paper.
-    pub fn paper(&self, receipt: &Receipt) -> String {
+    /// Renders a receipt as plain text, laid out as it is printed.
+    pub fn receipt_text(&self, receipt: &Receipt) -> String {
         let view = self.view.as_ref();
         let style = ReceiptStyle {
             address: view.map(|view| view.address.clone()).unwrap_or_default(),
@@ -483,14 +494,14 @@ impl Model {
                 .unwrap_or_default(),
             language: self.language(),
             kind: PrintKind::Original,
-            // A screen shows no pictures.
+            // Images are omitted on screen.
             ..ReceiptStyle::default()
         };
-        text_of(&document(receipt, &style))
+        render_text(&receipt_document(receipt, &style))
     }
 
-    /// The codes that wait for their turn, oldest first.
-    pub fn waiting(&self) -> Vec<&str> {
+    /// Returns the codes of the queued scans, oldest first.
+    pub fn queued_codes(&self) -> Vec<&str> {
         let codes = self.outbox.iter().filter_map(|queued| match &queued.job {
             Job::Send(Command::Scan { code, .. } | Command::Sell { code, .. }) => {
                 Some(code.as_str())
@@ -500,18 +511,19 @@ impl Model {
         codes.collect()
     }
 
-    /// The version of the items, if the tiles are of another.
-    pub fn tiles_due(&self) -> Option<u64> {
-        Some(self.view.as_ref()?.status.book_version).filter(|book| self.tiles_of != Some(*book))
+    /// Returns the current price book version if the tiles belong to a different one.
+    pub fn tiles_version_to_load(&self) -> Option<u64> {
+        Some(self.view.as_ref()?.status.book_version)
+            .filter(|book| self.tiles_version != Some(*book))
     }
 
-    /// Whether a command has been on its way long enough to say so.
+    /// Returns whether a command has been in flight long enough to tell the cashier.
     pub fn is_slow(&self) -> bool {
-        let sent = self.sent.as_ref();
+        let sent = self.in_flight.as_ref();
         sent.is_some_and(|sent| self.clock_ms.saturating_sub(sent.at_ms) >= SLOW_MS)
     }
 
-    /// The store's time now: the lane's, and as long as it has been since the lane said it.
+    /// Returns the store's current time: the time in the last view plus the time elapsed since.
     pub fn now(&self) -> Option<LocalTime> {
         let view = self.view.as_ref()?;
         Some(LocalTime {
@@ -520,7 +532,7 @@ impl Model {
         })
     }
 
-    /// Milliseconds until the shown minute changes.
+    /// Returns the number of milliseconds until the displayed minute changes.
     pub fn ms_to_next_minute(&self) -> Option<u64> {
         Some(60_000 - self.now()?.unix_ms % 60_000)
     }

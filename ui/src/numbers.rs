@@ -1,23 +1,24 @@
-//! Numbers and amounts as people type and read them. Knows no egui.
+//! Parses and formats numbers and amounts for the user. This module does not depend on egui.
 
 use catalog::Language;
 use money::{Currency, Money};
 use sale::{Receipt, Tender};
 
-/// The sign before what is owed to the customer.
+/// The typographic minus sign, shown before amounts owed to the customer.
 const MINUS: char = '\u{2212}';
 
-/// What is typed as a number, written with a point; `None` for anything else. Comma and point both are decimal
-/// signs; where there are several, the last one is, and the others part thousands.
-pub fn plain(text: &str) -> Option<String> {
+/// Normalizes a typed number to use a decimal point, or returns `None` if the text is not a number. Both
+/// comma and point are accepted as the decimal separator. If there are several, the last one is the decimal
+/// separator and the others separate thousands.
+pub fn normalize_number(text: &str) -> Option<String> {
     let text = text.trim();
-    let is_sign = |c: char| matches!(c, '.' | ',');
+    let is_separator = |c: char| matches!(c, '.' | ',');
     if !text.contains(|c: char| c.is_ascii_digit())
-        || !text.chars().all(|c| c.is_ascii_digit() || is_sign(c))
+        || !text.chars().all(|c| c.is_ascii_digit() || is_separator(c))
     {
         return None;
     }
-    let Some(at) = text.rfind(is_sign) else {
+    let Some(at) = text.rfind(is_separator) else {
         return Some(text.to_owned());
     };
     let whole: String = text[..at].chars().filter(char::is_ascii_digit).collect();
@@ -29,22 +30,22 @@ pub fn plain(text: &str) -> Option<String> {
     }
 }
 
-/// An amount as a line shows it: `1,234.50` has no sign of its currency.
-pub fn amount(money: Money, language: Language) -> String {
-    let written = language.decimal(&money.to_string());
-    match written.strip_prefix('-') {
+/// Formats an amount without a currency symbol, as on a sale line: `1,234.50`.
+pub fn format_amount(money: Money, language: Language) -> String {
+    let formatted = language.format_decimal(&money.to_string());
+    match formatted.strip_prefix('-') {
         Some(rest) => format!("{MINUS}{rest}"),
-        None => written,
+        None => formatted,
     }
 }
 
-/// An amount with the sign of its currency, as totals show it: `$21.24`, `21,24 €`.
-pub fn total(money: Money, language: Language) -> String {
-    let written = amount(money, language);
-    let sign = sign(money.currency());
-    let (minus, digits) = match written.strip_prefix(MINUS) {
+/// Formats an amount with its currency symbol, as in a total: `$21.24` or `21,24 €`.
+pub fn format_total(money: Money, language: Language) -> String {
+    let formatted = format_amount(money, language);
+    let sign = currency_symbol(money.currency());
+    let (minus, digits) = match formatted.strip_prefix(MINUS) {
         Some(rest) => ("\u{2212}", rest),
-        None => ("", written.as_str()),
+        None => ("", formatted.as_str()),
     };
     match (language, sign.chars().count()) {
         (Language::English, 1) => format!("{minus}{sign}{digits}"),
@@ -53,7 +54,7 @@ pub fn total(money: Money, language: Language) -> String {
     }
 }
 
-fn sign(currency: Currency) -> String {
+fn currency_symbol(currency: Currency) -> String {
     let sign = match currency.code() {
         "USD" | "CAD" | "AUD" | "NZD" | "MXN" => "$",
         "EUR" => "€",
@@ -66,11 +67,11 @@ fn sign(currency: Currency) -> String {
     sign.to_owned()
 }
 
-/// The notes a customer is likely to hand over: the next multiples of 5, 10, 20, 50 and 100 units,
-/// smallest first, each once, none equal to `due` itself. The steps grow with the currency's
-/// numbers.
+/// Returns the cash amounts that a customer is likely to hand over: the next multiples of 5, 10, 20, 50 and
+/// 100 above `due`, ascending and without duplicates. The steps are scaled up for currencies with large
+/// denominations.
 pub fn suggested_cash(due: Money) -> Vec<Money> {
-    let unit = due.currency().like_dollars(1);
+    let unit = due.currency().roughly_dollars(1);
     let mut amounts: Vec<i64> = [5, 10, 20, 50, 100]
         .into_iter()
         .map(|step| step * unit)
@@ -85,8 +86,8 @@ pub fn suggested_cash(due: Money) -> Vec<Money> {
         .collect()
 }
 
-/// The notes and coins of a currency, the largest first, in minor units.
-pub fn pieces(currency: Currency) -> Vec<i64> {
+/// Returns the bill and coin denominations of a currency in minor units, largest first.
+pub fn denominations(currency: Currency) -> Vec<i64> {
     let hundredths: &[i64] = match currency.code() {
         "CAD" => &[10_000, 5_000, 2_000, 1_000, 500, 200, 100, 25, 10, 5],
         "EUR" => &[
@@ -101,7 +102,7 @@ pub fn pieces(currency: Currency) -> Vec<i64> {
             10_000, 5_000, 2_000, 1_000, 500, 200, 100, 50, 20, 10, 5, 2, 1,
         ],
     };
-    let cent = currency.like_dollars(1) / 100;
+    let cent = currency.roughly_dollars(1) / 100;
     if cent > 1 {
         return hundredths.iter().map(|value| value * cent).collect();
     }
@@ -111,8 +112,8 @@ pub fn pieces(currency: Currency) -> Vec<i64> {
     }
 }
 
-/// The cash that the customer gets: change, or money for what came back.
-pub fn given_back(receipt: &Receipt) -> Money {
+/// Returns the cash that the customer receives: change plus any cash refund.
+pub fn cash_returned(receipt: &Receipt) -> Money {
     let cash = receipt
         .tenders
         .iter()
@@ -123,11 +124,11 @@ pub fn given_back(receipt: &Receipt) -> Money {
     refunds.fold(receipt.change, |sum, amount| sum - amount)
 }
 
-/// In which notes and coins an amount is given: how many of each value.
-pub fn given_in(amount: Money) -> Vec<(i64, Money)> {
+/// Breaks an amount down into bills and coins, as pairs of count and denomination.
+pub fn change_breakdown(amount: Money) -> Vec<(i64, Money)> {
     let mut left = amount.minor().max(0);
     let mut given = Vec::new();
-    for value in pieces(amount.currency()) {
+    for value in denominations(amount.currency()) {
         if left >= value {
             given.push((left / value, Money::from_minor(value, amount.currency())));
             left %= value;
@@ -136,8 +137,8 @@ pub fn given_in(amount: Money) -> Vec<(i64, Money)> {
     given
 }
 
-/// A day as it is typed, as ISO 8601 writes it: `31.12.1999`, `12/31/1999` or `1999-12-31`.
-pub fn day(text: &str, language: Language) -> Option<String> {
+/// Parses a date typed as `31.12.1999`, `12/31/1999` or `1999-12-31` and returns it in ISO 8601 format.
+pub fn parse_date(text: &str, language: Language) -> Option<String> {
     let parts: Vec<&str> = text
         .trim()
         .split(['-', '.', '/', ' '])
@@ -166,9 +167,9 @@ mod tests {
     }
 
     #[test]
-    fn comma_and_point_are_both_decimal_signs() {
+    fn comma_and_point_are_both_decimal_separators() {
         let check = |text: &str, expected: Option<&str>| {
-            assert_eq!(plain(text).as_deref(), expected, "{text}")
+            assert_eq!(normalize_number(text).as_deref(), expected, "{text}")
         };
         check("5,00", Some("5.00"));
         check("5.00", Some("5.00"));
@@ -184,9 +185,9 @@ mod tests {
     }
 
     #[test]
-    fn totals_have_the_sign_of_their_currency() {
+    fn totals_include_the_currency_symbol() {
         let check = |text: &str, code: &str, language, expected: &str| {
-            assert_eq!(total(money(text, code), language), expected);
+            assert_eq!(format_total(money(text, code), language), expected);
         };
         check("21.24", "USD", Language::English, "$21.24");
         check("-0.41", "USD", Language::English, "\u{2212}$0.41");
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn suggested_cash_is_what_customers_hand_over() {
+    fn suggests_round_cash_amounts() {
         let check = |due: &str, code: &str, expected: &[&str]| {
             let shown: Vec<String> = suggested_cash(money(due, code))
                 .iter()
@@ -225,8 +226,8 @@ mod tests {
     }
 
     #[test]
-    fn change_is_given_in_few_pieces() {
-        let given: Vec<String> = given_in(money("8.76", "USD"))
+    fn change_uses_the_fewest_bills_and_coins() {
+        let given: Vec<String> = change_breakdown(money("8.76", "USD"))
             .iter()
             .map(|(count, value)| format!("{count} x {value}"))
             .collect();
@@ -234,9 +235,9 @@ mod tests {
     }
 
     #[test]
-    fn days_are_typed_as_people_write_them() {
+    fn parses_dates_in_local_formats() {
         let check = |text: &str, language, expected: Option<&str>| {
-            assert_eq!(day(text, language).as_deref(), expected, "{text}");
+            assert_eq!(parse_date(text, language).as_deref(), expected, "{text}");
         };
         check("1999-12-31", Language::German, Some("1999-12-31"));
         check("31.12.1999", Language::German, Some("1999-12-31"));

@@ -1,43 +1,44 @@
-//! What is opened in the place of the tiles: keys, questions, lists, a receipt, a text. Knows no egui.
+//! The panels that open in place of the item tiles: menus, forms, lists, receipts and text. This module does
+//! not depend on egui.
 
 use std::collections::BTreeMap;
 
-use api::{ReceiptFound, Ticket};
+use api::{ReceiptLookup, RequestId};
 use catalog::CustomerId;
 
 use crate::commands::{Action, Menu};
-use crate::form::{Form, Purpose};
+use crate::form::{Form, FormKind};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Panel {
     Menu(Menu),
     Form(Form),
-    List(Listing),
-    Receipt(Box<Returning>),
-    /// Something to read, with the id of its title.
+    List(ListPanel),
+    Receipt(Box<ReturnSelection>),
+    /// Read-only text, with the message id of its title.
     Text {
         title: &'static str,
         text: String,
     },
-    /// Something to be copied by hand, in large letters, and what it is for.
+    /// A code shown in large type for the user to copy, with an explanation.
     Code {
         code: String,
-        about: String,
+        explanation: String,
     },
-    /// A frame to be made as wide as a bank card, in points at zoom 1.
+    /// A frame that the user resizes to match a bank card. The width is in points at zoom 1.
     Calibration {
         width: u16,
     },
-    /// What each key does.
+    /// The keyboard reference.
     Help,
 }
 
 impl Panel {
-    /// The command that somebody is asked to approve here.
+    /// Returns the command awaiting approval, if this panel is an approval form.
     pub fn approval(&self) -> Option<&sale::Command> {
         match self {
             Panel::Form(Form {
-                purpose: Purpose::Approval { command },
+                kind: FormKind::Approval { command },
                 ..
             }) => Some(command),
             _ => None,
@@ -45,74 +46,75 @@ impl Panel {
     }
 }
 
-/// What a list is of.
+/// The kind of content in a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ListOf {
+pub enum ListKind {
     Items {
-        /// Typed as `3*` before the search.
+        /// The quantity typed before the search, as in `3*`.
         quantity: Option<String>,
-        /// It came by itself as a name was typed: what is typed may still be a code.
-        as_typed: bool,
+        /// Whether the list opened automatically while a name was typed, in which case the text may still
+        /// turn out to be a code.
+        auto_opened: bool,
     },
     Customers,
-    Slips,
+    SuspendedSales,
     OpenSales,
-    Goods,
+    ItemImport,
     Purchases,
     Approvals,
     Price,
-    Why,
+    PriceExplanation,
     Exceptions,
-    State,
+    Status,
 }
 
-impl ListOf {
-    /// The id of its title.
-    pub fn text(&self) -> &'static str {
+impl ListKind {
+    /// Returns the message id of the list's title.
+    pub fn title_id(&self) -> &'static str {
         match self {
-            ListOf::Items { .. } => "do-find",
-            ListOf::Customers => "do-customer",
-            ListOf::Goods => "do-import",
-            ListOf::OpenSales => "do-take-over",
-            ListOf::Slips => "do-hold-list",
-            ListOf::Purchases => "do-purchases",
-            ListOf::Approvals => "do-approvals",
-            ListOf::Price => "do-price-check",
-            ListOf::Why => "do-why",
-            ListOf::Exceptions => "do-exceptions",
-            ListOf::State => "do-state",
+            ListKind::Items { .. } => "do-find",
+            ListKind::Customers => "do-customer",
+            ListKind::ItemImport => "do-import",
+            ListKind::OpenSales => "do-take-over",
+            ListKind::SuspendedSales => "do-hold-list",
+            ListKind::Purchases => "do-purchases",
+            ListKind::Approvals => "do-approvals",
+            ListKind::Price => "do-price-check",
+            ListKind::PriceExplanation => "do-why",
+            ListKind::Exceptions => "do-exceptions",
+            ListKind::Status => "do-state",
         }
     }
 
-    /// Whether what is typed is looked for.
+    /// Returns whether typed text is used as a search query.
     pub fn is_search(&self) -> bool {
-        matches!(self, ListOf::Items { .. } | ListOf::Customers)
+        matches!(self, ListKind::Items { .. } | ListKind::Customers)
     }
 }
 
-/// Rows to choose from.
+/// A list of rows to choose from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Listing {
-    pub of: ListOf,
-    /// The question that is under way; answers to earlier ones are dropped.
-    pub ticket: Option<Ticket>,
-    /// What was looked for last.
-    pub words: String,
+pub struct ListPanel {
+    pub kind: ListKind,
+    /// The ticket of the query in flight. Replies to earlier queries are ignored.
+    pub ticket: Option<RequestId>,
+    /// The most recent search text.
+    pub search_text: String,
     pub rows: Vec<ListRow>,
-    pub chosen: usize,
-    /// Where there is only one row, it is taken at once.
-    pub takes_only: bool,
+    pub selected: usize,
+    /// Whether a single result is picked automatically.
+    pub auto_pick_single: bool,
 }
 
-impl Listing {
-    pub fn new(of: ListOf) -> Listing {
-        Listing {
-            of,
+impl ListPanel {
+    pub fn new(kind: ListKind) -> ListPanel {
+        ListPanel {
+            kind,
             ticket: None,
-            words: String::new(),
+            search_text: String::new(),
             rows: Vec::new(),
-            chosen: 0,
-            takes_only: false,
+            selected: 0,
+            auto_pick_single: false,
         }
     }
 }
@@ -122,88 +124,99 @@ pub struct ListRow {
     pub title: String,
     pub detail: String,
     pub amount: String,
-    pub pick: Pick,
+    pub action: RowAction,
 }
 
-/// What becomes of a row that is chosen.
+/// The action to perform when a row is picked.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Pick {
+pub enum RowAction {
     Nothing,
     Sell(String),
     Customer(CustomerId),
-    Slip(String),
-    OpenSale(api::OpenAt),
+    Resume(String),
+    OpenSale(api::OpenSaleLocation),
     Receipt(String),
     Approve {
         id: String,
-        about: String,
+        summary: String,
     },
-    Settle(api::OpenException),
+    ResolveException(api::OpenException),
     Do(Action),
-    /// The next step of an import.
-    Goods(Box<api::Query>),
-    /// What a column may mean.
-    Among(Vec<ListRow>),
-    Read(String),
+    /// Runs the next step of an item import.
+    Import(Box<api::Query>),
+    /// Opens a list of the fields that an import column can be mapped to.
+    OpenList(Vec<ListRow>),
+    ShowText(String),
 }
 
-/// A receipt of which goods come back.
+/// A receipt from which items are being selected for return.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Returning {
-    pub found: ReceiptFound,
-    /// How much of each line comes back, in thousandths.
-    pub back: BTreeMap<u32, i64>,
-    pub chosen: usize,
+pub struct ReturnSelection {
+    pub found: ReceiptLookup,
+    /// The quantity to return for each line, in thousandths.
+    pub quantities: BTreeMap<u32, i64>,
+    pub selected: usize,
 }
 
-impl Returning {
-    /// Of a receipt with one line that one comes back.
-    pub fn new(found: ReceiptFound) -> Returning {
-        let mut left = found.returns.iter().filter(|line| line.left_milli > 0);
+impl ReturnSelection {
+    /// If only a single unit on the receipt is returnable, it is preselected.
+    pub fn new(found: ReceiptLookup) -> ReturnSelection {
+        let mut left = found
+            .returns
+            .iter()
+            .filter(|line| line.returnable_milli > 0);
         let only = match (left.next(), left.next()) {
-            (Some(only), None) if only.left_milli == 1000 => Some((only.line, only.left_milli)),
+            (Some(only), None) if only.returnable_milli == 1000 => {
+                Some((only.line, only.returnable_milli))
+            }
             _ => None,
         };
-        Returning {
-            back: only.into_iter().collect(),
+        ReturnSelection {
+            quantities: only.into_iter().collect(),
             found,
-            chosen: 0,
+            selected: 0,
         }
     }
 
-    /// One more piece of a line comes back, and after the last none; of what is weighed all or nothing.
-    pub fn touch(&mut self, place: usize) {
-        let Some(line) = self.found.returns.get(place).copied() else {
+    /// Selects one more unit of a line for return, wrapping around to none after the last. A weighed line
+    /// toggles between all and nothing.
+    pub fn cycle_quantity(&mut self, index: usize) {
+        let Some(line) = self.found.returns.get(index).copied() else {
             return;
         };
-        self.chosen = place;
+        self.selected = index;
         let lines = &self.found.receipt.lines;
         let sold = lines.iter().find(|sold| sold.number == line.line);
         let is_pieces = sold.is_some_and(|sold| sold.quantity.pieces().is_some());
-        let step = if is_pieces { 1000 } else { line.left_milli };
-        let back = self.back.get(&line.line).copied().unwrap_or(0) + step;
-        match back > line.left_milli || line.left_milli == 0 {
-            true => self.back.remove(&line.line),
-            false => self.back.insert(line.line, back),
+        let step = if is_pieces {
+            1000
+        } else {
+            line.returnable_milli
+        };
+        let back = self.quantities.get(&line.line).copied().unwrap_or(0) + step;
+        match back > line.returnable_milli || line.returnable_milli == 0 {
+            true => self.quantities.remove(&line.line),
+            false => self.quantities.insert(line.line, back),
         };
     }
 
-    /// The place of a line that sold this code and has something left to mark.
-    pub fn place_of(&self, code: &str) -> Option<usize> {
+    /// Returns the index of a line with this code that still has an unselected quantity.
+    pub fn index_of(&self, code: &str) -> Option<usize> {
         self.found.returns.iter().position(|left| {
-            let is_it = self.found.receipt.lines.iter().any(|line| {
+            let has_code = self.found.receipt.lines.iter().any(|line| {
                 line.number == left.line
                     && line.code.trim_start_matches('0') == code.trim_start_matches('0')
             });
-            is_it && self.back.get(&left.line).copied().unwrap_or(0) < left.left_milli
+            has_code
+                && self.quantities.get(&left.line).copied().unwrap_or(0) < left.returnable_milli
         })
     }
 
-    /// The lines that come back, each with how much of it where that is not all that is left.
+    /// Returns the selected lines. The quantity is `None` if the whole returnable quantity is selected.
     pub fn lines(&self) -> Vec<(u32, Option<String>)> {
         let left = |line: u32| self.found.returns.iter().find(|of| of.line == line);
-        let lines = self.back.iter().map(|(line, milli)| {
-            let is_all = left(*line).is_some_and(|of| of.left_milli == *milli);
+        let lines = self.quantities.iter().map(|(line, milli)| {
+            let is_all = left(*line).is_some_and(|of| of.returnable_milli == *milli);
             (*line, (!is_all).then(|| (milli / 1000).to_string()))
         });
         lines.collect()

@@ -1,4 +1,4 @@
-//! One window of the system with its egui context: events go in, and the pixels that changed go out.
+//! An OS window with its egui context. It takes input events and presents the pixels that changed.
 
 use std::num::NonZeroU32;
 use std::rc::Rc;
@@ -17,7 +17,7 @@ use softbuffer::{SoftBufferError, Surface};
 
 use crate::{WindowError, theme};
 
-/// What wakes the event loop from another thread.
+/// An event that wakes the event loop from another thread.
 pub(crate) enum Wake {
     Repaint,
     #[cfg(feature = "accessibility")]
@@ -33,13 +33,13 @@ impl From<accesskit_winit::Event> for Wake {
 
 pub(crate) struct Screen {
     pub context: Context,
-    /// When the next frame is wanted.
-    pub due: Option<Instant>,
+    /// When the next frame should be drawn.
+    pub repaint_at: Option<Instant>,
     input: egui_winit::State,
     info: ViewportInfo,
     raster: Raster,
     surface: Surface<Rc<Window>, Rc<Window>>,
-    /// The system has lost what the window showed.
+    /// Whether the window system has discarded the window's contents, so that a full redraw is needed.
     is_exposed: bool,
     pub window: Rc<Window>,
 }
@@ -53,7 +53,7 @@ impl Screen {
     ) -> Result<Screen, WindowError> {
         let context = Context::default();
         theme::install(&context);
-        // Whatever script a name is in: the machine's own fonts, read when one is needed.
+        // Item names can be in any script, so system fonts are loaded on demand.
         context.add_font_provider(Arc::new(SystemFontProvider::new()));
         // A screen reader must be attached before the window is first shown.
         let window = egui_winit::create_window(&context, events, &viewport.with_visible(false));
@@ -69,7 +69,7 @@ impl Screen {
         window.set_visible(true);
         Ok(Screen {
             context,
-            due: Some(Instant::now()),
+            repaint_at: Some(Instant::now()),
             input,
             info: ViewportInfo::default(),
             raster: Raster::default(),
@@ -79,15 +79,15 @@ impl Screen {
         })
     }
 
-    pub fn take(&mut self, event: &WindowEvent) {
+    pub fn handle_event(&mut self, event: &WindowEvent) {
         self.is_exposed |= matches!(event, WindowEvent::RedrawRequested);
         if self.input.on_window_event(&self.window, event).repaint {
-            self.due = Some(Instant::now());
+            self.repaint_at = Some(Instant::now());
         }
     }
 
     #[cfg(feature = "accessibility")]
-    pub fn take_from_reader(&mut self, event: accesskit_winit::WindowEvent) {
+    pub fn handle_screen_reader_event(&mut self, event: accesskit_winit::WindowEvent) {
         use accesskit_winit::WindowEvent as Reader;
         match event {
             Reader::InitialTreeRequested => self.context.enable_accesskit(),
@@ -96,11 +96,11 @@ impl Screen {
         }
     }
 
-    /// Adds to the input of the next frame.
-    pub fn type_in(&mut self, events: Vec<egui::Event>) {
+    /// Adds events to the input of the next frame.
+    pub fn inject_events(&mut self, events: Vec<egui::Event>) {
         if !events.is_empty() {
             self.input.egui_input_mut().events.extend(events);
-            self.due = Some(Instant::now());
+            self.repaint_at = Some(Instant::now());
         }
     }
 
@@ -117,11 +117,11 @@ impl Screen {
         input.viewports.insert(ViewportId::ROOT, info.clone());
         let size = window.inner_size();
         let mut output = context.run_ui(input, show);
-        self.raster.take(&mut output.textures_delta);
+        self.raster.update_textures(&mut output.textures_delta);
         self.input
             .handle_platform_output(window, output.platform_output);
         if let Some(root) = output.viewport_output.remove(&ViewportId::ROOT) {
-            self.due = Instant::now().checked_add(root.repaint_delay);
+            self.repaint_at = Instant::now().checked_add(root.repaint_delay);
             egui_winit::process_viewport_commands(
                 context,
                 info,
@@ -149,7 +149,7 @@ impl Screen {
             return Ok(());
         }
         let (mut buffer, pixels) = (self.surface.buffer_mut()?, self.raster.pixels());
-        // Only a buffer that holds the last frame can be patched.
+        // A partial update works only if the buffer still holds the previous frame.
         if is_exposed || buffer.age() != 1 {
             buffer.copy_from_slice(pixels);
             return buffer.present();
@@ -173,7 +173,7 @@ impl Screen {
         buffer.present_with_damage(&rects)
     }
 
-    /// Whether the last frame can be seen. Waits until the display has taken it.
+    /// Returns whether the last frame is visible. Blocks until the display server has received it.
     pub fn is_shown(&mut self) -> bool {
         self.window.is_visible() != Some(false)
             && !self.raster.pixels().is_empty()

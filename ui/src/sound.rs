@@ -1,4 +1,5 @@
-//! Four short tones, played by the machine's own player: a register without one is silent.
+//! Four short feedback tones, played through the system's audio player. A register without a player is
+//! silent.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -7,22 +8,22 @@ use std::thread;
 
 use crate::message::Sound;
 
-/// Samples a second.
-const RATE: u32 = 16_000;
-/// Tones that wait to be heard; more would be heard too late to mean anything.
-const WAITING_MAX: usize = 2;
+/// The sample rate, in hertz.
+const SAMPLE_RATE: u32 = 16_000;
+/// The maximum number of queued tones. Any more would play too late to be useful.
+const QUEUED_TONES_MAX: usize = 2;
 
-/// Plays tones behind the window's back.
+/// Plays tones on a background thread.
 pub struct Speaker(Option<SyncSender<Sound>>);
 
 impl Speaker {
-    /// Never heard, for tests and pictures.
+    /// Returns a speaker that plays nothing, for tests and screenshots.
     pub fn silent() -> Speaker {
         Speaker(None)
     }
 
     pub fn start() -> Speaker {
-        let (sender, tones) = sync_channel(WAITING_MAX);
+        let (sender, tones) = sync_channel(QUEUED_TONES_MAX);
         let player = thread::Builder::new().name("speaker".to_owned());
         let started = player.spawn(move || {
             while let Ok(tone) = tones.recv() {
@@ -34,7 +35,7 @@ impl Speaker {
         Speaker(started.is_ok().then_some(sender))
     }
 
-    /// A tone that nobody can hear any more is left out.
+    /// Queues a tone. It is dropped if the queue is full or the player has failed.
     pub fn play(&self, sound: Sound) {
         if let Some(sender) = &self.0 {
             let _ = sender.try_send(sound);
@@ -53,7 +54,7 @@ fn play(samples: &[u8]) -> std::io::Result<()> {
             "-c",
             "1",
             "-r",
-            &RATE.to_string(),
+            &SAMPLE_RATE.to_string(),
         ])
         .stdin(Stdio::piped())
         .stdout(Stdio::null())
@@ -65,24 +66,25 @@ fn play(samples: &[u8]) -> std::io::Result<()> {
     player.wait().map(drop)
 }
 
-/// Frequency in hertz and length in milliseconds of each part; 0 is a pause.
-fn parts(sound: Sound) -> &'static [(u32, u32)] {
+/// Returns the frequency in hertz and the duration in milliseconds of each note. A frequency of 0 is a pause.
+fn notes(sound: Sound) -> &'static [(u32, u32)] {
     match sound {
         Sound::Sold => &[(1760, 60)],
         Sound::Refused => &[(220, 180), (0, 60), (220, 240)],
-        Sound::Question => &[(660, 90), (990, 130)],
+        Sound::Prompt => &[(660, 90), (990, 130)],
         Sound::Stop => &[(880, 200), (440, 200), (880, 200), (440, 200)],
     }
 }
 
 fn samples(sound: Sound) -> Vec<u8> {
     let mut samples = Vec::new();
-    for (hertz, ms) in parts(sound) {
-        let count = RATE * ms / 1000;
+    for (hertz, ms) in notes(sound) {
+        let count = SAMPLE_RATE * ms / 1000;
         samples.extend((0..count).map(|at| {
-            // A soft begin and end, so that it does not click.
-            let edge = at.min(count - at).min(RATE / 200) as f32 / (RATE / 200) as f32;
-            let angle = at as f32 * *hertz as f32 * std::f32::consts::TAU / RATE as f32;
+            // Fade in and out to avoid clicks.
+            let edge =
+                at.min(count - at).min(SAMPLE_RATE / 200) as f32 / (SAMPLE_RATE / 200) as f32;
+            let angle = at as f32 * *hertz as f32 * std::f32::consts::TAU / SAMPLE_RATE as f32;
             (128.0 + 90.0 * edge * angle.sin()) as u8
         }));
     }
@@ -94,10 +96,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_tone_is_like_another() {
-        let all = [Sound::Sold, Sound::Refused, Sound::Question, Sound::Stop].map(samples);
+    fn all_tones_are_distinct() {
+        let all = [Sound::Sold, Sound::Refused, Sound::Prompt, Sound::Stop].map(samples);
         for (i, one) in all.iter().enumerate() {
-            assert!(one.len() > 500, "it can be heard");
+            assert!(one.len() > 500, "the tone is long enough to hear");
             assert!(all[i + 1..].iter().all(|other| other.len() != one.len()));
         }
     }

@@ -1,4 +1,4 @@
-//! The design tokens: every colour, size, space and font of the window is named here and nowhere else.
+//! The design tokens. Every color, size, spacing and font of the window is defined here.
 
 use std::sync::Arc;
 
@@ -6,100 +6,101 @@ use egui::style::ScrollAnimation;
 use egui::{Color32, Context, FontData, FontDefinitions, FontFamily, FontId, Visuals};
 use lucide_icons::LUCIDE_FONT_BYTES;
 
-use crate::model::Scheme;
+use crate::model::ColorScheme;
 
 const fn rgb(hex: u32) -> Color32 {
     Color32::from_rgb((hex >> 16) as u8, (hex >> 8) as u8, hex as u8)
 }
 
-/// The colours of a scheme. Each pair that is read has a contrast of at least 7:1, edges of controls 3:1.
+/// The colors of a scheme. Text has a contrast ratio of at least 7:1 against its background, and control
+/// borders at least 3:1.
 #[derive(Debug)]
 pub struct Palette {
-    /// Behind everything.
+    /// The window background.
     pub canvas: Color32,
     pub surface: Color32,
-    /// Under a pointer, or a finger.
+    /// The background of a control while it is pressed.
     pub pressed: Color32,
-    pub ink: Color32,
-    pub ink_soft: Color32,
-    /// Of controls.
-    pub edge: Color32,
-    /// Between rows.
-    pub hair: Color32,
-    /// Money and savings, and nothing else.
+    pub text: Color32,
+    pub text_muted: Color32,
+    /// The color of control borders.
+    pub border: Color32,
+    /// The color of the dividers between rows.
+    pub divider: Color32,
+    /// Reserved for money and savings.
     pub money: Color32,
-    pub money_wash: Color32,
-    pub go: Color32,
-    pub on_go: Color32,
-    pub choice: Color32,
-    pub on_choice: Color32,
-    pub choice_ink: Color32,
-    pub choice_wash: Color32,
-    /// The line that was rung up last.
+    pub money_bg: Color32,
+    pub confirm: Color32,
+    pub on_confirm: Color32,
+    pub accent: Color32,
+    pub on_accent: Color32,
+    pub accent_text: Color32,
+    pub accent_bg: Color32,
+    /// The background of the most recently rung-up line.
     pub newest: Color32,
     pub newest_bar: Color32,
     pub warn: Color32,
-    pub warn_wash: Color32,
+    pub warn_bg: Color32,
     pub stop: Color32,
     pub on_stop: Color32,
     pub training: Color32,
     pub on_training: Color32,
-    /// Width of the edges of controls.
-    pub line: f32,
+    /// The width of control borders, in points.
+    pub border_width: f32,
 }
 
 static LIGHT: Palette = Palette {
     canvas: rgb(0xF2_F3F0),
     surface: rgb(0xFF_FFFF),
     pressed: rgb(0xE4_E8EC),
-    ink: rgb(0x14_181F),
-    ink_soft: rgb(0x45_4D59),
-    edge: rgb(0x85_8C96),
-    hair: rgb(0xE2_E5E6),
+    text: rgb(0x14_181F),
+    text_muted: rgb(0x45_4D59),
+    border: rgb(0x85_8C96),
+    divider: rgb(0xE2_E5E6),
     money: rgb(0x07_593A),
-    money_wash: rgb(0xE2_F3EA),
-    go: rgb(0x07_593A),
-    on_go: rgb(0xFF_FFFF),
-    choice: rgb(0x0A_4DB3),
-    on_choice: rgb(0xFF_FFFF),
-    choice_ink: rgb(0x0A_469F),
-    choice_wash: rgb(0xE6_EEFB),
+    money_bg: rgb(0xE2_F3EA),
+    confirm: rgb(0x07_593A),
+    on_confirm: rgb(0xFF_FFFF),
+    accent: rgb(0x0A_4DB3),
+    on_accent: rgb(0xFF_FFFF),
+    accent_text: rgb(0x0A_469F),
+    accent_bg: rgb(0xE6_EEFB),
     newest: rgb(0xFF_F6D6),
     newest_bar: rgb(0xE5_A800),
     warn: rgb(0x5A_3800),
-    warn_wash: rgb(0xFF_E7B3),
+    warn_bg: rgb(0xFF_E7B3),
     stop: rgb(0x9B_1118),
     on_stop: rgb(0xFF_FFFF),
     training: rgb(0x5B_1A8F),
     on_training: rgb(0xFF_FFFF),
-    line: 1.0,
+    border_width: 1.0,
 };
 
 static DARK: Palette = Palette {
     canvas: rgb(0x12_161B),
     surface: rgb(0x1B_2027),
     pressed: rgb(0x2C_343E),
-    ink: rgb(0xF2_F4F7),
-    ink_soft: rgb(0xB7_C0CC),
-    edge: rgb(0x73_7D8A),
-    hair: rgb(0x2B_323B),
+    text: rgb(0xF2_F4F7),
+    text_muted: rgb(0xB7_C0CC),
+    border: rgb(0x73_7D8A),
+    divider: rgb(0x2B_323B),
     money: rgb(0x5F_D49A),
-    money_wash: rgb(0x12_2D22),
-    go: rgb(0x5F_D49A),
-    on_go: rgb(0x08_1A12),
-    choice: rgb(0x7F_B0FF),
-    on_choice: rgb(0x08_1220),
-    choice_ink: rgb(0x9C_C2FF),
-    choice_wash: rgb(0x18_263C),
+    money_bg: rgb(0x12_2D22),
+    confirm: rgb(0x5F_D49A),
+    on_confirm: rgb(0x08_1A12),
+    accent: rgb(0x7F_B0FF),
+    on_accent: rgb(0x08_1220),
+    accent_text: rgb(0x9C_C2FF),
+    accent_bg: rgb(0x18_263C),
     newest: rgb(0x3A_3110),
     newest_bar: rgb(0xE5_A800),
     warn: rgb(0xFF_D98A),
-    warn_wash: rgb(0x3D_2C08),
+    warn_bg: rgb(0x3D_2C08),
     stop: rgb(0x9B_1118),
     on_stop: rgb(0xFF_FFFF),
     training: rgb(0x5B_1A8F),
     on_training: rgb(0xFF_FFFF),
-    line: 1.0,
+    border_width: 1.0,
 };
 
 const BLACK: Color32 = rgb(0x00_0000);
@@ -110,38 +111,38 @@ static CONTRAST: Palette = Palette {
     canvas: BLACK,
     surface: BLACK,
     pressed: rgb(0x33_3300),
-    ink: WHITE,
-    ink_soft: WHITE,
-    edge: WHITE,
-    hair: WHITE,
+    text: WHITE,
+    text_muted: WHITE,
+    border: WHITE,
+    divider: WHITE,
     money: YELLOW,
-    money_wash: BLACK,
-    go: YELLOW,
-    on_go: BLACK,
-    choice: WHITE,
-    on_choice: BLACK,
-    choice_ink: WHITE,
-    choice_wash: BLACK,
+    money_bg: BLACK,
+    confirm: YELLOW,
+    on_confirm: BLACK,
+    accent: WHITE,
+    on_accent: BLACK,
+    accent_text: WHITE,
+    accent_bg: BLACK,
     newest: BLACK,
     newest_bar: YELLOW,
     warn: BLACK,
-    warn_wash: YELLOW,
+    warn_bg: YELLOW,
     stop: YELLOW,
     on_stop: BLACK,
     training: WHITE,
     on_training: BLACK,
-    line: 3.0,
+    border_width: 3.0,
 };
 
-pub fn palette(scheme: Scheme) -> &'static Palette {
+pub fn palette(scheme: ColorScheme) -> &'static Palette {
     match scheme {
-        Scheme::Light => &LIGHT,
-        Scheme::Dark => &DARK,
-        Scheme::Contrast => &CONTRAST,
+        ColorScheme::Light => &LIGHT,
+        ColorScheme::Dark => &DARK,
+        ColorScheme::Contrast => &CONTRAST,
     }
 }
 
-/// The smallest thing a finger must hit, in points.
+/// The minimum size of a touch target, in points.
 pub const TOUCH_MIN: f32 = 44.0;
 pub const SPACE_XS: f32 = 4.0;
 pub const SPACE_S: f32 = 8.0;
@@ -150,8 +151,8 @@ pub const SPACE_L: f32 = 16.0;
 pub const SPACE_XL: f32 = 24.0;
 pub const RADIUS: f32 = 10.0;
 pub const RADIUS_SMALL: f32 = 4.0;
-/// Width of what marks the place that takes input.
-pub const FOCUS: f32 = 2.5;
+/// The width of the outline around the element that takes input.
+pub const FOCUS_WIDTH: f32 = 2.5;
 
 pub const SIZE_KEY: f32 = 12.0;
 pub const SIZE_SMALL: f32 = 15.0;
@@ -182,7 +183,7 @@ pub fn icons(size: f32) -> FontId {
     FontId::new(size, FontFamily::Name(ICONS.into()))
 }
 
-/// Fonts, and what egui itself should leave alone.
+/// Installs the fonts and disables unwanted egui behavior.
 pub fn install(ctx: &Context) {
     ctx.set_fonts(fonts());
     ctx.set_theme(egui::Theme::Light);
@@ -237,7 +238,7 @@ fn fonts() -> FontDefinitions {
 mod tests {
     use super::*;
 
-    /// The contrast of two colours, see WCAG 2.2.
+    /// Returns the contrast ratio of two colors as defined by WCAG 2.2.
     fn contrast(one: Color32, other: Color32) -> f32 {
         let light = |color: Color32| {
             let part = |value: u8| {
@@ -255,21 +256,21 @@ mod tests {
     }
 
     #[test]
-    fn everything_can_be_read() {
-        for scheme in [Scheme::Light, Scheme::Dark, Scheme::Contrast] {
+    fn all_schemes_have_sufficient_contrast() {
+        for scheme in [ColorScheme::Light, ColorScheme::Dark, ColorScheme::Contrast] {
             let p = palette(scheme);
             let words = [
-                (p.ink, p.canvas),
-                (p.ink, p.surface),
-                (p.ink, p.newest),
-                (p.ink_soft, p.surface),
-                (p.ink_soft, p.canvas),
+                (p.text, p.canvas),
+                (p.text, p.surface),
+                (p.text, p.newest),
+                (p.text_muted, p.surface),
+                (p.text_muted, p.canvas),
                 (p.money, p.surface),
-                (p.money, p.money_wash),
-                (p.on_go, p.go),
-                (p.on_choice, p.choice),
-                (p.choice_ink, p.choice_wash),
-                (p.warn, p.warn_wash),
+                (p.money, p.money_bg),
+                (p.on_confirm, p.confirm),
+                (p.on_accent, p.accent),
+                (p.accent_text, p.accent_bg),
+                (p.warn, p.warn_bg),
                 (p.on_stop, p.stop),
                 (p.on_training, p.training),
             ];
@@ -280,7 +281,7 @@ mod tests {
                     contrast(ink, under)
                 );
             }
-            assert!(contrast(p.edge, p.surface) >= 3.0, "{scheme:?}: edges");
+            assert!(contrast(p.border, p.surface) >= 3.0, "{scheme:?}: edges");
         }
     }
 }

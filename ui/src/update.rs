@@ -1,175 +1,176 @@
-//! What happens next: a model and a message give effects and the changed model. Knows no egui.
+//! Applies a message to the model and returns the resulting effects. This module does not depend on egui.
 //!
-//! The invariant: what the cashier enters reaches the lane in the order in which it was entered, one
-//! command at a time. A scan whose item needs an answer first (age, weight) holds back everything
-//! entered behind it, so nothing is lost and nothing overtakes.
+//! Invariant: the cashier's input reaches the lane in the order it was entered, one command at a time. A scan
+//! that needs more input (age, weight) blocks everything entered after it, so nothing is lost or reordered.
 
-mod answers;
+mod actions;
 mod enter;
 mod first_run;
-mod functions;
-mod goods;
+mod item_import;
+mod lane_updates;
 mod lists;
 mod pay;
 mod replies;
 
-use api::{Query, Ticket};
+use api::{Query, RequestId};
 use sale::{Command, Refusal};
 
-use crate::commands::{Action, Situation, info};
-use crate::form::{FieldKind, Form, Purpose};
+use crate::commands::{Action, ScreenState, info};
+use crate::form::{FieldKind, Form, FormKind};
 use crate::message::{Effect, Message, Sound};
 use crate::model::{
-    Job, Model, Notice, NoticeKind, OUTBOX_MAX, PEOPLE_MAX, Queued, RETRY_MS, Sent,
+    InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_MAX, QueuedJob, RECENT_EMPLOYEES_MAX,
+    RETRY_MS,
 };
 use crate::panel::Panel;
-use crate::words::fill;
+use crate::texts::localize_with;
 
-/// How far Page Up and Page Down go.
+/// The number of rows that Page Up and Page Down move by.
 const PAGE_ROWS: isize = 6;
 
-/// How wide a bank card is on screens of 60, 96 and 270 points an inch.
+/// The width of a bank card on screens with 60, 96 and 270 points per inch.
 const CARD_WIDTH_MIN: u16 = 200;
-const CARD_WIDTH_USUAL: u16 = 324;
+const CARD_WIDTH_DEFAULT: u16 = 324;
 const CARD_WIDTH_MAX: u16 = 910;
 
-/// How far one row of a text scrolls, in points.
+/// The scroll distance for one row of text, in points.
 const ROW_POINTS: f32 = 20.0;
 
-/// Takes one message in. The only place in which a model changes.
+/// Applies one message. This is the only function that changes the model.
 pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
-    let before = stands_there(model);
+    let before = panel_fingerprint(model);
     if matches!(
         message,
-        Message::MarkLine(_)
+        Message::SelectLine(_)
             | Message::Sell(_)
             | Message::Cash(_)
             | Message::Pick(_)
-            | Message::DoToNewest(_)
+            | Message::NewestLineAction(_)
     ) {
-        model.struck = None;
+        model.just_voided_line = None;
     }
     match message {
-        Message::Typed(text) => typed(model, &text),
-        Message::Do(action) => pressed(model, action),
-        Message::MarkLine(line) => functions::line_touched(model, line),
-        Message::DoToNewest(action) => {
+        Message::Typed(text) => handle_text(model, &text),
+        Message::Do(action) => handle_action(model, action),
+        Message::SelectLine(line) => actions::select_line(model, line),
+        Message::NewestLineAction(action) => {
             model.selected = None;
-            pressed(model, action);
+            handle_action(model, action);
         }
-        Message::Scroll(by) => model.scrolled = (model.scrolled + by).max(0.0),
+        Message::Scroll(by) => model.scroll_offset = (model.scroll_offset + by).max(0.0),
         Message::Pick(place) => enter::pick(model, place),
-        Message::TakeGoodsBack(reason) => {
-            enter::take_goods_back(model);
+        Message::ReturnItems(reason) => {
+            enter::return_items(model);
             if matches!(model.panels.last(), Some(Panel::Form(_))) {
                 enter::pick(model, reason);
             }
         }
-        Message::Sell(code) => enter::tile(model, code),
+        Message::Sell(code) => enter::sell_tile(model, code),
         Message::Page(page) => model.page = page,
-        Message::NameItem(code) => functions::name(model, code),
-        Message::Cash(amount) => pay::touched(model, amount),
-        Message::TakeBack(part) => pay::take_back(model, part),
+        Message::AddItem(code) => actions::open_add_item_form(model, code),
+        Message::Cash(amount) => pay::handle_cash_button(model, amount),
+        Message::Void(part) => pay::void(model, part),
         Message::Shift => model.shifted = !model.shifted,
-        Message::OtherParts => model.parts_page += 1,
+        Message::NextTenderPage => model.tender_page += 1,
         Message::Dismiss(place) => dismiss(model, place),
         Message::SignInAs(number) => model.signing_in = Some(number),
-        Message::CloseAsked => open_form(model, Purpose::CloseWindow),
-        Message::CustomerDisplayClosed => model.look.customer_display = false,
+        Message::CloseRequested => open_form(model, FormKind::CloseWindow),
+        Message::CustomerDisplayClosed => model.appearance.customer_display = false,
         Message::NoSecondScreen => {
-            model.look.customer_display = false;
-            tell(model, "told-no-second-screen", &[], "");
+            model.appearance.customer_display = false;
+            show_info(model, "told-no-second-screen", &[], "");
         }
-        Message::Lane(update) => from_lane(model, update),
+        Message::Lane(update) => handle_lane_update(model, update),
         Message::Clock(ms) => model.clock_ms = ms,
     }
-    // A large import changes the items many times a second.
+    // Rate-limit tile requests, because a large import changes the items many times per second.
     if let Some(book) = model
-        .tiles_due()
-        .filter(|_| model.clock_ms >= model.tiles_kept_ms)
+        .tiles_version_to_load()
+        .filter(|_| model.clock_ms >= model.tiles_refresh_at_ms)
     {
-        (model.tiles_of, model.tiles_kept_ms) = (Some(book), model.clock_ms + RETRY_MS);
-        ask(model, Query::Tiles);
+        (model.tiles_version, model.tiles_refresh_at_ms) = (Some(book), model.clock_ms + RETRY_MS);
+        send_query(model, Query::Tiles);
     }
-    pump(model);
-    let now = stands_there(model);
+    run_queued_jobs(model);
+    let now = panel_fingerprint(model);
     if now != before {
-        model.asked_ms = model.clock_ms;
+        model.field_shown_ms = model.clock_ms;
     }
     if now.0 != before.0 {
-        model.opened_ms = model.clock_ms;
+        model.panel_shown_ms = model.clock_ms;
     }
     std::mem::take(&mut model.effects)
 }
 
-/// What is open in the place of the tiles, and how far it is answered.
-fn stands_there(model: &Model) -> ((Situation, usize), usize) {
+/// Identifies the open panel and how many of its fields are filled in, so that changes can be detected.
+fn panel_fingerprint(model: &Model) -> ((ScreenState, usize), usize) {
     let answers = match model.panels.last() {
         Some(Panel::Form(form)) => form.values.len(),
         _ => 0,
     };
-    ((model.place(), model.panels.len()), answers)
+    ((model.screen_state(), model.panels.len()), answers)
 }
 
-/// Gives the lane the next job, if it is free and nothing has to be answered first.
-fn pump(model: &mut Model) {
-    while model.sent.is_none() && model.question.is_none() && model.view.is_some() {
+/// Runs queued jobs for as long as the lane is idle and no prompt is open.
+fn run_queued_jobs(model: &mut Model) {
+    while model.in_flight.is_none() && model.prompt.is_none() && model.view.is_some() {
         let down = model.lane_down.as_ref();
         if down.is_some_and(|down| model.clock_ms < down.retry_at_ms) || waits_for_card(model) {
             return;
         }
-        let Some(Queued { job, stamp }) = model.outbox.pop_front() else {
+        let Some(QueuedJob { job, input_seq }) = model.outbox.pop_front() else {
             return;
         };
-        model.turn = Some(0);
+        model.insert_at = Some(0);
         match job {
-            Job::Send(command) => submit(model, command, stamp),
-            Job::Ask(query) => {
-                ask(model, query);
+            Job::Send(command) => submit(model, command, input_seq),
+            Job::Query(query) => {
+                send_query(model, query);
             }
-            Job::Restore { line } => functions::restore(model, line),
-            Job::Cash { amount } => pay::cash(model, amount, true),
-            Job::Press { action, typed } => press_later(model, action, &typed),
+            Job::Restore { line } => actions::restore_line(model, line),
+            Job::Cash { amount } => pay::tender_cash(model, amount, true),
+            Job::Press { action, typed } => run_queued_press(model, action, &typed),
         }
-        model.turn = None;
+        model.insert_at = None;
     }
 }
 
-/// While a card is read its sale stands still: what is scanned meanwhile waits.
+/// Scans wait while a card payment is in progress, because the sale must not change.
 fn waits_for_card(model: &Model) -> bool {
     let next = model.outbox.front().map(|queued| &queued.job);
     let is_scan = matches!(
         next,
         Some(Job::Send(Command::Scan { .. } | Command::Sell { .. }))
     );
-    is_scan && model.card().is_some()
+    is_scan && model.pending_card_request().is_some()
 }
 
-/// These overtake the scans that wait for a card payment to end.
+/// Returns whether a command ends a card payment. Such commands skip ahead of the queued scans.
 fn ends_card_payment(command: &Command) -> bool {
     match command {
         Command::Approved { command, .. } => ends_card_payment(command),
-        _ => matches!(command, Command::CancelCard | Command::LeaveCard { .. }),
+        _ => matches!(command, Command::CancelCard | Command::DeferCard { .. }),
     }
 }
 
-/// Whether what is typed answers a key that still waits for its turn, as the 3 of F3, 3, Enter does.
+/// Returns whether the typed text belongs to a key press that is still queued, like the 3 in F3, 3, Enter.
 fn is_typed_ahead(model: &Model) -> bool {
     let Some(Job::Press { action, typed }) = model.outbox.back().map(|queued| &queued.job) else {
         return false;
     };
     let asks = matches!(action, Action::Price | Action::Submit)
         || (matches!(action, Action::Quantity | Action::Total) && typed.is_empty());
-    asks && model.question.is_none()
+    asks && model.prompt.is_none()
         && model.panels.is_empty()
         && !model.locked
         && !crate::entry::is_barcode(model.entry.text())
 }
 
-/// Keys that were meant for goods that were not sold must not change the line before them.
-fn drop_line_keys(model: &mut Model) {
+/// Discards queued line actions that were meant for a refused item, so that they do not change the previous
+/// line.
+fn discard_line_actions(model: &mut Model) {
     while let Some(Job::Press {
-        action: Action::Quantity | Action::Strike | Action::Price | Action::Submit,
+        action: Action::Quantity | Action::VoidLine | Action::Price | Action::Submit,
         ..
     }) = model.outbox.front().map(|queued| &queued.job)
     {
@@ -177,27 +178,27 @@ fn drop_line_keys(model: &mut Model) {
     }
 }
 
-/// News from the lane may come in the middle of a code, which goes on.
-fn from_lane(model: &mut Model, update: api::Update) {
+/// Applies a lane update without disturbing a code that is being typed or scanned.
+fn handle_lane_update(model: &mut Model, update: api::Update) {
     let sells = matches!(
-        model.place(),
-        Situation::Sale | Situation::Paying | Situation::Change
+        model.screen_state(),
+        ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
     );
     let typing = sells.then(|| model.entry.clone());
-    answers::take(model, update);
+    lane_updates::apply(model, update);
     if let Some(typing) = typing.filter(|_| model.signed_in()) {
         model.entry = typing;
     }
 }
 
-/// A key that was pressed while the lane was busy; what is typed meanwhile stays.
-fn press_later(model: &mut Model, action: Action, typed: &str) {
+/// Runs a key press that was queued while the lane was busy, preserving any text typed since.
+fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
     let meanwhile = model.entry.take();
     model.entry.push(typed);
     match action {
-        Action::Strike => functions::strike(model, None),
+        Action::VoidLine => actions::void_or_restore_line(model, None),
         Action::Submit => enter::submit(model),
-        _ => functions::act(model, action),
+        _ => actions::perform(model, action),
     }
     if model.entry.text() == typed {
         model.entry.clear();
@@ -205,59 +206,62 @@ fn press_later(model: &mut Model, action: Action, typed: &str) {
     model.entry.push(&meanwhile);
 }
 
-fn submit(model: &mut Model, command: Command, stamp: u64) {
-    let ticket = take_ticket(model);
-    match (&mut model.pending, &command) {
+fn submit(model: &mut Model, command: Command, input_seq: u64) {
+    let ticket = allocate_ticket(model);
+    match (&mut model.pending_approval, &command) {
         (Some(pending), Command::Approved { command, .. }) if **command == pending.command => {
-            pending.answered = true;
+            pending.approved_locally = true;
         }
-        (Some(pending), _) => pending.disturbed = true,
+        (Some(pending), _) => pending.needs_resend = true,
         (None, _) => {}
     }
-    if let Some(back) = pay::cash_back(model, &command) {
-        model.giving_back = Some(back);
+    if let Some(back) = pay::cash_to_return(model, &command) {
+        model.cash_to_return = Some(back);
     }
     model.effects.push(Effect::Submit {
         ticket,
         command: command.clone(),
     });
-    model.sent = Some(Sent {
+    model.in_flight = Some(InFlightCommand {
         ticket,
         command,
-        stamp,
+        input_seq,
         at_ms: model.clock_ms,
     });
 }
 
-fn take_ticket(model: &mut Model) -> Ticket {
+fn allocate_ticket(model: &mut Model) -> RequestId {
     let ticket = model.next_ticket;
     model.next_ticket += 1;
     ticket
 }
 
-/// Asks the lane something now: questions wait for nothing.
-fn ask(model: &mut Model, query: Query) -> Ticket {
-    let ticket = take_ticket(model);
-    model.effects.push(Effect::Ask { ticket, query });
+/// Sends a query immediately. Unlike commands, queries are not queued.
+fn send_query(model: &mut Model, query: Query) -> RequestId {
+    let ticket = allocate_ticket(model);
+    model.effects.push(Effect::Query { ticket, query });
     ticket
 }
 
-/// Puts a job behind everything entered before it.
+/// Queues a job after everything that was entered before it.
 fn queue(model: &mut Model, job: Job) {
-    model.stamp += 1;
+    model.input_seq += 1;
     if model.outbox.len() >= OUTBOX_MAX {
-        let (message, hint) = (model.say("told-full"), model.say("told-full-hint"));
+        let (message, hint) = (
+            model.localize("told-full"),
+            model.localize("told-full-hint"),
+        );
         return notify(model, NoticeKind::Failed, message, hint);
     }
     let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));
-    let queued = Queued {
+    let queued = QueuedJob {
         job,
-        stamp: model.stamp,
+        input_seq: model.input_seq,
     };
     if is_urgent {
         return model.outbox.push_front(queued);
     }
-    match &mut model.turn {
+    match &mut model.insert_at {
         Some(place) => {
             let at = (*place).min(model.outbox.len());
             model.outbox.insert(at, queued);
@@ -271,86 +275,90 @@ fn send(model: &mut Model, command: Command) {
     queue(model, Job::Send(command));
 }
 
-fn sound(model: &mut Model, sound: Sound) {
+fn play_sound(model: &mut Model, sound: Sound) {
     model.effects.push(Effect::Sound(sound));
 }
 
-/// Shows words to the cashier, in place of those before them.
+/// Shows a notice to the cashier, replacing the previous one.
 fn notify(model: &mut Model, kind: NoticeKind, message: &str, hint: &str) {
     model.notice = Some(Notice {
         kind,
-        message: sentence(message),
+        message: capitalize(message),
         hint: hint.to_owned(),
-        stamp: model.stamp,
+        input_seq: model.input_seq,
     });
 }
 
-/// The same by ids, with what is filled in.
-fn tell(
+/// Shows an informational notice, given message ids and their arguments.
+fn show_info(
     model: &mut Model,
     message: &'static str,
     with: &[(&'static str, &str)],
     hint: &'static str,
 ) {
-    let message = fill(model.language(), message, with);
-    let hint = if hint.is_empty() { "" } else { model.say(hint) };
+    let message = localize_with(model.language(), message, with);
+    let hint = if hint.is_empty() {
+        ""
+    } else {
+        model.localize(hint)
+    };
     notify(model, NoticeKind::Info, &message, hint);
 }
 
-/// With a capital letter in front, as errors of the lower crates have none.
-fn sentence(words: &str) -> String {
-    let mut letters = words.chars();
-    letters.next().map_or(String::new(), |first| {
-        first.to_uppercase().chain(letters).collect()
+/// Capitalizes the first letter, because error messages from other crates start in lowercase.
+fn capitalize(words: &str) -> String {
+    let mut chars = words.chars();
+    chars.next().map_or(String::new(), |first| {
+        first.to_uppercase().chain(chars).collect()
     })
 }
 
-/// Shows a refusal that needs no lane to be known, in the lane's own words.
+/// Shows a refusal that the window detected itself, using the same text that the lane would.
 fn refuse(model: &mut Model, refusal: &Refusal) {
-    let (message, hint) = refusal.said(model.language());
+    let (message, hint) = refusal.localize(model.language());
     notify(model, NoticeKind::Refused, &message, hint);
-    sound(model, Sound::Refused);
+    play_sound(model, Sound::Refused);
 }
 
-fn typed(model: &mut Model, text: &str) {
-    if model.place() == Situation::Starting {
+fn handle_text(model: &mut Model, text: &str) {
+    if model.screen_state() == ScreenState::Starting {
         return;
     }
     model.confirm = None;
-    model.struck = None;
+    model.just_voided_line = None;
     model.shifted = false;
     model.entry.push(text);
-    lists::look(model);
+    lists::refresh_search(model);
 }
 
-/// A key, or its button. Where it cannot apply, it says why.
-fn pressed(model: &mut Model, action: Action) {
+/// Handles a key or button press. If the action is not available, shows the reason.
+fn handle_action(model: &mut Model, action: Action) {
     let confirmed = model
         .confirm
         .take()
         .filter(|(of, _)| *of == action && model.entry.is_empty());
-    let struck = model.struck.take();
+    let voided_line = model.just_voided_line.take();
     if let Some((_, job)) = confirmed {
         return queue(model, job);
     }
-    let place = model.place();
-    if !info(action).places.contains(&place) {
+    let place = model.screen_state();
+    if !info(action).available_in.contains(&place) {
         let why = match place {
-            Situation::Starting | Situation::FirstRun => return,
-            Situation::SignIn => "not-signed-in",
-            Situation::Locked => "not-locked",
+            ScreenState::Starting | ScreenState::FirstRun => return,
+            ScreenState::SignIn => "not-signed-in",
+            ScreenState::Locked => "not-locked",
             _ => "not-answered",
         };
-        let message = model.say(why);
+        let message = model.localize(why);
         return notify(model, NoticeKind::Refused, message, "");
     }
-    let is_busy = model.sent.is_some() || !model.outbox.is_empty();
-    let is_undo = action == Action::Strike && struck.is_some();
+    let is_busy = model.in_flight.is_some() || !model.outbox.is_empty();
+    let is_undo = action == Action::VoidLine && voided_line.is_some();
     let waits =
-        functions::wants_its_turn(action) || (action == Action::Submit && is_typed_ahead(model));
+        actions::must_be_queued(action) || (action == Action::Submit && is_typed_ahead(model));
     if is_busy && waits && !is_undo {
         let typed = model.entry.take();
-        if model.is_finding() {
+        if model.is_searching_items() {
             model.panels.pop();
         }
         return queue(model, Job::Press { action, typed });
@@ -360,36 +368,36 @@ fn pressed(model: &mut Model, action: Action) {
         Action::Back => back(model),
         Action::Erase => {
             model.entry.erase();
-            lists::look(model);
+            lists::refresh_search(model);
         }
         Action::Clear => {
             model.entry.clear();
-            lists::look(model);
+            lists::refresh_search(model);
         }
-        Action::Up => step(model, -1),
-        Action::Down => step(model, 1),
-        Action::PageUp => step(model, -PAGE_ROWS),
-        Action::PageDown => step(model, PAGE_ROWS),
-        Action::First => step(model, isize::MIN),
-        Action::Last => step(model, isize::MAX),
-        Action::Strike => functions::strike(model, struck),
-        _ => functions::act(model, action),
+        Action::Up => move_selection(model, -1),
+        Action::Down => move_selection(model, 1),
+        Action::PageUp => move_selection(model, -PAGE_ROWS),
+        Action::PageDown => move_selection(model, PAGE_ROWS),
+        Action::First => move_selection(model, isize::MIN),
+        Action::Last => move_selection(model, isize::MAX),
+        Action::VoidLine => actions::void_or_restore_line(model, voided_line),
+        _ => actions::perform(model, action),
     }
 }
 
-/// Opens something in the place of the tiles. What was opened from there stays under it.
-fn open(model: &mut Model, panel: Panel) {
-    enter::put_receipt_away(model);
+/// Opens a panel in place of the item tiles, on top of any panels that are already open.
+fn open_panel(model: &mut Model, panel: Panel) {
+    enter::dismiss_receipt(model);
     model.entry.clear();
-    model.scrolled = 0.0;
+    model.scroll_offset = 0.0;
     model.panels.push(panel);
 }
 
-fn open_form(model: &mut Model, purpose: Purpose) {
-    open(model, Panel::Form(Form::new(purpose)));
+fn open_form(model: &mut Model, kind: FormKind) {
+    open_panel(model, Panel::Form(Form::new(kind)));
 }
 
-/// Closes one approval. Others that wait, as for the further lines of a return, stay open.
+/// Closes one approval form. Other pending ones, such as those for further lines of a return, stay open.
 fn close_approval(model: &mut Model, done: &Command) {
     model.entry.clear();
     model
@@ -397,38 +405,38 @@ fn close_approval(model: &mut Model, done: &Command) {
         .retain(|panel| panel.approval().is_some_and(|command| command != done));
 }
 
-/// Back to the tiles.
+/// Closes all panels, returning to the item tiles.
 fn close_panels(model: &mut Model) {
     model.panels.clear();
     model.entry.clear();
 }
 
-/// One step back, and never more than one thing.
+/// Goes back exactly one step.
 fn back(model: &mut Model) {
-    let place = model.place();
+    let place = model.screen_state();
     if !model.entry.is_empty() {
         model.entry.clear();
-        return lists::look(model);
+        return lists::refresh_search(model);
     }
     match place {
-        Situation::Starting => {}
-        // Between the cashier's PIN and a supervisor's number.
-        Situation::Locked => model.signing_in = model.signing_in.is_none().then(String::new),
-        Situation::FirstRun => first_run::back(model),
-        Situation::SignIn => model.signing_in = None,
-        Situation::Question => leave_out(model),
-        Situation::Panel => {
+        ScreenState::Starting => {}
+        // Toggle between asking for the cashier's PIN and asking for a supervisor's number.
+        ScreenState::Locked => model.signing_in = model.signing_in.is_none().then(String::new),
+        ScreenState::FirstRun => first_run::back(model),
+        ScreenState::SignIn => model.signing_in = None,
+        ScreenState::Prompt => skip_item(model),
+        ScreenState::Panel => {
             if let Some(Panel::Form(form)) = model.panels.last_mut()
                 && form.values.pop().is_some()
             {
-                form.chosen = 0;
+                form.selected = 0;
                 return;
             }
             model.panels.pop();
         }
-        Situation::Change => enter::next_customer(model),
-        Situation::Paying => pay::back(model),
-        Situation::Sale => back_in_sale(model),
+        ScreenState::ChangeDue => enter::next_customer(model),
+        ScreenState::Paying => pay::back(model),
+        ScreenState::Sale => back_in_sale(model),
     }
 }
 
@@ -436,7 +444,7 @@ fn back_in_sale(model: &mut Model) {
     if model.lane_down.is_some() && !model.outbox.is_empty() {
         let count = model.outbox.len().to_string();
         model.outbox.clear();
-        tell(
+        show_info(
             model,
             "told-dropped",
             &[("count", &count)],
@@ -449,11 +457,11 @@ fn back_in_sale(model: &mut Model) {
     }
 }
 
-/// The item that was asked about is not sold.
-fn leave_out(model: &mut Model) {
-    if let Some(question) = model.question.take() {
-        drop_line_keys(model);
-        tell(
+/// Cancels the open prompt and skips its item.
+fn skip_item(model: &mut Model) {
+    if let Some(question) = model.prompt.take() {
+        discard_line_actions(model);
+        show_info(
             model,
             "told-left-out",
             &[("item", &question.description)],
@@ -462,30 +470,32 @@ fn leave_out(model: &mut Model) {
     }
 }
 
-/// A code that was not sold has been dealt with.
+/// Removes a refused scan from the screen.
 fn dismiss(model: &mut Model, place: usize) {
-    if place < model.refused.len() {
-        model.refused.remove(place);
+    if place < model.refused_scans.len() {
+        model.refused_scans.remove(place);
     }
     model.warned = false;
 }
 
-/// Moves the mark in the list that is on top, or scrolls the text that is.
-fn step(model: &mut Model, by: isize) {
+/// Moves the selection in the topmost list, or scrolls the topmost text panel.
+fn move_selection(model: &mut Model, by: isize) {
     let moved =
         |from: usize, count: usize| from.saturating_add_signed(by).min(count.saturating_sub(1));
     let language = model.language();
     match model.panels.last_mut() {
-        Some(Panel::List(list)) => list.chosen = moved(list.chosen, list.rows.len()),
-        Some(Panel::Receipt(of)) => of.chosen = moved(of.chosen, of.found.returns.len()),
+        Some(Panel::List(list)) => list.selected = moved(list.selected, list.rows.len()),
+        Some(Panel::Receipt(of)) => of.selected = moved(of.selected, of.found.returns.len()),
         Some(Panel::Form(form)) => {
-            if let Some(FieldKind::Choice(choices)) = form.field(language).map(|field| field.ask) {
-                form.chosen = moved(form.chosen, choices.len());
+            if let Some(FieldKind::Choice(choices)) =
+                form.current_field(language).map(|field| field.kind)
+            {
+                form.selected = moved(form.selected, choices.len());
             }
         }
         Some(Panel::Text { .. } | Panel::Help) => {
             let by = by.clamp(-1_000, 1_000) as f32 * ROW_POINTS;
-            model.scrolled = (model.scrolled + by).max(0.0);
+            model.scroll_offset = (model.scroll_offset + by).max(0.0);
         }
         Some(Panel::Calibration { width }) => {
             let by = by.clamp(-PAGE_ROWS, PAGE_ROWS) as i16 * -2;
@@ -496,7 +506,7 @@ fn step(model: &mut Model, by: isize) {
         Some(Panel::Menu(_) | Panel::Code { .. }) => {}
         None => {
             let lines: Vec<u32> = model.lines().iter().map(|line| line.number).collect();
-            let marked = model.marked().map(|line| line.number);
+            let marked = model.current_line().map(|line| line.number);
             let at = lines.iter().position(|line| Some(*line) == marked);
             if let Some(at) = at {
                 model.selected = lines.get(moved(at, lines.len())).copied();
@@ -505,9 +515,11 @@ fn step(model: &mut Model, by: isize) {
     }
 }
 
-/// Keeps who signed in, to be offered by a touch the next time.
-fn remember_person(model: &mut Model, number: &str, name: &str) {
-    model.people.retain(|(known, _)| known != number);
-    model.people.insert(0, (number.to_owned(), name.to_owned()));
-    model.people.truncate(PEOPLE_MAX);
+/// Records an employee so that the sign-in screen can offer them next time.
+fn remember_employee(model: &mut Model, number: &str, name: &str) {
+    model.recent_employees.retain(|(known, _)| known != number);
+    model
+        .recent_employees
+        .insert(0, (number.to_owned(), name.to_owned()));
+    model.recent_employees.truncate(RECENT_EMPLOYEES_MAX);
 }

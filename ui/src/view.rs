@@ -1,7 +1,7 @@
-//! Draws the model and collects what is done at the screen. Changes nothing itself.
+//! Draws the model and collects the user's touches as messages. The view never changes the model.
 //!
-//! Screens are laid out by rectangles that depend on the size of the window alone: a checkout must not jump, and
-//! every key stays under the finger that learned where it is.
+//! The layout depends only on the window size, so the screen never shifts and every button stays where the
+//! cashier expects it.
 
 mod bar;
 mod canvas;
@@ -22,41 +22,42 @@ use std::cell::RefCell;
 
 use egui::{Align2, Ui};
 
-use crate::commands::Situation;
+use crate::commands::ScreenState;
 use crate::message::Message;
 use crate::model::Model;
 use crate::theme;
 use canvas::Canvas;
 use layout::ScreenLayout;
 
-/// Draws one frame. What was done goes to `out`, in order. Answers which words had to be cut off.
+/// Draws one frame and appends the user's actions to `out` in order. Returns the texts that had to be
+/// truncated.
 pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
     let full = ui.max_rect();
-    let cut = RefCell::default();
-    let mut canvas = Canvas::new(ui, model, out, &cut);
+    let truncated = RefCell::default();
+    let mut canvas = Canvas::new(ui, model, out, &truncated);
     let c = &mut canvas;
-    c.fill(full, 0.0, c.look.canvas);
-    let places = ScreenLayout::of(full);
-    bar::show(c, &places);
-    match model.place() {
-        _ if model.opening.is_some() => first_run::show(c, places.body),
-        Situation::Starting => {
-            let words = c.say("starting");
-            let color = c.look.ink_soft;
+    c.fill(full, 0.0, c.palette.canvas);
+    let layout = ScreenLayout::new(full);
+    bar::show(c, &layout);
+    match model.screen_state() {
+        _ if model.setup.is_some() => first_run::show(c, layout.body),
+        ScreenState::Starting => {
+            let text = c.localize("starting");
+            let color = c.palette.text_muted;
             c.label(
-                places.body,
+                layout.body,
                 Align2::CENTER_CENTER,
-                words,
+                text,
                 theme::text(theme::SIZE_LARGE),
                 color,
             );
         }
-        Situation::SignIn | Situation::Locked => sign_in::show(c, places.body),
-        Situation::Change => change::show(c, places.body),
+        ScreenState::SignIn | ScreenState::Locked => sign_in::show(c, layout.body),
+        ScreenState::ChangeDue => change::show(c, layout.body),
         _ => {
-            cart::show(c, &places);
-            keys::show(c, &places);
+            cart::show(c, &layout);
+            keys::show(c, &layout);
         }
     }
-    cut.into_inner()
+    truncated.into_inner()
 }

@@ -1,4 +1,4 @@
-//! The window around the checkout: opened, run until it is closed, and then given back.
+//! Opens the OS window for the checkout and runs its event loop until it is closed.
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -14,25 +14,25 @@ use crate::bare_x11::{self, CustomerScreen};
 use crate::checkout::Checkout;
 use crate::fit::fit;
 use crate::keys;
-use crate::memory::ScreenMemory;
 use crate::message::Message;
+use crate::saved_state::SavedScreenState;
 use crate::screen::{Screen, Wake};
 use crate::sound::Speaker;
 use crate::view::customer_view;
 
-/// The room that the customer's display is laid out for, in points.
+/// The size that the customer display is laid out for, in points.
 const CUSTOMER_SIZE: Vec2 = vec2(1024.0, 600.0);
-/// The size of a window that does not fill the screen, and the smallest it can be, in points.
+/// The default and minimum sizes of the window when it is not fullscreen, in points.
 const SIZE: [f32; 2] = [1280.0, 800.0];
 const SIZE_MIN: [f32; 2] = [800.0, 480.0];
 
-/// How the window is opened.
+/// Options for opening the window.
 #[derive(Clone, Debug)]
 pub struct WindowOptions {
     pub title: String,
     pub fullscreen: bool,
-    /// Where its look and lock are kept across restarts.
-    pub folder: Option<PathBuf>,
+    /// The directory where the window's appearance and lock state are saved across restarts.
+    pub dir: Option<PathBuf>,
 }
 
 impl Default for WindowOptions {
@@ -40,19 +40,20 @@ impl Default for WindowOptions {
         WindowOptions {
             title: "Lanemesh".to_owned(),
             fullscreen: false,
-            folder: None,
+            dir: None,
         }
     }
 }
 
-/// Why there is no window. The lane itself is not concerned and sells on through its API.
+/// An error opening or running the window. The lane is not affected and can still sell through its API.
 #[derive(Debug, thiserror::Error)]
 pub enum WindowError {
     #[error(
-        "there is no display to open a window on ({reason}): go on without one, or start from a desktop session"
+        "no display is available to open a window ({reason}): run without a window, or \
+         start from a desktop session"
     )]
     NoDisplay { reason: String },
-    #[error("the window failed ({reason}): start it again, or go on without one")]
+    #[error("the window failed ({reason}): restart it, or run without a window")]
     Failed { reason: String },
 }
 
@@ -64,24 +65,24 @@ impl WindowError {
     }
 }
 
-/// The part of an error that a person can use: winit puts places in its source code in front.
+/// Returns the useful part of an error message, without the source locations that winit prepends.
 fn reason(error: &str) -> String {
     let last = error.rsplit(": ").next().unwrap_or(error);
     last.trim_end_matches('.').to_owned()
 }
 
-/// Opens the window and runs it until it is closed. To be called on the process's main thread, at
-/// most once.
+/// Opens the window and runs it until it is closed. Call this at most once, on the main thread.
 ///
-/// `make_lane` gets the window's context and keeps a clone: the lane calls
-/// `context.request_repaint()` from any thread whenever [`LanePort::poll`] has something new, because
-/// the window sleeps otherwise; and whoever wants the window closed calls [`close`] with it.
-/// `shown` is called when the first frame is on the screen; as long as it answers something, also whenever a sale is
-/// there with another number of lines. What it answers is typed.
+/// `make_lane` receives the window's context and should keep a clone. The window sleeps while idle, so the
+/// lane must call `context.request_repaint()`, from any thread, whenever [`LanePort::poll`] has new updates.
+/// The same context can be passed to [`close`].
+///
+/// `on_shown` is called once the first frame is on screen. It is called again whenever the number of sale
+/// lines changes, until it returns `None`. The events that it returns are injected as keyboard input.
 pub fn run(
     options: WindowOptions,
     make_lane: impl FnOnce(Context) -> Box<dyn LanePort>,
-    shown: impl FnMut(&Context, usize) -> Option<Vec<Event>> + 'static,
+    on_shown: impl FnMut(&Context, usize) -> Option<Vec<Event>> + 'static,
 ) -> Result<(), WindowError> {
     let events = EventLoop::with_user_event()
         .build()
@@ -90,211 +91,223 @@ pub fn run(
         })?;
     let waker = events.create_proxy();
     let open = |events: &ActiveEventLoop| {
-        Workplace::open(events, waker, options, make_lane, Box::new(shown))
+        CheckoutWindows::open(events, waker, options, make_lane, Box::new(on_shown))
     };
     let mut app = App {
         open: Some(Box::new(open)),
-        workplace: None,
-        ended: Ok(()),
+        windows: None,
+        result: Ok(()),
     };
     events.run_app(&mut app).map_err(WindowError::failed)?;
-    app.ended
+    app.result
 }
 
-/// Where it is noted that the window may go: a person who closes it is asked first.
-fn may_close() -> Id {
+/// Returns the id of the flag that lets the window close. A user's close request must be confirmed before the
+/// flag is set.
+fn close_flag_id() -> Id {
     Id::unique("may-close")
 }
 
 /// Closes the window from any thread; [`run`] returns soon after.
 pub fn close(context: &Context) {
-    context.data_mut(|data| data.insert_temp(may_close(), true));
+    context.data_mut(|data| data.insert_temp(close_flag_id(), true));
     context.request_repaint();
 }
 
-type Shown = Box<dyn FnMut(&Context, usize) -> Option<Vec<Event>>>;
-type Open<'a> = Box<dyn FnOnce(&ActiveEventLoop) -> Result<Workplace, WindowError> + 'a>;
+type ShownCallback = Box<dyn FnMut(&Context, usize) -> Option<Vec<Event>>>;
+type OpenWindows<'a> =
+    Box<dyn FnOnce(&ActiveEventLoop) -> Result<CheckoutWindows, WindowError> + 'a>;
 
 struct App<'a> {
     /// Windows can be opened only once the event loop runs.
-    open: Option<Open<'a>>,
-    workplace: Option<Workplace>,
-    ended: Result<(), WindowError>,
+    open: Option<OpenWindows<'a>>,
+    windows: Option<CheckoutWindows>,
+    result: Result<(), WindowError>,
 }
 
 impl ApplicationHandler<Wake> for App<'_> {
     fn resumed(&mut self, events: &ActiveEventLoop) {
         if let Some(open) = self.open.take() {
-            self.ended = open(events).map(|workplace| self.workplace = Some(workplace));
+            self.result = open(events).map(|windows| self.windows = Some(windows));
         }
     }
 
     fn window_event(&mut self, _: &ActiveEventLoop, id: WindowId, event: WindowEvent) {
-        if let Some(workplace) = &mut self.workplace {
-            workplace.take(id, &event);
+        if let Some(windows) = &mut self.windows {
+            windows.handle_event(id, &event);
         }
     }
 
     #[cfg_attr(not(feature = "accessibility"), expect(unused_variables))]
     fn user_event(&mut self, _: &ActiveEventLoop, wake: Wake) {
-        let Some(Workplace { cashier, .. }) = &mut self.workplace else {
+        let Some(CheckoutWindows { cashier, .. }) = &mut self.windows else {
             return;
         };
-        cashier.due = Some(Instant::now());
+        cashier.repaint_at = Some(Instant::now());
         #[cfg(feature = "accessibility")]
         if let Wake::ScreenReader(event) = wake
             && event.window_id == cashier.window.id()
         {
-            cashier.take_from_reader(event.window_event);
+            cashier.handle_screen_reader_event(event.window_event);
         }
     }
 
     fn about_to_wait(&mut self, events: &ActiveEventLoop) {
-        let Some(workplace) = &mut self.workplace else {
+        let Some(windows) = &mut self.windows else {
             return events.exit();
         };
-        if workplace.due().is_some_and(|due| due <= Instant::now()) {
-            self.ended = workplace.frame(events);
+        if windows
+            .next_repaint()
+            .is_some_and(|due| due <= Instant::now())
+        {
+            self.result = windows.frame(events);
         }
         events.set_control_flow(
-            workplace
-                .due()
+            windows
+                .next_repaint()
                 .map_or(ControlFlow::Wait, ControlFlow::WaitUntil),
         );
-        let is_closed = workplace
+        let is_closed = windows
             .cashier
             .context
-            .data(|data| data.get_temp(may_close()));
-        if is_closed == Some(true) || self.ended.is_err() {
-            self.workplace = None;
+            .data(|data| data.get_temp(close_flag_id()));
+        if is_closed == Some(true) || self.result.is_err() {
+            self.windows = None;
             events.exit();
         }
     }
 }
 
-/// The checkout on its screens.
-struct Workplace {
+/// The checkout together with its cashier and customer windows.
+struct CheckoutWindows {
     checkout: Checkout,
     cashier: Screen,
     customer: Option<Screen>,
-    /// None until the cashier's window is on the screen.
-    customer_place: Option<CustomerScreen>,
+    /// `None` until the cashier's window is on screen.
+    customer_screen: Option<CustomerScreen>,
     waker: EventLoopProxy<Wake>,
-    folder: Option<PathBuf>,
-    /// As it was saved last.
-    memory: ScreenMemory,
-    /// None once nobody waits for frames.
-    shown: Option<Shown>,
-    /// The number of lines that `shown` was told last.
-    told_lines: Option<usize>,
+    dir: Option<PathBuf>,
+    /// The most recently saved state.
+    saved_state: SavedScreenState,
+    /// `None` once the callback no longer wants to be called.
+    on_shown: Option<ShownCallback>,
+    /// The number of lines last reported to `on_shown`.
+    reported_lines: Option<usize>,
 }
 
-impl Workplace {
+impl CheckoutWindows {
     fn open(
         events: &ActiveEventLoop,
         waker: EventLoopProxy<Wake>,
         options: WindowOptions,
         make_lane: impl FnOnce(Context) -> Box<dyn LanePort>,
-        shown: Shown,
-    ) -> Result<Workplace, WindowError> {
+        on_shown: ShownCallback,
+    ) -> Result<CheckoutWindows, WindowError> {
         let viewport = ViewportBuilder::default()
             .with_title(&options.title)
             .with_app_id("lanemesh")
             .with_min_inner_size(SIZE_MIN)
             .with_fullscreen(options.fullscreen);
-        let cashier = Screen::open(events, &waker, on_monitor(events, viewport))?;
+        let cashier = Screen::open(events, &waker, fit_to_monitor(events, viewport))?;
         let wake = waker.clone();
-        cashier.context.set_request_repaint_callback(move |asked| {
-            // A frame's own output says when a later one is due. The loop may have ended.
-            if asked.delay.is_zero() {
-                let _ = wake.send_event(Wake::Repaint);
-            }
-        });
+        cashier
+            .context
+            .set_request_repaint_callback(move |request| {
+                // Delayed repaints are scheduled from the frame's output. Sending fails if the event loop has
+                // ended.
+                if request.delay.is_zero() {
+                    let _ = wake.send_event(Wake::Repaint);
+                }
+            });
         let lane = make_lane(cashier.context.clone());
-        let memory = options
-            .folder
+        let saved_state = options
+            .dir
             .as_deref()
-            .map(ScreenMemory::read)
+            .map(SavedScreenState::read)
             .unwrap_or_default();
-        Ok(Workplace {
-            checkout: Checkout::new(lane, Speaker::start()).remembering(memory),
+        Ok(CheckoutWindows {
+            checkout: Checkout::new(lane, Speaker::start()).with_saved_state(saved_state),
             cashier,
             customer: None,
-            customer_place: None,
+            customer_screen: None,
             waker,
-            folder: options.folder,
-            memory,
-            shown: Some(shown),
-            told_lines: None,
+            dir: options.dir,
+            saved_state,
+            on_shown: Some(on_shown),
+            reported_lines: None,
         })
     }
 
-    fn due(&self) -> Option<Instant> {
+    fn next_repaint(&self) -> Option<Instant> {
         self.customer
             .iter()
             .chain([&self.cashier])
-            .filter_map(|screen| screen.due)
+            .filter_map(|screen| screen.repaint_at)
             .min()
     }
 
-    fn take(&mut self, id: WindowId, event: &WindowEvent) {
+    fn handle_event(&mut self, id: WindowId, event: &WindowEvent) {
         let (screen, closed) = match &mut self.customer {
             Some(customer) if customer.window.id() == id => {
                 (customer, Message::CustomerDisplayClosed)
             }
-            _ if self.cashier.window.id() == id => (&mut self.cashier, Message::CloseAsked),
+            _ if self.cashier.window.id() == id => (&mut self.cashier, Message::CloseRequested),
             _ => return,
         };
-        screen.take(event);
+        screen.handle_event(event);
         if matches!(event, WindowEvent::CloseRequested) {
-            self.checkout.take(&self.cashier.context, closed);
+            self.checkout.handle(&self.cashier.context, closed);
         }
     }
 
     fn frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
         self.cashier.frame(|ui| {
             self.checkout.show(ui);
-            fit(ui.ctx(), self.checkout.model().look);
+            fit(ui.ctx(), self.checkout.model().appearance);
         })?;
-        if self.shown.is_some()
-            && self.checkout.drawn_lines() != self.told_lines
+        if self.on_shown.is_some()
+            && self.checkout.drawn_lines() != self.reported_lines
             && self.cashier.is_shown()
         {
-            self.tell_shown();
+            self.report_shown();
         }
-        // Whatever happens to the second screen, the first one sells.
+        // A failure of the customer display must not stop the cashier's window.
         if let Err(error) = self.customer_frame(events) {
-            tracing::warn!(%error, "no customer's display");
+            tracing::warn!(%error, "the customer display is unavailable");
             self.checkout
-                .take(&self.cashier.context, Message::NoSecondScreen);
-            self.cashier.due = Some(Instant::now());
+                .handle(&self.cashier.context, Message::NoSecondScreen);
+            self.cashier.repaint_at = Some(Instant::now());
         }
-        let memory = ScreenMemory::of(self.checkout.model());
-        if std::mem::replace(&mut self.memory, memory) != memory
-            && let Some(folder) = &self.folder
+        let saved_state = SavedScreenState::from_model(self.checkout.model());
+        if std::mem::replace(&mut self.saved_state, saved_state) != saved_state
+            && let Some(dir) = &self.dir
         {
-            memory.write(folder);
+            saved_state.write(dir);
         }
         Ok(())
     }
 
-    fn tell_shown(&mut self) {
-        self.customer_place
-            .get_or_insert_with(|| bare_x11::take_over(&self.cashier.window).unwrap_or_default());
-        self.told_lines = self.checkout.drawn_lines();
-        let shown = self.shown.as_mut().zip(self.told_lines);
-        match shown.and_then(|(shown, lines)| shown(&self.cashier.context, lines)) {
-            Some(typed) => self.cashier.type_in(typed),
-            None => self.shown = None,
+    fn report_shown(&mut self) {
+        self.customer_screen.get_or_insert_with(|| {
+            bare_x11::claim_screen(&self.cashier.window).unwrap_or_default()
+        });
+        self.reported_lines = self.checkout.drawn_lines();
+        let on_shown = self.on_shown.as_mut().zip(self.reported_lines);
+        match on_shown.and_then(|(on_shown, lines)| on_shown(&self.cashier.context, lines)) {
+            Some(typed) => self.cashier.inject_events(typed),
+            None => self.on_shown = None,
         }
     }
 
     fn customer_frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
         let (model, open) = (self.checkout.model(), self.customer.take());
         let viewport = ViewportBuilder::default()
-            .with_title(model.say("do-customer-display"))
+            .with_title(model.localize("do-customer-display"))
             .with_active(false);
-        let viewport = match self.customer_place.filter(|_| model.look.customer_display) {
+        let viewport = match self
+            .customer_screen
+            .filter(|_| model.appearance.customer_display)
+        {
             None => return Ok(()),
             Some(CustomerScreen::Missing) => return Err(WindowError::failed("no second monitor")),
             Some(CustomerScreen::Window) => viewport.with_inner_size(CUSTOMER_SIZE),
@@ -316,21 +329,23 @@ impl Workplace {
                 ui.ctx().set_zoom_factor(ui.ctx().zoom_factor() * surplus);
             }
         })?;
-        // A window manager may have given that window the keyboard, and with it the scanner.
+        // The window manager may have given keyboard focus, and thus scanner input, to the customer display.
         typed.retain(|event| !keys::inputs(event).is_empty());
-        self.cashier.type_in(typed);
+        self.cashier.inject_events(typed);
         Ok(())
     }
 }
 
-/// No larger than the monitor.
-fn on_monitor(events: &ActiveEventLoop, viewport: ViewportBuilder) -> ViewportBuilder {
+/// Limits the window size to the monitor size.
+fn fit_to_monitor(events: &ActiveEventLoop, viewport: ViewportBuilder) -> ViewportBuilder {
     let monitor = events
         .primary_monitor()
         .or_else(|| events.available_monitors().next());
-    let room = monitor.map(|monitor| monitor.size().to_logical::<f32>(monitor.scale_factor()));
-    let room = room.map_or(Vec2::INFINITY, |room| vec2(room.width, room.height));
-    viewport.with_inner_size(room.clamp(SIZE_MIN.into(), SIZE.into()))
+    let available = monitor.map(|monitor| monitor.size().to_logical::<f32>(monitor.scale_factor()));
+    let available = available.map_or(Vec2::INFINITY, |available| {
+        vec2(available.width, available.height)
+    });
+    viewport.with_inner_size(available.clamp(SIZE_MIN.into(), SIZE.into()))
 }
 
 #[cfg(test)]
@@ -338,7 +353,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_reason_names_no_source_code() {
+    fn error_reasons_omit_source_locations() {
         let check = |error: &str, expected: &str| assert_eq!(reason(error), expected);
         check(
             "winit EventLoopError: os error at /src/linux/mod.rs:788: Failed to open connection to X server",

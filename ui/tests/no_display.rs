@@ -1,52 +1,59 @@
-//! Without a display the window says so, in words, and gives control back. A test of its own
-//! process, because a window belongs to the main thread, and with its own environment, because the
-//! machine that runs it may well have a display.
+//! Tests that, without a display, the window returns a readable error. The test runs as its own process
+//! because a window needs the main thread. It clears the display variables because the test machine may have
+//! a display.
 
 use std::process::{self, ExitCode};
 
-use api::{LanePort, Query, Ticket, Update};
+use api::{LanePort, Query, RequestId, Update};
 use sale::Command;
 use ui::{WindowError, WindowOptions};
 
-/// No window, so nobody asks this lane anything.
-struct Silent;
+/// A lane that does nothing. It is never called, because no window opens.
+struct NoopLane;
 
-impl LanePort for Silent {
-    fn submit(&mut self, _: Ticket, _: Command) {}
+impl LanePort for NoopLane {
+    fn submit(&mut self, _: RequestId, _: Command) {}
 
-    fn ask(&mut self, _: Ticket, _: Query) {}
+    fn query(&mut self, _: RequestId, _: Query) {}
 
     fn poll(&mut self) -> Vec<Update> {
         Vec::new()
     }
 }
 
-/// What tells a program of a display.
-const DISPLAYS: [&str; 3] = ["DISPLAY", "WAYLAND_DISPLAY", "WAYLAND_SOCKET"];
+/// The environment variables that select a display.
+const DISPLAY_VARIABLES: [&str; 3] = ["DISPLAY", "WAYLAND_DISPLAY", "WAYLAND_SOCKET"];
 
 fn main() -> ExitCode {
-    if DISPLAYS.iter().any(|name| std::env::var_os(name).is_some()) {
-        return without_display();
+    if DISPLAY_VARIABLES
+        .iter()
+        .any(|name| std::env::var_os(name).is_some())
+    {
+        return rerun_without_display();
     }
-    let error = match ui::run(WindowOptions::default(), |_| Box::new(Silent), |_, _| None) {
+    let error = match ui::run(
+        WindowOptions::default(),
+        |_| Box::new(NoopLane),
+        |_, _| None,
+    ) {
         Err(error @ WindowError::NoDisplay { .. }) => error,
-        other => panic!("a window without a display: {other:?}"),
+        other => panic!("expected a NoDisplay error, got {other:?}"),
     };
-    let words = error.to_string();
-    assert!(words.contains("there is no display"), "{words}");
-    assert!(words.contains("go on without one"), "{words}");
+    let message = error.to_string();
+    assert!(message.contains("no display is available"), "{message}");
+    assert!(message.contains("run without a window"), "{message}");
     ExitCode::SUCCESS
 }
 
-/// Runs this test again with no display to be found.
-fn without_display() -> ExitCode {
-    let mut again =
-        process::Command::new(std::env::current_exe().expect("a test knows where it is"));
-    for name in DISPLAYS {
-        again.env_remove(name);
+/// Runs this test again with the display variables removed.
+fn rerun_without_display() -> ExitCode {
+    let mut command =
+        process::Command::new(std::env::current_exe().expect("the test executable has a path"));
+    for name in DISPLAY_VARIABLES {
+        command.env_remove(name);
     }
-    match again.status() {
+    match command.status() {
         Ok(status) if status.success() => ExitCode::SUCCESS,
-        other => panic!("without a display: {other:?}"),
+        other => panic!("the test failed without a display: {other:?}"),
     }
 }

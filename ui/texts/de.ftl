@@ -1,36 +1,36 @@
-# The texts of the window. German; the same ids, arguments and order as in the other languages.
+# On-screen text of the register. German; all languages have the same ids, arguments, and order.
 
-## Keys
+## Commands
 
 do-submit = Enter
-do-submit-digits = verkauft: 12*Code oder Name
+do-submit-digits = erfasst: 12*Code oder Name
 do-help = Tasten
 do-find = Suchen
-do-find-digits = was getippt ist
+do-find-digits = nach der Eingabe
 do-quantity = Menge
 do-quantity-digits = der markierten Zeile: 12
-do-strike = Streichen
-do-strike-digits = nochmal gedrückt, ist sie zurück
+do-strike = Storno
+do-strike-digits = nochmal: rückgängig
 do-line = Zeile
 do-customer = Kunde
 do-customer-digits = Nummer, Telefon oder Name
 do-price = Rabatt
 do-price-digits = 10% Rabatt oder neuer Preis
 do-hold = Parken
-do-hold-digits = holt einen Parkbon
-do-hold-list = Geparkte Verkäufe
+do-hold-digits = holt einen Bon zurück
+do-hold-list = Geparkte Bons
 do-returns = Retoure
-do-returns-digits = eines Bons
+do-returns-digits = mit Bonnummer
 do-more = Mehr
 do-price-check = Preisinfo
-do-price-check-digits = eines Codes
+do-price-check-digits = mit Artikelcode
 do-card = Karte
-do-card-digits = Teil mit Karte: 20
+do-card-digits = Teilbetrag: 20
 do-total = Summe
-do-total-digits = 20: gegebenes Bargeld; nochmal: passend
-do-other-ways = Anders zahlen
+do-total-digits = 20: Gegeben; nochmal: passend
+do-other-ways = Andere Zahlart
 do-back = Zurück
-do-take-back = Letzten Teil, Rabatt oder Coupon zurück
+do-take-back = Zahlung, Rabatt oder Coupon stornieren
 do-print = Bon
 do-gift-receipt = Geschenkbon
 do-email = E-Mail
@@ -44,157 +44,157 @@ do-drawer = Kassenlade
 do-day = Tag und Berichte
 do-note = Notiz
 do-reference = Referenz
-do-tax = Andere Steuer
-do-why = Warum der Preis?
-do-newest-prices = Neueste Preise
+do-tax = Steuer ändern
+do-why = Preisdetails
+do-newest-prices = Preise neu laden
 do-keep-quote = Angebot
 do-keep-order = Bestellung
-do-void-sale = Verkauf abbrechen
-do-print-elsewhere = Woanders drucken
-do-training = Übung
+do-void-sale = Bonabbruch
+do-print-elsewhere = Anderer Drucker
+do-training = Schulung
 do-customer-display = Anzeige für Kunden
 do-look = Hell oder dunkel
 do-letters = Größere Schrift
-do-calibrate = Echte Größe
+do-calibrate = Anzeige kalibrieren
 do-fullscreen = Vollbild
 do-lock = Sperren
 do-sign-out = Abmelden
-do-no-sale = Ohne Verkauf öffnen
-do-drop = In den Tresor
+do-no-sale = Nullbon
+do-drop = Abschöpfung
 do-pay-in = Einlage
 do-pay-out = Entnahme
-do-open-drawer = Mit Wechselgeld beginnen
-do-assign-drawer = Kassierer zuweisen
-do-count-drawer = Zählen und schließen
+do-open-drawer = Anfangsbestand
+do-assign-drawer = Lade zuweisen
+do-count-drawer = Kassensturz
 do-confirm-date = Datum und Uhrzeit
-do-open-day = Tag öffnen
+do-open-day = Tag eröffnen
 do-report-x = X-Bericht
 do-report-z = Z-Bericht
-do-close-day = Tag der Kasse schließen
-do-close-store = Tag des Markts schließen
+do-close-day = Tagesende Kasse
+do-close-store = Tagesende Filiale
 do-stock = Bestand
 do-exceptions = Zu prüfen
 do-receipt-number = Nach Nummer
 do-invite = Kasse hinzufügen
-do-name-item = Benennen
+do-name-item = Artikel anlegen
 do-gift-card = Geschenkkarte
 do-points = Punkte
 do-voucher = Gutschein
-do-credit-note = Guthabenbon
+do-credit-note = Gutschrift
 do-account = Auf Rechnung
-do-food-stamps = Lebensmittelmarken
+do-food-stamps = EBT
 do-cheque = Scheck
 do-foreign-cash = Fremdwährung
-do-price-with = Preis bei anderer Zahlart
-do-refund-otherwise = Anders auszahlen
-do-give-all-back = Alles zurückgeben
-do-cancel-card = Kartenzahlung abbrechen
-do-leave-card = Von Hand klären
-do-other-customer = Anderer Kunde
+do-price-with = Preis je Zahlart
+do-refund-otherwise = Anders erstatten
+do-give-all-back = Zahlungen stornieren
+do-cancel-card = Abbrechen
+do-leave-card = Später klären
+do-other-customer = Kunde wechseln
 do-new-customer = Neuer Kunde
-do-unset-customer = Vom Verkauf nehmen
-do-pay-account = Rechnung zahlen
-do-edit-customer = Ändern
+do-unset-customer = Vom Bon entfernen
+do-pay-account = Konto ausgleichen
+do-edit-customer = Bearbeiten
 do-purchases = Einkäufe
-do-merge-customer = Ist derselbe wie…
-do-erase-customer = Vergessen
+do-merge-customer = Kunden vereinen
+do-erase-customer = Kunde löschen
 do-last-receipt = Letzter Bon
 do-return-loose = Ohne Bon
 do-empties = Leergut
 do-void-receipt = Bon stornieren
 do-take-goods-back = Zurücknehmen
 
-## What is asked
+## Prompts
 
-ask-code = Scannen oder Code, Name, 12× tippen
-ask-cash = Gegebenes Bargeld, oder weiter scannen
-ask-words = Namen oder Nummer tippen
-ask-number = Antippen oder Nummer tippen
-ask-amount = Wie viel?
-ask-quantity = Wie viele?
-ask-what = Was?
-ask-reason = Warum?
-ask-tax = Welche Steuer?
-ask-note = Was soll notiert werden?
-ask-reference = Referenz des Kunden
-ask-item = Artikel scannen oder tippen
-ask-document = Gezeigtes Dokument
+ask-code = Scannen oder Code, Name, 12× eingeben
+ask-cash = Gegeben eingeben oder weiter scannen
+ask-words = Name oder Nummer eingeben
+ask-number = Antippen oder Nummer eingeben
+ask-amount = Betrag
+ask-quantity = Menge
+ask-what = Art
+ask-reason = Grund
+ask-tax = Steuerklasse
+ask-note = Notiz
+ask-reference = Kundenreferenz
+ask-item = Artikel scannen oder eingeben
+ask-document = Ausweis des Kunden
 ask-empties = Leergut scannen: 6*Code
 ask-receipt = Bonnummer, etwa 1-000042
-ask-until = Bis wann? 2026-12-31
+ask-until = Enddatum, etwa 2026-12-31
 ask-name = Name
 ask-phone = Telefon
 ask-email = E-Mail
 ask-email-other = E-Mail, falls abweichend
-ask-merge = Nummer des anderen
-ask-gift-card = Karte scannen oder Nummer tippen
-ask-voucher = Gutschein scannen oder Nummer tippen
-ask-credit-note = Guthabenbon scannen oder Nummer tippen
-ask-cheque = Nummer des Schecks
-ask-currency = Welche Währung?
-ask-tender = Womit bezahlt?
-ask-float = Wie viel ist zu Beginn darin?
-ask-cashier = Nummer der Kassenkraft
-ask-employee = Ihre Nummer
-ask-sure = Sicher?
-ask-stock-note = Lieferschein, Grund oder Markt
-ask-approval = Braucht jemand anderen
-ask-approval-help = Wer es freigibt, tippt hier die eigene Nummer oder tut es an einer anderen Kasse.
-ask-approver = Nummer der freigebenden Person
+ask-merge = Nummer des anderen Kunden
+ask-gift-card = Karte scannen oder Nummer eingeben
+ask-voucher = Gutschein scannen oder Nummer eingeben
+ask-credit-note = Gutschrift scannen oder Nummer eingeben
+ask-cheque = Schecknummer
+ask-currency = Währung
+ask-tender = Zahlart
+ask-float = Wechselgeld in der Lade
+ask-cashier = Personalnummer der Kassenkraft
+ask-employee = Personalnummer
+ask-sure = Bestätigen
+ask-stock-note = Lieferschein, Grund oder Filiale
+ask-approval = Freigabe nötig
+ask-approval-help = Zur Freigabe hier die Personalnummer eingeben oder an einer anderen Kasse freigeben.
+ask-approver = Personalnummer für die Freigabe
 ask-pin = PIN
-ask-pin-unlock = PIN zum Weitermachen; der Verkauf bleibt
+ask-pin-unlock = Mit PIN entsperren. Der Bon bleibt offen.
 ask-close-window = Diese Kasse ausschalten?
 ask-close-window-help = Sie verkauft erst nach dem nächsten Start wieder. Ein offener Verkauf bleibt.
 ask-born = 1, 2 oder das Geburtsdatum
-ask-price = Was kostet es?
-ask-item-name = Wie heißt es?
+ask-price = Preis eingeben
+ask-item-name = Artikelname
 ask-today = Heutiges Datum (TT.MM.JJJJ)
 ask-time = Uhrzeit, etwa 14:30
-ask-weight = Gewicht in { $unit }; Enter fragt die Waage
+ask-weight = Gewicht in { $unit }; Enter liest die Waage
 ask-serial = Seriennummer scannen
-ask-lot = Charge scannen oder tippen
-ask-piece = Scannen, was der Kunde wählt
+ask-lot = Charge scannen oder eingeben
+ask-piece = Auswahl des Kunden scannen
 ask-calibrate = Bankkarte anlegen und den Rahmen gleich breit machen.
-optional = (Enter lässt es aus)
+optional = (optional)
 ask-version = Was soll gelten?
-mark-exceptions = Wartet auf die Marktleitung
-ask-decision = Was wurde getan?
-ask-at-risk = Risiko übernehmen
+mark-exceptions = Prüfung durch Filialleitung
+ask-decision = Ergebnis
+ask-at-risk = Offline annehmen
 decided-in-order = Geprüft, in Ordnung
-decided-put-right = Berichtigt
+decided-put-right = Korrigiert
 decided-ours = Stand der Filiale behalten
 decided-theirs = Stand der Zentrale übernehmen
-decided-written-off = Abgeschrieben
+decided-written-off = Ausgebucht
 yes = Ja
 
 ## Reasons
 
-why-label = Regaletikett sagt es
-why-damaged = Beschädigt oder kurz haltbar
-why-match = Preis wie nebenan
-why-other = Anderes
+why-label = Preis laut Regaletikett
+why-damaged = Beschädigt oder kurzes MHD
+why-match = Preisangleichung
+why-other = Sonstiges
 why-left = Kunde ist gegangen
 why-cannot-pay = Kunde kann nicht zahlen
-why-mistake = Aus Versehen gebucht
+why-mistake = Fehlbuchung
 why-wrong-tender = Falsche Zahlart
-why-changed-mind = Anders entschieden
-why-asked = Kunde wünscht es
-why-work = Die Arbeit braucht es
-why-coins = Wechselgeld
-why-look = Nachsehen
+why-changed-mind = Nichtgefallen
+why-asked = Kundenwunsch
+why-work = Betrieblicher Grund
+why-coins = Geld wechseln
+why-look = Lade prüfen
 why-bill = Rechnung bezahlen
-why-goods = Ware für den Markt
+why-goods = Einkauf für die Filiale
 why-miscounted = Verzählt
 why-more = Nimmt mehr
 why-fewer = Nimmt weniger
 why-wrong-item = Falscher Artikel, wie neu
-why-broken = Kaputt
+why-broken = Defekt
 why-spoiled = Verdorben
-why-customer-asks = Kunde will vergessen werden
-why-no-card = Karte gibt es nicht mehr
+why-customer-asks = Löschung auf Kundenwunsch
+why-no-card = Karte nicht vorhanden
 why-terminal-silent = Terminal antwortet nicht
-why-slip = Kunde hat einen Beleg
-why-checked = Von Hand geprüft
+why-slip = Kunde hat Kartenbeleg
+why-checked = Manuell geprüft
 
 ## Choices
 
@@ -203,11 +203,11 @@ off-line-percent = % auf die Zeile
 off-line-amount = Betrag auf die Zeile
 off-sale-percent = % auf den Verkauf
 off-sale-amount = Betrag auf den Verkauf
-stock-receive = Ware kam an
-stock-count = Gezählt
-stock-adjust = Berichtigen
-stock-in = Aus anderem Markt
-stock-out = In anderen Markt
+stock-receive = Wareneingang
+stock-count = Inventur
+stock-adjust = Korrektur
+stock-in = Umlagerung Eingang
+stock-out = Umlagerung Ausgang
 count-pieces = { $value } ×
 count-foreign = { $value }, Summe
 count-cheques = Schecks, Summe
@@ -217,29 +217,32 @@ tender-card = Karte
 tender-account = Auf Rechnung
 tender-any = Beliebig
 
-## What is said
+## Notifications
 
-told-full = Zu viel wartet auf die Kasse; das wurde nicht angenommen.
+told-full = Die Kasse ist ausgelastet. Eingabe nicht angenommen.
 told-full-hint = Warten, dann noch einmal eingeben.
-told-dropped = { $count } wartende Eingaben verworfen.
+told-dropped = { $count ->
+    [one] { $count } wartende Eingabe verworfen.
+   *[other] { $count } wartende Eingaben verworfen.
+}
 told-dropped-hint = Verkauf prüfen und Fehlendes eingeben.
-told-left-out = Ausgelassen: { $item }
+told-left-out = Nicht erfasst: { $item }
 told-quantity = { $count } ×
-told-quantity-hint = Jetzt Artikel scannen oder tippen.
-told-removed = Gestrichen: { $item }
-told-removed-hint = Nochmal F4 holt es zurück.
-told-voided = Verkauf abgebrochen: { $reason }
+told-quantity-hint = Jetzt Artikel scannen oder eingeben.
+told-removed = Storniert: { $item }
+told-removed-hint = Nochmal F4 macht es rückgängig.
+told-voided = Bon abgebrochen: { $reason }
 told-held = Geparkt als { $slip }
 told-held-hint = F7 holt ihn zurück, an jeder Kasse.
 told-give-back = { $amount } zurückgeben
-told-too-young = Der Käufer ist zu jung dafür.
+told-too-young = Das Mindestalter ist nicht erreicht.
 told-coupon = Coupon: { $coupon }
-told-coupon-hint = Er gilt, wo er etwas abzieht.
+told-coupon-hint = Er wird nur eingelöst, wenn er Rabatt gibt.
 told-customer = Kunde: { $name }
-told-cash-moved = Notiert: { $amount }
-told-counted = Lade gezählt und geschlossen.
+told-cash-moved = Gebucht: { $amount }
+told-counted = Kassensturz abgeschlossen.
 told-drawer-open = Die Lade ist offen.
-told-float = Die Kasse beginnt mit { $amount }
+told-float = Anfangsbestand: { $amount }
 told-enter-again = Bitte neu erfassen: { $item }
 told-not-on-receipt = Davon steht nichts mehr auf diesem Bon. Zeile antippen, oder zurück zum Verkauf.
 supervisor = Aufsicht
@@ -249,42 +252,46 @@ told-day-closed = Der Tag ist abgeschlossen.
 told-day-unshared = Der Tag ist abgeschlossen. Noch nicht übertragen: { $count }
 told-day-unshared-hint = Diese Kasse anlassen, bis sie wieder verbunden ist.
 told-approved = Freigegeben.
-told-exceptions = Die Marktleitung hat etwas zu prüfen.
+told-exceptions = Die Filialleitung muss etwas prüfen.
 told-exceptions-hint = Sie kann sich an dieser oder einer anderen Kasse anmelden.
-told-printing = Geht an den Drucker.
+told-printing = An den Drucker gesendet.
 told-emailing = Der Beleg wird an { $address } gesendet.
-told-printing-hint = Wartet, solange der Drucker nicht kann.
-told-gift-card = Auf der Karte: { $holds }
+told-printing-hint = Wird gedruckt, sobald der Drucker bereit ist.
+told-gift-card = Guthaben der Karte: { $holds }
 told-last-change = Letzter Verkauf: Rückgeld { $change }
-told-mark-goods = Erst antippen, was zurückkommt.
+told-mark-goods = Erst die Artikel für die Retoure wählen.
 told-no-badge = Dieser Schritt braucht keinen Ausweis.
 told-no-receipt = Noch kein Bon.
-told-scan-first = Erst die Ware scannen.
-told-your-number = Sie haben hier die Nummer { $number }.
+told-scan-first = Erst einen Artikel scannen.
+told-your-number = Ihre Personalnummer ist { $number }.
 told-your-number-hint = Damit und mit der PIN melden Sie sich an. Scannen Sie etwas, um es zu verkaufen.
-invited = An der neuen Kasse eintippen: sie fragt beim Start danach. Gilt { $count } Minuten, für eine Kasse.
-told-no-slips = Kein Verkauf ist geparkt.
-told-nobody-asks = Niemand bittet um Freigabe.
-told-no-foreign-cash = Keine andere Währung hier.
-told-nothing-to-take-back = Nichts wurde übergeben.
-told-not-done-hint = Nicht erledigt. Gleich noch einmal.
+invited = Diesen Code beim Start der neuen Kasse eingeben. Er gilt { $count } Minuten und für eine Kasse.
+told-no-slips = Keine geparkten Bons.
+told-nobody-asks = Keine offenen Freigaben.
+told-no-foreign-cash = Fremdwährung wird hier nicht angenommen.
+told-nothing-to-take-back = Nichts zu stornieren.
+told-not-done-hint = Nicht ausgeführt. Gleich erneut versuchen.
 told-other-price-hint = Neue Summe sagen, dann nochmal drücken.
-told-paid-parts = Es wurde schon Geld genommen.
-told-paid-parts-hint = × gibt einen Teil zurück.
+told-paid-parts = Es gibt bereits eine Zahlung.
+told-paid-parts-hint = × storniert eine Zahlung.
 not-signed-in = Erst anmelden.
 not-locked = Erst mit PIN entsperren.
 not-answered = Erst antworten oder Esc.
-not-an-answer = Das passt hier nicht.
-not-sold = { $count } gescannt, nicht verkauft. Nochmal drücken: trotzdem zahlen.
-not-sold-hint = In der Tüte nachsehen, oder im roten Feld ablegen.
+not-an-answer = Ungültige Eingabe.
+not-sold = { $count ->
+    [one] { $count } Scan nicht erfasst. Nochmal drücken: trotzdem zahlen.
+   *[other] { $count } Scans nicht erfasst. Nochmal drücken: trotzdem zahlen.
+}
+not-sold-hint = In der Tüte nachsehen oder die rote Meldung schließen.
 hint-units = Noch { $count }: { $offer }
 hint-different = Noch { $count } andere: { $offer }
 hint-amount = Für { $count } mehr: { $offer }
-not-sold-title = Nicht verkauft: { $code }
-put-away = Weggelegt
-sure-quantity = { $count } Stück?
+not-sold-title = Nicht erfasst: { $code }
+not-found-title = Artikel unbekannt: { $code }
+put-away = Schließen
+sure-quantity = Menge { $count }?
 sure-cash = { $given } für { $due }?
-sure-again = Dieselbe Taste nochmal, oder neu tippen.
+sure-again = Mit derselben Taste bestätigen oder neu eingeben.
 
 ## Screens
 
@@ -306,83 +313,92 @@ lines = { $count ->
     [one] { $count } Zeile
    *[other] { $count } Zeilen
 }
-other-parts = Weitere Teile
+other-parts = Weitere Zahlungen
 would-save = spart { $amount }
 saved = gespart { $amount }
 tax = Steuer { $amount }
 deposit = Pfand { $amount }
 each = je { $price }
 at-price = { $quantity } zu { $price }
-comes-back = kommt zurück
+comes-back = Retoure
 coupon = Coupon { $coupon }
-discount = { $off } Rabatt von Hand
-take-back = Zurückgeben: { $what }
+discount = { $off } manueller Rabatt
+take-back = Stornieren: { $what }
 to-pay = Zu zahlen
 still-to-pay = noch zu zahlen
-to-give-back = Zurückzugeben
+to-give-back = Zu erstatten
 exact = Passend
-give = { $amount } geben
-other-ways = Geschenkkarte, Punkte, anders
+give = { $amount } zurück
+other-ways = Geschenkkarte, Punkte, mehr
 keypad = 1 2 3
-shift = Großbuchstaben und Zeichen
+shift = Umschalt
 space = leer
-looking = Sucht …
-nothing-found = Nichts gefunden.
-in-stock = Bestand, soweit hier bekannt
+looking = Suche …
+nothing-found = Keine Treffer.
+in-stock = Bestand (letzter Stand)
 from-age = Ab { $years } Jahren
-age-question = Ist der Käufer { $years } oder älter?
+age-question = Ist der Kunde { $years } oder älter?
 age-born = Geboren am { $day } oder früher
-age-yes = Ja, gesehen
-age-no = Nein, bleibt hier
+age-yes = Ausweis geprüft
+age-no = Verkauf ablehnen
 kit-left = Noch { $count } von: { $of }
 receipt-of = { $receipt } vom { $day }
 all-came-back = alles zurück
 returned-of = { $count } von { $left } zurück
-money-goes = Geld geht zurück auf: { $ways }
-charged-later = gelesen, später belastet
+money-goes = Erstattung: { $ways }
+charged-later = offline, Belastung folgt
 left-on-card = noch { $amount }
 card-waiting = Karte einstecken oder auflegen
-card-busy = Das Terminal arbeitet; Scans warten
-card-cancelling = Terminal wird gestoppt.
-card-doubt = Es wird von selbst nachgefragt. Kann der Kunde nicht warten: von Hand klären.
-card-declined = Die Karte zahlt nicht: { $reason }
-card-declined-hint = Noch einmal, oder anders zahlen.
+card-busy = Kartenzahlung läuft; Scans warten
+card-cancelling = Zahlung wird abgebrochen …
+card-doubt = Die Abfrage wird automatisch wiederholt. Kann der Kunde nicht warten: Später klären.
+card-declined = Abgelehnt: { $reason }
+card-declined-hint = Erneut versuchen oder andere Zahlart wählen.
 give-back = Rückgeld
 paid = Bezahlt
 next-customer = Nächsten Kunden scannen
-lane-slow = Kasse arbeitet …
-waiting = { $count } Eingaben warten der Reihe nach; nichts geht verloren.
+lane-slow = Kasse ist beschäftigt …
+waiting = { $count ->
+    [one] { $count } Eingabe wartet; nichts geht verloren.
+   *[other] { $count } Eingaben warten; nichts geht verloren.
+}
 scans-wait = Wartende Scans: { $count }
 
-## States
+## Status
 
 state-together = Verbunden
-state-catching-up = Holt auf
+state-catching-up = Synchronisiert …
 state-partial = { $reachable } von { $lanes } Kassen verbunden
-state-alone = Allein seit { $since }; verkauft weiter
-state-alone-detail = { $count } Verkäufe zu teilen. Geschenkkarten, Punkte und Retouren brauchen die Leitung.
-state-stop = Stopp
-stop-hint = Hier nicht verkaufen. Kunden an eine andere Kasse, Leitung rufen.
-in-training = Übung: nichts zählt
+state-alone = Offline seit { $since }. Verkauf ist möglich.
+state-alone-detail = { $count ->
+    [one] { $count } Bon zu übertragen. Geschenkkarten, Punkte und Retouren nur mit Filialleitung.
+   *[other] { $count } Bons zu übertragen. Geschenkkarten, Punkte und Retouren nur mit Filialleitung.
+}
+state-stop = Außer Betrieb
+stop-hint = Hier nicht kassieren. Kunden an eine andere Kasse schicken, Filialleitung rufen.
+in-training = Schulung: kein echter Umsatz
 papers-wait = { $count ->
-    [one] { $count } Beleg wartet.
-   *[other] { $count } Belege warten.
+    [one] { $count } Druckauftrag wartet.
+   *[other] { $count } Druckaufträge warten.
 }
 no-printer = Diese Kasse hat keinen Drucker.
-lane-this = diese hier
+lane-this = diese Kasse
 lane-reached = verbunden
 lane-away = nicht erreichbar
 head-office = Zentrale
-hq-up-to-date = hat alles
+hq-up-to-date = aktuell
 hq-behind = { $count ->
-    [one] { $count } Eintrag unterwegs
-   *[other] { $count } Einträge unterwegs
+    [one] { $count } Eintrag zu übertragen
+   *[other] { $count } Einträge zu übertragen
 }
-hq-away = { $count } Einträge warten: { $problem }
+hq-away = { $count ->
+    [one] { $count } Eintrag wartet: { $problem }
+   *[other] { $count } Einträge warten: { $problem }
+}
 printer = Drucker
 warning = Warnung
 
-## The customer's screen
+## Customer display
 
 welcome = Willkommen
 thank-you = Danke
@@ -390,34 +406,34 @@ scan-receipt = Scannen für den Beleg
 your-change = Ihr Rückgeld
 card-or-cash = Karte oder bar?
 
-## The first start
+## First-run setup
 
 first-welcome = Willkommen
 first-speak = Sprache
 first-language = Deutsch
-first-what = Was beginnt hier?
-first-new = Ein neues Geschäft
-first-join = Eine weitere Kasse eines Geschäfts
-first-name = Wie heißt das Geschäft?
-first-country = Wo ist es?
-first-tax = Verkaufssteuer in Prozent, etwa 8,25
-first-person = Wie heißen Sie?
+first-what = Diese Kasse einrichten
+first-new = Neues Geschäft anlegen
+first-join = Zu einem Geschäft hinzufügen
+first-name = Name des Geschäfts
+first-country = Land
+first-tax = Steuersatz in Prozent, etwa 8,25
+first-person = Ihr Name
 first-pin = Eine PIN aus 4 bis 8 Ziffern wählen
-first-goods = Was verkauft es?
-first-scan = Ich benenne Waren beim Scannen
-first-sample = Waren eines Supermarkts, zum Probieren
+first-goods = Wie möchten Sie Artikel anlegen?
+first-scan = Artikel beim Scannen anlegen
+first-sample = Beispielartikel ausprobieren
 first-code = Der Code einer anderen Kasse: Mehr, Tag, Kasse hinzufügen
-first-lane = Wie heißt diese Kasse?
+first-lane = Name der Kasse
 first-wait = Einen Moment …
-do-import = Waren aus einer Datei
+do-import = Artikel importieren
 do-take-over = Verkauf übernehmen
-told-imported = Artikel übernommen: { $count }
+told-imported = Artikel importiert: { $count }
 told-no-open-sales = Keine andere Kasse hat einen offenen Verkauf.
-goods-again = Erneut suchen
+goods-again = Aktualisieren
 goods-where = Eine CSV-Datei auf einem USB-Stick oder in Downloads
 goods-say-columns = Spalten mit Name und Preis antippen
-goods-import = Jetzt übernehmen: { $count }
-goods-left-out = Ausgelassene Zeilen: { $count }
+goods-import = Importieren: { $count }
+goods-left-out = Übersprungene Zeilen: { $count }
 goods-remarks = Hinweise: { $count }
 field-price = Preis
 field-barcode = Barcode

@@ -1,4 +1,4 @@
-//! Nodes of one group in one process: real databases, and a network whose links can be cut.
+//! Runs a Raft group in one process, with real databases and a network that can be partitioned.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -18,14 +18,14 @@ use providers::{Clock, SharedDisk, StreamClass};
 use storage::{FileDisk, StateDb, StateReader};
 use tokio::runtime::Handle;
 
-/// The machine's clock. Workers sleep on threads of their own, by the timer of the test's runtime.
+/// The real clock. Workers run on their own threads but sleep on the timer of the test's runtime.
 pub struct MachineClock {
     started: Instant,
     runtime: Handle,
 }
 
 impl MachineClock {
-    /// To be called in the test's runtime.
+    /// Must be called from within the test's runtime.
     pub fn new() -> MachineClock {
         MachineClock {
             started: Instant::now(),
@@ -49,25 +49,25 @@ impl Clock for MachineClock {
     }
 }
 
-/// The nodes that run, by peer, and which of them reach nobody.
+/// The running nodes by peer id, and the set of nodes that are partitioned.
 #[derive(Clone, Default)]
 pub struct Links(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
     nodes: BTreeMap<String, Consensus>,
-    cut_off: BTreeSet<String>,
+    isolated: BTreeSet<String>,
 }
 
 impl Links {
-    /// Separates each of `nodes` from all others, and no other node any more.
-    pub fn cut_off(&self, nodes: &[NodeId]) {
-        self.0.lock().unwrap().cut_off = nodes.iter().map(|node| peer(*node)).collect();
+    /// Isolates each of `nodes` from all other nodes, replacing any previous partition.
+    pub fn isolate(&self, nodes: &[NodeId]) {
+        self.0.lock().unwrap().isolated = nodes.iter().map(|node| peer(*node)).collect();
     }
 
     fn find(&self, from: &str, to: &str) -> Option<Consensus> {
         let state = self.0.lock().unwrap();
-        let is_cut = state.cut_off.contains(from) || state.cut_off.contains(to);
+        let is_cut = state.isolated.contains(from) || state.isolated.contains(to);
         state.nodes.get(to).filter(|_| !is_cut).cloned()
     }
 }
@@ -91,7 +91,7 @@ impl Transport for LinkTransport {
         let node = node.ok_or_else(unreachable)?;
         let answer = tokio::time::timeout(limit, node.handle(class, request)).await;
         let answer = answer.map_err(|_| TransportError::Timeout)?;
-        // No answer comes from a node that was killed or cut off meanwhile.
+        // Drop the response if the node was killed or partitioned in the meantime.
         self.links
             .find(&self.from, &to.peer)
             .ok_or_else(unreachable)?;
@@ -99,7 +99,7 @@ impl Transport for LinkTransport {
     }
 }
 
-/// Writes `key=value` into the item table, counts it, and answers with the index.
+/// An applier that writes `key=value` to the item table, counts proposals and responds with the log index.
 struct KeyValue {
     proposals: Arc<AtomicU64>,
 }
@@ -131,15 +131,15 @@ pub fn member(node: NodeId) -> Member {
     }
 }
 
-/// A store's folders, and the settings its nodes start with.
+/// A store's data directories and the configuration its nodes start with.
 pub struct Store {
     pub links: Links,
     folder: PathBuf,
     configure: fn(&mut ConsensusConfig),
-    /// Nodes of the group that goes on after the majority was lost.
+    /// The nodes that belong to the recovered group after the majority was lost.
     pub recovered: Mutex<BTreeSet<NodeId>>,
-    /// Who begins that group at its next start.
-    pub alone: Mutex<Option<Member>>,
+    /// The member that creates the recovered group the next time it starts.
+    pub recover_as: Mutex<Option<Member>>,
 }
 
 /// A running node.
@@ -159,7 +159,7 @@ impl Store {
             folder: folder.to_owned(),
             configure,
             recovered: Mutex::default(),
-            alone: Mutex::default(),
+            recover_as: Mutex::default(),
         }
     }
 
@@ -167,7 +167,7 @@ impl Store {
         self.folder.join(format!("lane-{node}"))
     }
 
-    /// Starts a node on its folder, once whoever had the folder before has let go of it.
+    /// Starts a node in its data directory, waiting until the previous owner has released the directory.
     pub async fn start(&self, id: NodeId) -> Result<Node, ConsensusError> {
         let disk = self.disk(id).await;
         let mut config = ConsensusConfig::new("a store".to_owned(), id);
@@ -175,8 +175,8 @@ impl Store {
         if self.recovered.lock().unwrap().contains(&id) {
             config.group = "a store, recovered".to_owned();
         }
-        config.alone = self
-            .alone
+        config.recover_as = self
+            .recover_as
             .lock()
             .unwrap()
             .take()
@@ -224,7 +224,7 @@ impl Store {
 }
 
 impl Node {
-    /// The node is gone from one moment to the next; nothing is handed over or told to anyone.
+    /// Stops the node abruptly, without transferring leadership or notifying other nodes.
     pub fn kill(self) {
         self.links.0.lock().unwrap().nodes.remove(&peer(self.id));
     }

@@ -1,4 +1,4 @@
-//! The lane's side: one HTTPS request for each message, to a terminal that proves its name.
+//! The lane's client. It sends one HTTPS request per message and verifies the terminal's identity.
 
 use std::error::Error;
 use std::sync::Arc;
@@ -17,20 +17,20 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::envelope::SharedKey;
-use crate::{MESSAGE_BYTES_MAX, REQUEST, RESPONSE, dialect, random};
+use crate::{MESSAGE_BYTES_MAX, REQUEST, RESPONSE, dialect, random_bytes};
 
-/// The shared key as it is set at Adyen, and the certificate to trust.
+/// The shared key configured at Adyen, and the root certificate to trust.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AdyenConfig {
     pub key_identifier: String,
     pub key_version: u32,
     pub passphrase: String,
-    /// The root of Adyen's test or live terminals, as PEM.
+    /// The root certificate for Adyen's test or live terminals, in PEM format.
     pub root_certificate: String,
 }
 
-/// The way to Adyen's terminals.
+/// The transport for Adyen terminals.
 pub struct AdyenTransport {
     key: SharedKey,
     roots: RootCertStore,
@@ -51,7 +51,8 @@ impl AdyenTransport {
         );
         if roots.is_empty() {
             return Err(io::Error::other(
-                "root_certificate holds no certificate: paste the whole text of Adyen's PEM file",
+                "root_certificate does not contain a certificate: paste the whole text of \
+                 Adyen's PEM file",
             ));
         }
         Ok(AdyenTransport {
@@ -76,8 +77,8 @@ impl AdyenTransport {
             .tls_backend_preconfigured(tls)
             .no_proxy()
             .redirect(reqwest::redirect::Policy::none())
-            .connect_timeout(to.connect_limit)
-            .timeout(to.answer_limit)
+            .connect_timeout(to.connect_timeout)
+            .timeout(to.response_timeout)
             .build()?;
         let request = client.post(format!("https://{}/nexo/", to.address));
         let mut response = request.json(sealed).send().await?;
@@ -85,7 +86,7 @@ impl AdyenTransport {
         while let Some(chunk) = response.chunk().await? {
             body.extend(chunk);
             if body.len() > MESSAGE_BYTES_MAX {
-                return Err("its answer is too long".into());
+                return Err("the response is too long".into());
             }
         }
         Ok(body)
@@ -95,7 +96,7 @@ impl AdyenTransport {
 impl TerminalTransport for AdyenTransport {
     fn exchange(&self, to: &TerminalSettings, request: &Value) -> io::Result<Value> {
         let sent = dialect::request(request)?;
-        let sealed = self.key.seal(REQUEST, &sent, random()?)?;
+        let sealed = self.key.seal(REQUEST, &sent, random_bytes()?)?;
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
@@ -109,12 +110,12 @@ impl TerminalTransport for AdyenTransport {
         if let Some(received) = self.key.open(RESPONSE, &body) {
             return dialect::response(request, &sent, &received);
         }
-        // An unsigned rejection is only shown. It never settles a payment.
+        // An unsigned rejection is only reported as an error. It never determines the outcome of a payment.
         let event = self.key.open(REQUEST, &body).unwrap_or(body);
         let details = event[REQUEST]["EventNotification"]["EventDetails"].as_str();
         let reason = details.and_then(|form| dialect::field(form, "message"));
         let reason =
-            reason.unwrap_or_else(|| "its answer is not signed with the shared key".to_owned());
+            reason.unwrap_or_else(|| "the response is not signed with the shared key".to_owned());
         Err(io::Error::new(io::ErrorKind::PermissionDenied, reason))
     }
 }
@@ -130,8 +131,8 @@ fn root_cause(mut error: &dyn Error) -> io::Error {
     io::Error::other(reason)
 }
 
-/// A terminal is reached by its address, and its certificate names it in the common name, which the usual
-/// check ignores.
+/// Verifies a terminal's certificate. A terminal is reached by IP address, and its certificate identifies it
+/// only in the common name, which standard verification ignores.
 #[derive(Debug)]
 struct TerminalVerifier {
     roots: RootCertStore,

@@ -1,33 +1,35 @@
-//! Where Adyen's messages differ from the nexo that `devices` speaks.
+//! Translates between Adyen's messages and the standard nexo messages used by `devices`.
 
 use std::io;
 
 use serde_json::{Value, json};
 
-use crate::{REQUEST, RESPONSE, random};
+use crate::{REQUEST, RESPONSE, random_bytes};
 
 pub(crate) fn request(plain: &Value) -> io::Result<Value> {
     let mut body = plain[REQUEST].clone();
     let mut header = body["MessageHeader"].take();
     header["ProtocolVersion"] = json!("3.0");
     if header["MessageCategory"] == "Display" {
-        return Err(io::Error::other("it does not display plain text"));
+        return Err(io::Error::other("the terminal cannot display plain text"));
     }
-    // No login is needed. A diagnosis tells just as well whether the terminal is there and has the key.
+    // Adyen terminals need no login. Send a diagnosis request instead, which also confirms that the terminal
+    // is reachable and has the key.
     if header["MessageCategory"] == "Login" {
         header["MessageCategory"] = json!("Diagnosis");
         body = json!({ "DiagnosisRequest": { "HostDiagnosisFlag": false } });
     }
-    // A terminal rejects an id that it has seen in the last 48 hours. Only payments are looked up by theirs.
+    // A terminal rejects any id that it has seen in the last 48 hours. Only payments are looked up by id, so
+    // other requests get a random one.
     if header["MessageCategory"] != "Payment" {
-        let letters = random()?.map(|byte| char::from(b'A' + byte % 26));
+        let letters = random_bytes()?.map(|byte| char::from(b'A' + byte % 26));
         header["ServiceID"] = json!(String::from_iter(&letters[..10]));
     }
     body["MessageHeader"] = header;
     Ok(json!({ REQUEST: body }))
 }
 
-/// The response to `sent`, as a response to `plain`.
+/// Converts the terminal's response to `sent` into a response to the original request, `plain`.
 pub(crate) fn response(plain: &Value, sent: &Value, received: &Value) -> io::Result<Value> {
     let mut body = received[RESPONSE].clone();
     let matches =
@@ -36,7 +38,9 @@ pub(crate) fn response(plain: &Value, sent: &Value, received: &Value) -> io::Res
         .into_iter()
         .all(matches)
     {
-        return Err(io::Error::other("it answered another request"));
+        return Err(io::Error::other(
+            "the response belongs to a different request",
+        ));
     }
     body["MessageHeader"] = plain[REQUEST]["MessageHeader"].clone();
     if body["MessageHeader"]["MessageCategory"] == "Login" {
@@ -46,9 +50,10 @@ pub(crate) fn response(plain: &Value, sent: &Value, received: &Value) -> io::Res
     Ok(json!({ RESPONSE: body }))
 }
 
-/// Slips and reasons arrive form-encoded. Of the additional data only the reason is kept.
+/// Decodes the form-encoded slips and reasons. Only the reason is kept from the additional response data.
 pub(crate) fn translate(value: &mut Value) {
-    // These terminals cannot charge a card later at the lane's request, so it must not count as read.
+    // These terminals do not support store-and-forward at the lane's request, so the card must not be treated
+    // as stored.
     if value["Response"]["ErrorCondition"] == "UnreachableHost" {
         value["POIData"] = Value::Null;
     }

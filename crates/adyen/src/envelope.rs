@@ -1,4 +1,5 @@
-//! The envelope of a message: AES-256-CBC, and HMAC-SHA256 of the plain text, with keys from a passphrase.
+//! The message envelope: AES-256-CBC encryption and an HMAC-SHA256 of the plaintext, with keys derived from a
+//! passphrase.
 
 use std::io;
 use std::num::NonZeroU32;
@@ -14,7 +15,7 @@ use serde_json::{Value, json};
 use crate::AdyenConfig;
 
 const SALT: &[u8] = b"AdyenNexoV1Salt";
-const ROUNDS: NonZeroU32 = NonZeroU32::new(4000).expect("it is not zero");
+const ROUNDS: NonZeroU32 = NonZeroU32::new(4000).expect("4000 is not zero");
 
 pub(crate) struct SharedKey {
     identifier: String,
@@ -40,7 +41,8 @@ impl SharedKey {
         }
     }
 
-    /// `kind` is the message's only field, which says whether it is a request or a response.
+    /// Encrypts and signs a message. `kind` is the name of its only field, which marks it as a request or a
+    /// response.
     pub fn seal(&self, kind: &str, message: &Value, nonce: [u8; 16]) -> io::Result<Value> {
         let mut blob = serde_json::to_vec(message)?;
         let signature = hmac::sign(&self.hmac_key(), &blob);
@@ -62,8 +64,8 @@ impl SharedKey {
         }}))
     }
 
-    /// The message inside, if it was sealed with this key and not altered. The outer header is not signed, and
-    /// is ignored.
+    /// Decrypts a message. Returns `None` unless it was sealed with this key and is unaltered. The outer
+    /// header is not signed, so it is ignored.
     pub fn open(&self, kind: &str, sealed: &Value) -> Option<Value> {
         let bytes = |field: &Value| BASE64_STANDARD.decode(field.as_str()?).ok();
         let trailer = &sealed[kind]["SecurityTrailer"];

@@ -1,7 +1,7 @@
-//! nexo as Adyen's terminals speak it on a local network: HTTPS, with every message encrypted and signed.
+//! Adyen's variant of nexo for terminals on a local network: HTTPS, with every message encrypted and signed.
 //!
-//! Only the transport and the dialect are here; payments are in `devices`. Source: Adyen's public documentation
-//! of its Terminal API. See `crates/devices/TERMINALS.md`.
+//! This crate contains only the transport and the protocol differences. The payment logic is in `devices`.
+//! Source: Adyen's public Terminal API documentation. See `crates/devices/TERMINALS.md`.
 
 mod client;
 mod dialect;
@@ -17,7 +17,7 @@ const REQUEST: &str = "SaleToPOIRequest";
 const RESPONSE: &str = "SaleToPOIResponse";
 const MESSAGE_BYTES_MAX: usize = 512 * 1024;
 
-fn random() -> std::io::Result<[u8; 16]> {
+fn random_bytes() -> std::io::Result<[u8; 16]> {
     let mut bytes = [0; 16];
     aws_lc_rs::rand::fill(&mut bytes).map_err(std::io::Error::other)?;
     Ok(bytes)

@@ -1,4 +1,5 @@
-//! The simulated terminal of `devices` behind HTTPS, with a new root certificate and shared key.
+//! Runs the simulated terminal from `devices` behind HTTPS, with a newly generated root certificate and
+//! shared key.
 
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -6,22 +7,27 @@ use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::sync::{Arc, Mutex};
 
-use devices::nexo::{Script, Simulator};
+use devices::nexo::{PaymentScript, Simulator};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 use serde_json::{Value, json};
 
 use crate::envelope::SharedKey;
-use crate::{AdyenConfig, MESSAGE_BYTES_MAX, REQUEST, RESPONSE, random};
+use crate::{AdyenConfig, MESSAGE_BYTES_MAX, REQUEST, RESPONSE, random_bytes};
 
-/// Starts a terminal called `name` on loopback, and returns what a lane needs to talk to it.
-pub fn simulate(port: u16, name: &str, script: Script) -> io::Result<(Simulator, AdyenConfig)> {
-    let (tls, root_certificate) = certify(name).map_err(io::Error::other)?;
+/// Starts a terminal called `name` on loopback. Returns it along with the configuration that a lane needs to
+/// connect.
+pub fn simulate(
+    port: u16,
+    name: &str,
+    script: PaymentScript,
+) -> io::Result<(Simulator, AdyenConfig)> {
+    let (tls, root_certificate) = generate_tls_config(name).map_err(io::Error::other)?;
     let config = AdyenConfig {
         key_identifier: "simulator".to_owned(),
         key_version: 1,
-        passphrase: format!("{:032x}", u128::from_be_bytes(random()?)),
+        passphrase: format!("{:032x}", u128::from_be_bytes(random_bytes()?)),
         root_certificate,
     };
     let server = Server {
@@ -29,14 +35,14 @@ pub fn simulate(port: u16, name: &str, script: Script) -> io::Result<(Simulator,
         key: SharedKey::derive(&config),
         seen: Mutex::default(),
     };
-    // If a connection fails, the other side notices.
-    let simulator = Simulator::start_behind(port, script, move |stream, answer| {
+    // Errors are ignored, because the client sees the failed connection.
+    let simulator = Simulator::start_with_transport(port, script, move |stream, answer| {
         drop(server.serve(stream, answer))
     })?;
     Ok((simulator, config))
 }
 
-fn certify(name: &str) -> Result<(ServerConfig, String), Box<dyn Error + Send + Sync>> {
+fn generate_tls_config(name: &str) -> Result<(ServerConfig, String), Box<dyn Error + Send + Sync>> {
     let (root_key, key) = (KeyPair::generate()?, KeyPair::generate()?);
     let mut root = CertificateParams::default();
     root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -74,7 +80,10 @@ impl Server {
             Some(request) if !self.is_new(&request) => rejection("message=Duplicate+ServiceID"),
             Some(request) if request[REQUEST]["AbortRequest"].is_object() => String::new(),
             Some(request) => match answer(request) {
-                Some(response) => self.key.seal(RESPONSE, &response, random()?)?.to_string(),
+                Some(response) => self
+                    .key
+                    .seal(RESPONSE, &response, random_bytes()?)?
+                    .to_string(),
                 None => return Ok(()),
             },
         };
@@ -100,7 +109,7 @@ fn rejection(details: &str) -> String {
     json!({ REQUEST: { "EventNotification": event } }).to_string()
 }
 
-/// Reads until a whole JSON body has followed the head of a POST to `/nexo`.
+/// Reads a POST request to `/nexo` until its JSON body is complete.
 fn read_request(stream: &mut impl Read) -> io::Result<Value> {
     let (mut bytes, mut chunk) = (Vec::new(), [0; 4096]);
     while let count @ 1.. = stream.read(&mut chunk)? {

@@ -2,7 +2,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use devices::nexo::{
-    Behaviour, PaymentNumber, PaymentOutcome, Simulator, Terminal, TerminalSettings,
+    PaymentBehavior, PaymentNumber, PaymentOutcome, Simulator, Terminal, TerminalSettings,
 };
 use money::{Currency, Money};
 use serde_json::json;
@@ -12,8 +12,13 @@ use super::*;
 const NAME: &str = "P400Plus-123456789";
 const TIME: &str = "2026-11-27T10:00:00Z";
 
-fn started() -> (Simulator, AdyenConfig) {
-    simulate(0, NAME, Box::new(|_| Behaviour::DropAfter)).unwrap()
+fn start_simulator() -> (Simulator, AdyenConfig) {
+    simulate(
+        0,
+        NAME,
+        Box::new(|_| PaymentBehavior::DisconnectAfterCharge),
+    )
+    .unwrap()
 }
 
 fn terminal(simulator: &Simulator, name: &str, config: &AdyenConfig) -> Terminal {
@@ -22,19 +27,19 @@ fn terminal(simulator: &Simulator, name: &str, config: &AdyenConfig) -> Terminal
         address: simulator.address(),
         sale_id: "1".to_owned(),
         poi_id: name.to_owned(),
-        connect_limit: limit,
-        answer_limit: limit,
-        doubt_limit: limit,
-        ask_again_every: Duration::from_millis(10),
+        connect_timeout: limit,
+        response_timeout: limit,
+        recovery_timeout: limit,
+        poll_interval: Duration::from_millis(10),
     };
-    Terminal::new(settings).over(Some(Arc::new(AdyenTransport::new(config).unwrap())))
+    Terminal::new(settings).with_transport(Some(Arc::new(AdyenTransport::new(config).unwrap())))
 }
 
 #[test]
-fn the_envelope_is_what_openssl_computes() {
+fn the_envelope_matches_openssl() {
     let config = AdyenConfig {
         passphrase: "correct horse".to_owned(),
-        ..started().1
+        ..start_simulator().1
     };
     let (key, message) = (envelope::SharedKey::derive(&config), json!({ REQUEST: {} }));
     let mut sealed = key.seal(REQUEST, &message, [7; 16]).unwrap();
@@ -52,8 +57,8 @@ fn the_envelope_is_what_openssl_computes() {
 }
 
 #[test]
-fn m22_a_lost_answer_over_tls_charges_once() {
-    let (simulator, config) = started();
+fn m22_a_lost_response_over_tls_charges_once() {
+    let (simulator, config) = start_simulator();
     let terminal = terminal(&simulator, NAME, &config);
     for number in [1, 2].map(PaymentNumber::new) {
         terminal.login(&PaymentNumber::new(0), TIME, "1").unwrap();
@@ -69,12 +74,12 @@ fn m22_a_lost_answer_over_tls_charges_once() {
 
 #[test]
 fn m22_a_wrong_name_root_or_key_is_explained() {
-    let (simulator, config) = started();
+    let (simulator, config) = start_simulator();
     let AdyenConfig {
         passphrase,
         root_certificate,
         ..
-    } = started().1;
+    } = start_simulator().1;
     let check = |terminal: Terminal, expected: &str| {
         let error = terminal
             .login(&PaymentNumber::new(0), TIME, "1")
@@ -89,7 +94,10 @@ fn m22_a_wrong_name_root_or_key_is_explained() {
         terminal(&simulator, "P400Plus-1", &config),
         "NotValidForName",
     );
-    check(terminal(&simulator, NAME, &config).over(None), "TLS");
+    check(
+        terminal(&simulator, NAME, &config).with_transport(None),
+        "TLS",
+    );
     check(
         terminal(
             &simulator,

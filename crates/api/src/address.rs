@@ -1,10 +1,10 @@
-//! Where a running lane's local API is found: files in the lane's folder.
+//! The files in a lane's data directory that clients use to find its local API.
 
 use serde::{Deserialize, Serialize};
 
-/// Where a running lane says how it can be reached.
+/// The file in which a running lane publishes its API address.
 pub const API_FILE: &str = "api.json";
-/// The token that a request has to carry.
+/// The file that contains the token required on every request.
 pub const TOKEN_FILE: &str = "api-token";
 
 /// The content of [`API_FILE`].

@@ -1,4 +1,4 @@
-//! The way commands go in and updates come out.
+//! The interface for sending commands to a lane and receiving updates.
 
 use std::sync::Arc;
 
@@ -9,12 +9,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::{FirstRun, LaneView, Query, QueryReply};
 
-/// Tells which answer belongs to which request.
-pub type Ticket = u64;
+/// Matches a response to its request.
+pub type RequestId = u64;
 
-/// A command with the caller's own id for it. A command sent again under an id that the lane has
-/// already carried out is answered as the first time and changes nothing; ids are remembered for
-/// the lane's last 1,000 commands, across restarts.
+/// A command with an optional idempotency key. If the lane has already executed a command with the same id,
+/// it returns the original result and changes nothing. The lane remembers the ids of its last 1,000 commands,
+/// even across restarts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CommandRequest {
     #[serde(default)]
@@ -22,86 +22,86 @@ pub struct CommandRequest {
     pub command: Command,
 }
 
-/// A command was carried out and is durable.
+/// The result of a command that was executed and made durable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Done {
-    /// Number of the lane's last journal entry that belongs to the command.
+pub struct CommandOutput {
+    /// The sequence number of the command's last journal entry.
     pub seq: u64,
     pub events: Vec<Event>,
 }
 
-/// Why a command was not carried out.
+/// The reason a command was not executed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "problem", rename_all = "kebab-case")]
-pub enum Problem {
-    /// Against the rules as things stand; nothing was changed.
+pub enum LaneProblem {
+    /// The command violates a business rule. Nothing was changed.
     Refused {
         #[serde(flatten)]
         refusal: Refusal,
-        /// What was refused, in the language of the store.
+        /// A description of the refusal, in the store's language.
         message: String,
-        /// What the person can do next.
+        /// A suggestion for what the user can do next.
         hint: String,
     },
-    /// The journal could not be made durable; nothing was changed, the lane must not sell.
+    /// The journal could not be made durable. Nothing was changed, and the lane must not sell.
     Stopped { message: String },
-    /// The lane is starting or closing.
+    /// The lane is starting up or shutting down.
     Unavailable { message: String },
 }
 
-impl Problem {
-    /// A refusal, in the words of the store's language.
-    pub fn refused(refusal: Refusal, language: Language) -> Problem {
-        let (message, hint) = refusal.said(language);
-        Problem::Refused {
+impl LaneProblem {
+    /// Wraps a refusal with its localized message and hint.
+    pub fn refused(refusal: Refusal, language: Language) -> LaneProblem {
+        let (message, hint) = refusal.localize(language);
+        LaneProblem::Refused {
             message,
             hint: hint.to_owned(),
             refusal,
         }
     }
 
-    /// What is wrong, in words.
+    /// Returns the human-readable error message.
     pub fn message(&self) -> &str {
         match self {
-            Problem::Refused { message, .. }
-            | Problem::Stopped { message }
-            | Problem::Unavailable { message } => message,
+            LaneProblem::Refused { message, .. }
+            | LaneProblem::Stopped { message }
+            | LaneProblem::Unavailable { message } => message,
         }
     }
 }
 
-pub type Answer = Result<Done, Problem>;
+pub type CommandResult = Result<CommandOutput, LaneProblem>;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Update {
-    /// Something that is shown has changed.
+    /// The displayed state has changed.
     View(Arc<LaneView>),
-    Answer {
-        ticket: Ticket,
-        answer: Answer,
+    CommandResult {
+        request_id: RequestId,
+        result: CommandResult,
     },
-    /// What the card terminal answered, which no command of the window led to.
-    Happened(Box<Event>),
-    /// Something has to be done before anything can be sold.
+    /// An event caused by the card terminal rather than by a command from the window.
+    TerminalEvent(Box<Event>),
+    /// Setup is required before the lane can sell.
     FirstRun(FirstRun),
-    /// It was done elsewhere, as by an import of employees.
-    FirstRunOver,
-    /// A Z report that was just made, as it stands on paper.
+    /// Setup was completed elsewhere, for example by importing employees.
+    FirstRunFinished,
+    /// The printed text of a Z report that was just created.
     ReportZ(String),
-    /// The answer to a query.
+    /// The response to a query.
     Reply {
-        ticket: Ticket,
-        reply: Result<QueryReply, Problem>,
+        request_id: RequestId,
+        reply: Result<QueryReply, LaneProblem>,
     },
 }
 
-/// A lane as its window sees it. No call blocks.
+/// The window's interface to a lane. None of the methods block.
 pub trait LanePort {
-    /// Sends a command; its answer comes as an [`Update::Answer`] with the same ticket.
-    fn submit(&mut self, ticket: Ticket, command: Command);
-    /// Asks something; the answer comes as an [`Update::Reply`] with the same ticket.
-    fn ask(&mut self, ticket: Ticket, query: Query);
-    /// What has come in since the last call, oldest first.
+    /// Sends a command. The result arrives as an [`Update::CommandResult`] with the same request id.
+    fn submit(&mut self, request_id: RequestId, command: Command);
+    /// Sends a query. The response arrives as an [`Update::Reply`] with the same request id.
+    fn query(&mut self, request_id: RequestId, query: Query);
+    /// Returns the updates received since the last call, oldest first.
     fn poll(&mut self) -> Vec<Update>;
 }

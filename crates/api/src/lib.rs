@@ -1,6 +1,6 @@
-//! What a lane shows and takes, the same for its window, its HTTP API, robots and tests.
+//! The types of a lane's API, shared by its window, its HTTP server, robots and tests.
 //!
-//! Only types: the window gets them over channels, the HTTP API as JSON. Nothing here does I/O.
+//! The window exchanges these types over channels, and the HTTP API as JSON. This crate does no I/O.
 
 mod address;
 mod lane;
@@ -9,14 +9,16 @@ mod status;
 mod view;
 
 pub use address::{API_FILE, ApiAddress, TOKEN_FILE};
-pub use lane::{Answer, CommandRequest, Done, LanePort, Problem, Ticket, Update};
+pub use lane::{
+    CommandOutput, CommandRequest, CommandResult, LanePort, LaneProblem, RequestId, Update,
+};
 pub use query::{
-    CustomerFound, CustomerKnown, FirstGoods, FirstRun, GoodsImport, ItemFound, LineLeft, OpenAt,
-    OpenException, Paper, PurchaseSummary, Query, QueryReply, ReceiptFound, SlipFound, TenderLeft,
-    price_with_unit,
+    CustomerMatch, CustomerProfile, FirstRun, InitialCatalog, ItemImport, ItemMatch, OpenException,
+    OpenSaleLocation, PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant,
+    ReturnableLine, SuspendedSaleSummary, TenderBalance, price_with_unit,
 };
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
 pub use view::LaneView;
 
-/// Version of the HTTP API, the first part of every path.
+/// The version of the HTTP API, which is the first segment of every path.
 pub const API_VERSION: &str = "v1";

@@ -1,131 +1,132 @@
-//! What can be asked of a lane besides the commands of its register, and what it answers: the same for its
-//! window and its HTTP API.
+//! Lane requests other than register commands, and their responses. The window and the HTTP API share these
+//! types.
 
 use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, EmployeeId, Language};
 use money::{Money, Unit};
 use sale::{
-    ApprovalAsked, BusinessDay, CartId, Command, DocumentKind, LocalTime, Pin, PriceCheck,
+    ApprovalRequest, BusinessDay, CartId, Command, DocumentKind, LocalTime, Pin, PriceCheck,
     PromotionVerdict, Receipt,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A question, or a wish that concerns no sale.
+/// A request that reads data or performs an action outside of a sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Query {
-    /// Items that are found by words of their name, by their department or by a code.
+    /// Searches for items by name, department or code.
     Items {
-        words: String,
+        text: String,
     },
-    /// Goods without a barcode, for the keys of a window: a few of each department.
+    /// Lists a few items without barcodes from each department, for the window's quick keys.
     Tiles,
-    /// Customers who are found by a number, a telephone number, an e-mail address or a name.
+    /// Searches for customers by number, phone number, email address or name.
     Customers {
-        words: String,
+        text: String,
     },
     Customer {
         customer: CustomerId,
     },
-    /// What a customer bought, the newest receipt first.
+    /// Lists a customer's receipts, newest first.
     Purchases {
         customer: CustomerId,
     },
-    /// A receipt of any lane or store, by its number or by what its barcode says.
+    /// Looks up a receipt from any lane or store by its number or barcode.
     Receipt {
         receipt: String,
     },
-    /// Sales that are put aside and were not taken up, and those open at lanes that cannot be reached.
-    Slips,
-    /// The open sales of all other lanes.
+    /// Lists suspended sales, and open sales at unreachable lanes.
+    SuspendedSales,
+    /// Lists the open sales of all other lanes.
     OpenSales,
-    /// What a gift card holds.
+    /// Returns a gift card's balance.
     GiftCard {
         number: String,
     },
-    /// What one of what a code stands for costs now, and what is in stock of it.
+    /// Returns an item's current price and stock level.
     Price {
         code: String,
     },
-    /// Why the open sale costs what it costs.
-    Why,
-    /// This lane's report since the last Z.
+    /// Explains which promotions apply to the open sale and why.
+    ExplainPrice,
+    /// Returns this lane's X report, which covers the period since the last Z report.
     ReportX,
-    /// What no rule settled and a person has to look at.
+    /// Lists the exceptions that need manual review.
     Exceptions,
-    /// Records what the manager who is signed in did about one.
+    /// Records the signed-in manager's decision on an exception.
     Settle {
         number: u64,
         decision: String,
-        /// Whether what it has held back from head office takes effect.
-        takes_published: bool,
+        /// Whether to apply the head office change that the exception is blocking.
+        accept_published: bool,
     },
-    /// Has a receipt printed, or a paper that goes with it.
+    /// Prints a receipt or a gift receipt.
     Print {
         receipt: String,
-        paper: Paper,
+        variant: ReceiptVariant,
     },
-    /// Sends a receipt by e-mail; with an empty address, to its customer.
+    /// Emails a receipt. If the address is empty, the customer's address is used.
     Email {
         receipt: String,
         to: String,
     },
-    /// Has what waits for this lane's printer printed at another lane.
-    PrintElsewhere,
-    /// Asks others to approve a command, for a reason that counts where it has none of its own.
+    /// Redirects this lane's queued print jobs to another lane.
+    RedirectPrintJobs,
+    /// Requests approval for a command. `reason` is used if the command has no reason of its own.
     AskApproval {
         command: Box<Command>,
         reason: String,
     },
-    /// Approves what is asked for under an id.
+    /// Approves the request with this id.
     Approve {
         id: String,
         employee: EmployeeId,
         pin: Pin,
     },
-    /// Makes goods known that had no name here.
+    /// Adds an unknown item to the catalog.
     AddItem {
         code: String,
         description: String,
-        /// Of a piece.
+        /// The price per piece.
         price: String,
-        /// The standard one unless another is named.
+        /// The tax category. Defaults to the standard one.
         #[serde(default)]
         tax: Option<catalog::TaxId>,
     },
-    /// Files on this register and its USB sticks that may hold goods.
-    GoodsFiles,
-    /// Imports goods from one of them, or with `dry_run` says what that would do.
-    ImportGoods {
+    /// Lists files on this machine and its USB drives that may contain items to import.
+    ItemFiles,
+    /// Imports items from a file. With `dry_run`, only reports what would happen.
+    ImportItems {
         file: String,
         map: catalog::ColumnMap,
         dry_run: bool,
     },
-    /// Lets one more register join the store: answers with the code that it wants.
+    /// Creates an invitation code that lets one more lane join the store.
     Invite,
-    /// Begins a shop where there is none, or where nobody works yet.
+    /// Sets up a new store, or an existing one that has no employees yet.
     SetUp {
         name: String,
-        /// ISO 3166-1, two letters.
+        /// An ISO 3166-1 alpha-2 country code.
         country: String,
         language: Language,
-        /// Where a sales tax is added to prices.
+        /// The sales tax rate, for countries where tax is added to prices.
         #[serde(default)]
         tax_percent: Option<String>,
-        /// Who begins it, as its manager.
-        person: String,
+        /// The name of the first manager.
+        manager_name: String,
         pin: Pin,
-        goods: FirstGoods,
+        catalog: InitialCatalog,
     },
-    /// Makes this register a lane of a store, with the code that one of its lanes shows.
+    /// Joins an existing store, using an invitation code from one of its lanes.
     Join {
         code: String,
         lane_name: String,
     },
-    /// Whether a PIN or a badge unlocks the register: that of its cashier, or of a supervisor.
-    Prove {
+    /// Checks whether a PIN or badge unlocks the register. It must belong to the signed-in cashier or a
+    /// supervisor.
+    Unlock {
         employee: EmployeeId,
         pin: Pin,
     },
@@ -140,29 +141,29 @@ impl Query {
         "customer",
         "purchases",
         "receipt",
-        "slips",
+        "suspended-sales",
         "open-sales",
         "gift-card",
         "price",
-        "why",
+        "explain-price",
         "report-x",
         "exceptions",
         "settle",
         "print",
         "email",
-        "print-elsewhere",
+        "redirect-print-jobs",
         "ask-approval",
         "approve",
         "add-item",
-        "goods-files",
-        "import-goods",
+        "item-files",
+        "import-items",
         "invite",
         "set-up",
         "join",
-        "prove",
+        "unlock",
     ];
 
-    /// The query's name as it is written.
+    /// Returns the query's name as used in the API.
     pub fn name(&self) -> &'static str {
         match self {
             Query::Items { .. } => "items",
@@ -171,190 +172,190 @@ impl Query {
             Query::Customer { .. } => "customer",
             Query::Purchases { .. } => "purchases",
             Query::Receipt { .. } => "receipt",
-            Query::Slips => "slips",
+            Query::SuspendedSales => "suspended-sales",
             Query::OpenSales => "open-sales",
             Query::GiftCard { .. } => "gift-card",
             Query::Price { .. } => "price",
-            Query::Why => "why",
+            Query::ExplainPrice => "explain-price",
             Query::ReportX => "report-x",
             Query::Exceptions => "exceptions",
             Query::Settle { .. } => "settle",
             Query::Print { .. } => "print",
             Query::Email { .. } => "email",
-            Query::PrintElsewhere => "print-elsewhere",
+            Query::RedirectPrintJobs => "redirect-print-jobs",
             Query::AskApproval { .. } => "ask-approval",
             Query::Approve { .. } => "approve",
             Query::AddItem { .. } => "add-item",
-            Query::GoodsFiles => "goods-files",
-            Query::ImportGoods { .. } => "import-goods",
+            Query::ItemFiles => "item-files",
+            Query::ImportItems { .. } => "import-items",
             Query::Invite => "invite",
             Query::SetUp { .. } => "set-up",
             Query::Join { .. } => "join",
-            Query::Prove { .. } => "prove",
+            Query::Unlock { .. } => "unlock",
         }
     }
 }
 
-/// What a new shop sells on its first day.
+/// The initial catalog of a new store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum FirstGoods {
-    /// Nothing: goods are named as they are scanned.
+pub enum InitialCatalog {
+    /// An empty catalog. Items are added as they are scanned.
     None,
-    /// A grocery's goods and offers, to try everything.
+    /// A sample grocery catalog with promotions, for trying out all features.
     Sample,
 }
 
-/// What has to be done at a register before it can sell.
+/// The setup that a register needs before it can sell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FirstRun {
-    /// It is no lane yet: a shop begins here, or it joins one.
+    /// The register is not a lane yet. It must create a store or join one.
     NoLane,
-    /// Nobody works in its store yet.
-    NoPeople,
+    /// The store has no employees yet.
+    NoEmployees,
 }
 
-/// What is printed of a receipt.
+/// The version of a receipt to print.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Paper {
+pub enum ReceiptVariant {
     Receipt,
-    /// Without prices; a present can be brought back with it.
+    /// A receipt without prices, for returning a gift.
     GiftReceipt,
 }
 
-/// What a lane answers to a [`Query`].
+/// A lane's response to a [`Query`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum QueryReply {
-    Items(Vec<ItemFound>),
-    Tiles(Vec<ItemFound>),
-    Customers(Vec<CustomerFound>),
-    Customer(Box<CustomerKnown>),
+    Items(Vec<ItemMatch>),
+    Tiles(Vec<ItemMatch>),
+    Customers(Vec<CustomerMatch>),
+    Customer(Box<CustomerProfile>),
     Purchases(Vec<PurchaseSummary>),
-    Receipt(Box<ReceiptFound>),
-    Slips(Vec<SlipFound>),
+    Receipt(Box<ReceiptLookup>),
+    SuspendedSales(Vec<SuspendedSaleSummary>),
     GiftCard {
         number: String,
-        holds: Money,
+        balance: Money,
     },
     Price(Box<PriceCheck>),
-    Why(Vec<PromotionVerdict>),
-    /// A report as it stands on paper.
+    ExplainPrice(Vec<PromotionVerdict>),
+    /// The printed text of a report.
     Report(String),
     Exceptions(Vec<OpenException>),
     Settled,
     Printing,
-    /// The address that a receipt is queued for.
+    /// The email address that the receipt is queued for.
     Emailing(String),
-    /// Where the papers come out.
-    Sent(String),
-    Asked(Box<ApprovalAsked>),
+    /// A message that says where the print jobs will be printed.
+    Redirected(String),
+    ApprovalRequested(Box<ApprovalRequest>),
     Approved,
     Added,
-    GoodsFiles(Vec<String>),
-    Goods(Box<GoodsImport>),
+    ItemFiles(Vec<String>),
+    ItemsImported(Box<ItemImport>),
     Invited {
         code: String,
         valid_minutes: u32,
     },
-    /// The shop is there, and its manager has this number.
+    /// The store was set up. `employee` is the manager's employee number.
     SetUp {
         employee: EmployeeId,
     },
     Joined,
-    /// The name of whoever it is.
-    Proved(String),
+    /// The name of the authenticated employee.
+    Unlocked(String),
 }
 
-/// What became, or would become, of a file of goods.
+/// The result of an item import or its dry run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GoodsImport {
+pub struct ItemImport {
     pub file: String,
     pub dry_run: bool,
     pub columns: Vec<catalog::ColumnUse>,
     pub items: u64,
-    pub rows_left_out: u64,
-    /// Problems, losses and notes, a sentence each.
+    pub rows_skipped: u64,
+    /// Errors, warnings about lost data, and notes, one sentence each.
     pub remarks: Vec<String>,
 }
 
-/// An item as a search finds it.
+/// An item in search results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct ItemFound {
-    /// What to scan to sell it.
+pub struct ItemMatch {
+    /// The code to scan in order to sell the item.
     pub code: String,
     pub description: String,
     /// The department's name.
     pub department: String,
-    /// Formatted with its unit: `1.99` or `1.99 /kg`.
+    /// The price formatted with its unit: `1.99` or `1.99 /kg`.
     pub price: String,
 }
 
-/// An exception that nobody has settled.
+/// An exception that has not been resolved yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OpenException {
     pub number: u64,
-    /// What happened, in a few words.
+    /// A short summary of the exception.
     pub headline: String,
-    /// The details, and what to do.
-    pub about: String,
-    /// Whether a change from head office waits for the decision.
-    pub holds_back: bool,
+    /// The details and the suggested action.
+    pub details: String,
+    /// Whether a change from head office is waiting for this decision.
+    pub blocks_publication: bool,
 }
 
-/// A customer as a search finds them.
+/// A customer in search results.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct CustomerFound {
+pub struct CustomerMatch {
     pub customer: CustomerId,
-    /// As they are written in commands; those of which nothing is known are left out.
+    /// The customer's non-empty fields, in the format used by commands.
     pub fields: BTreeMap<CustomerField, String>,
-    /// How much less the open sale would cost them.
+    /// The amount the open sale's total would drop if this customer were set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub saves: Option<Money>,
+    pub savings: Option<Money>,
 }
 
-impl From<Customer> for CustomerFound {
-    fn from(customer: Customer) -> CustomerFound {
+impl From<Customer> for CustomerMatch {
+    fn from(customer: Customer) -> CustomerMatch {
         let fields = CustomerField::ALL.map(|field| (field, customer.text(field)));
         let fields = fields.into_iter().filter(|(_, text)| !text.is_empty());
-        CustomerFound {
+        CustomerMatch {
             fields: fields.collect(),
             customer: customer.id,
-            saves: None,
+            savings: None,
         }
     }
 }
 
-impl CustomerFound {
+impl CustomerMatch {
     pub fn field(&self, field: CustomerField) -> &str {
         self.fields.get(&field).map_or("", String::as_str)
     }
 }
 
-/// A customer with what they bought.
+/// A customer with their purchase totals and balances.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct CustomerKnown {
+pub struct CustomerProfile {
     #[serde(flatten)]
-    pub found: CustomerFound,
+    pub found: CustomerMatch,
     pub receipts: u64,
-    /// What came back is taken off.
+    /// The total spent, net of returns.
     pub spent: Money,
-    /// Loyalty points; below zero where what had earned them came back after they had been spent.
+    /// The loyalty points balance. Negative if items were returned after their points had been spent.
     pub points: i64,
-    /// On account; below zero where more was paid than was owed.
+    /// The amount owed on account. Negative if the customer has overpaid.
     pub owed: Money,
 }
 
-/// A receipt of a customer's.
+/// A summary of one of a customer's receipts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PurchaseSummary {
     pub receipt: String,
     pub day: BusinessDay,
     pub at: LocalTime,
     pub lane_name: String,
-    /// Below zero where goods came back.
+    /// The receipt's total, which is negative for a refund.
     pub total: Money,
 }
 
@@ -370,67 +371,71 @@ impl From<Receipt> for PurchaseSummary {
     }
 }
 
-/// A receipt, and what of it came back.
+/// A receipt with its returnable quantities and refundable amounts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct ReceiptFound {
+pub struct ReceiptLookup {
     #[serde(flatten)]
     pub receipt: Receipt,
-    /// What commands call it: with the mark of another store, or as the gift receipt that was shown.
+    /// The name to use in commands. It includes the store mark for another store's receipt, and the gift
+    /// prefix if a gift receipt was presented.
     pub name: String,
-    /// Of each line that sold something.
-    pub returns: Vec<LineLeft>,
-    /// Of what paid for it, in the order in which money goes back.
-    pub refunds: Vec<TenderLeft>,
+    /// The return status of each sold line.
+    pub returns: Vec<ReturnableLine>,
+    /// The refundable amount of each tender, in refund order.
+    pub refunds: Vec<TenderBalance>,
 }
 
-/// What of a line came back, and what still can, in thousandths.
+/// The returned and still returnable quantities of a line, in thousandths.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct LineLeft {
+pub struct ReturnableLine {
     pub line: u32,
     pub returned_milli: i64,
-    pub left_milli: i64,
+    pub returnable_milli: i64,
 }
 
-/// What of a tender was not given back.
+/// The amount of a tender that has not been refunded.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct TenderLeft {
-    /// Its place among the receipt's tenders, from 1.
+pub struct TenderBalance {
+    /// The 1-based position among the receipt's tenders.
     pub tender: u32,
-    /// The kind of tender that gives it back.
-    pub back_as: String,
-    pub left: Money,
+    /// The tender kind used to refund it.
+    pub refund_kind: String,
+    pub refundable: Money,
 }
 
-impl ReceiptFound {
-    /// As it is for the paper that was shown: a present comes back for store credit.
-    pub fn shown_as(mut self, code: &str) -> ReceiptFound {
+impl ReceiptLookup {
+    /// Adjusts the result for the code that was presented. A gift receipt is refunded as store credit.
+    pub fn for_presented_code(mut self, code: &str) -> ReceiptLookup {
         if sale::ReceiptCode::is_gift(code) {
             self.name = sale::ReceiptCode::gift_name(&self.name);
             for refund in &mut self.refunds {
-                "store-credit".clone_into(&mut refund.back_as);
+                "store-credit".clone_into(&mut refund.refund_kind);
             }
         }
         self
     }
 }
 
-impl From<&sale::SoldReceipt> for ReceiptFound {
-    fn from(sold: &sale::SoldReceipt) -> ReceiptFound {
+impl From<&sale::SoldReceipt> for ReceiptLookup {
+    fn from(sold: &sale::SoldReceipt) -> ReceiptLookup {
         let receipt = &sold.receipt;
         let lines = receipt.lines.iter();
         let returns = lines.filter(|line| line.detail.returned.is_none());
-        let refunds = sold.paid_with().into_iter().map(|with| TenderLeft {
-            tender: with.number,
-            back_as: with.goes_back_as().to_owned(),
-            left: Money::from_minor(with.left_minor, receipt.change.currency()),
-        });
-        ReceiptFound {
+        let refunds = sold
+            .refundable_tenders()
+            .into_iter()
+            .map(|with| TenderBalance {
+                tender: with.number,
+                refund_kind: with.refund_kind().to_owned(),
+                refundable: Money::from_minor(with.refundable_minor, receipt.change.currency()),
+            });
+        ReceiptLookup {
             name: sold.name(),
             returns: returns
-                .map(|line| LineLeft {
+                .map(|line| ReturnableLine {
                     line: line.number,
                     returned_milli: sold.returned_milli(line.number),
-                    left_milli: sold.left_milli(line),
+                    returnable_milli: sold.returnable_milli(line),
                 })
                 .collect(),
             refunds: refunds.collect(),
@@ -439,7 +444,7 @@ impl From<&sale::SoldReceipt> for ReceiptFound {
     }
 }
 
-/// A receipt is found by its running number, so it must not give away codes that can be spent.
+/// Masks spendable codes, because anyone can look up a receipt by its sequence number.
 fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
     let last_four = |number: &str| {
         String::from_iter(
@@ -450,7 +455,7 @@ fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
     };
     for tender in &mut receipt.tenders {
         match tender {
-            sale::Tender::StoreCredit { number, .. } => *number = sale::credit_note_label(number),
+            sale::Tender::StoreCredit { number, .. } => *number = sale::store_credit_label(number),
             sale::Tender::GiftCard { number, .. } => *number = last_four(number),
             _ => {}
         }
@@ -461,50 +466,50 @@ fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
     receipt
 }
 
-/// A sale that is put aside.
+/// A summary of a suspended sale, quote or order, or of a sale that is open at another lane.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct SlipFound {
-    pub slip: String,
-    /// None of a suspended sale.
+pub struct SuspendedSaleSummary {
+    pub ticket: String,
+    /// `None` for a plain suspended sale.
     pub kind: Option<DocumentKind>,
-    /// Until when a quote holds, or when an order is collected.
+    /// A quote's expiry date or an order's pickup date.
     pub until: Option<BusinessDay>,
-    /// What a quote or an order costs.
+    /// The total of a quote or an order.
     pub due: Option<Money>,
     pub paid: Option<Money>,
     pub customer: Option<CustomerId>,
     pub customer_name: Option<String>,
     pub lines: usize,
-    /// The name of its first goods, to know it by.
-    pub first: Option<String>,
+    /// The description of the first item, to help identify the sale.
+    pub first_item: Option<String>,
     pub opened_at: LocalTime,
-    /// Set for a sale that is open at another lane, and has no slip.
+    /// Set if the sale is open at another lane, in which case it has no ticket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub open_at: Option<OpenAt>,
+    pub open_at: Option<OpenSaleLocation>,
 }
 
-/// Where a sale is open; `lane` and `cart` are what the command `take-over` needs.
+/// The lane where a sale is open. `lane` and `cart` are the arguments for the `take-over` command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct OpenAt {
+pub struct OpenSaleLocation {
     pub lane: u32,
     pub cart: CartId,
     pub lane_name: String,
     pub is_reachable: bool,
 }
 
-impl SlipFound {
-    pub fn of(slip: String, cart: &sale::Cart) -> SlipFound {
-        let (kept, customer) = (cart.kept.as_ref(), cart.customer.as_ref());
-        SlipFound {
-            slip,
-            kind: kept.map(|kept| kept.kind),
-            until: kept.and_then(|kept| kept.until.clone()),
-            due: kept.map(|kept| kept.due),
+impl SuspendedSaleSummary {
+    pub fn of(ticket: String, cart: &sale::Cart) -> SuspendedSaleSummary {
+        let (document, customer) = (cart.document.as_ref(), cart.customer.as_ref());
+        SuspendedSaleSummary {
+            ticket,
+            kind: document.map(|document| document.kind),
+            until: document.and_then(|document| document.until.clone()),
+            due: document.map(|document| document.due),
             paid: cart.paid(),
             customer: customer.map(|(id, _, _)| id.clone()),
             customer_name: customer.map(|(_, name, _)| name.clone()),
             lines: cart.live_lines().count(),
-            first: cart
+            first_item: cart
                 .live_lines()
                 .next()
                 .map(|line| line.description.clone()),
@@ -514,7 +519,7 @@ impl SlipFound {
     }
 }
 
-/// What is written behind a price: nothing for pieces, `/kg` for what is weighed.
+/// Formats a price with a unit suffix such as `/kg`. Items sold by the piece get no suffix.
 pub fn price_with_unit(price: Money, unit: Unit) -> String {
     match unit {
         Unit::Each => price.to_string(),

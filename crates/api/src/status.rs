@@ -1,4 +1,4 @@
-//! How a lane stands with its siblings and head office.
+//! A lane's status, including its connections to peers and head office.
 
 use std::fmt;
 
@@ -6,49 +6,55 @@ use sale::{LaneId, LocalTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The one state of the status bar. A lane sells in each of them but `Stop`.
+/// The lane's connectivity, as shown in the status bar. A lane can sell in every mode except `Stopped`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "mode", rename_all = "kebab-case")]
 pub enum Mode {
-    /// A quorum agrees: what is sold here is committed in the store.
-    Together,
-    /// Some lanes are reachable, too few to agree; or this lane hears that the store agrees and has
-    /// not caught up with it for seconds. Counts include this lane.
+    /// The lane is part of a quorum, so its sales are being committed.
+    Connected,
+    /// Some lanes are reachable but too few for a quorum, or a quorum exists but this lane has lagged behind
+    /// it for several seconds. The counts include this lane.
     Partial {
         reachable: u32,
         #[serde(rename = "of_lanes")]
         lanes: u32,
     },
-    /// No sibling can be reached. `unshared` sales are on this lane alone.
-    Alone {
-        unshared: u64,
+    /// No peer is reachable. `unreplicated` is the number of sales that exist only on this lane.
+    Offline {
+        unreplicated: u64,
         since: Option<LocalTime>,
     },
     /// The journal cannot be made durable. This lane must not sell.
-    Stop { reason: String },
+    Stopped { reason: String },
 }
 
-/// In one line, for people who run commands.
+/// Formats the mode as one line for command-line output.
 impl fmt::Display for Mode {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Mode::Together => f.write_str("together"),
+            Mode::Connected => f.write_str("connected"),
             Mode::Partial { reachable, lanes } => {
                 write!(f, "partial: {reachable} of {lanes} lanes")
             }
-            Mode::Alone { unshared, since } => {
-                write!(f, "alone: selling, {unshared} sales not yet shared")?;
+            Mode::Offline {
+                unreplicated,
+                since,
+            } => {
+                write!(
+                    f,
+                    "offline: selling, {unreplicated} sales not yet replicated"
+                )?;
                 match since {
                     Some(since) => write!(f, ", since {}", since.hour_minute()),
                     None => Ok(()),
                 }
             }
-            Mode::Stop { reason } => write!(f, "STOP: {reason}"),
+            Mode::Stopped { reason } => write!(f, "STOP: {reason}"),
         }
     }
 }
 
-/// A lane of the store as this lane sees it.
+/// The status of one of the store's lanes, as seen from this lane.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PeerStatus {
     pub lane: LaneId,
@@ -60,32 +66,32 @@ pub struct PeerStatus {
     pub voter: bool,
 }
 
-/// How far head office has what the store has committed.
+/// The status of synchronization with head office.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct HqStatus {
     pub configured: bool,
-    /// Committed entries that HQ has not acknowledged.
+    /// The number of committed entries that head office has not acknowledged.
     pub lag_entries: u64,
-    /// The last publication of HQ that is in force here; 0: none.
+    /// The latest head office publication in effect at this store, or 0 if there is none.
     #[serde(default)]
     pub published: u64,
-    /// Why the last attempt failed; `None` while it works. Known on the leader only.
+    /// The error from the last attempt, or `None` if it succeeded. Only the leader knows this.
     pub problem: Option<String>,
 }
 
-/// How the receipt printer stands.
+/// The status of the receipt printer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PrinterStatus {
-    /// Where it is; none where papers wait and the lane has no printer.
+    /// The printer's name or address. `None` if jobs are queued but the lane has no printer.
     pub name: Option<String>,
-    /// Papers that are not out yet.
+    /// The number of queued print jobs.
     pub waiting: u64,
-    /// Why the last one did not come out, or not with all letters, or the drawer did not open; none while all is
-    /// well.
-    pub trouble: Option<String>,
+    /// The current error, if the last job failed, some characters could not be printed, or the drawer did not
+    /// open.
+    pub error: Option<String>,
 }
 
-/// The state of a lane, of its siblings as it sees them, and of head office.
+/// The status of a lane, of its peers as it sees them, and of head office.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LaneStatus {
     #[serde(flatten)]
@@ -95,25 +101,25 @@ pub struct LaneStatus {
     pub is_leader: bool,
     pub applied_index: u64,
     pub committed_index: u64,
-    /// State hash at `applied_index`, hexadecimal.
+    /// The state hash at `applied_index`, in hexadecimal.
     pub state_hash: String,
-    /// Number of this lane's newest journal entry.
+    /// The sequence number of this lane's latest journal entry.
     pub journal_seq: u64,
-    /// This lane's journal entries not yet applied by the store.
-    pub unshared_entries: u64,
-    /// This lane's receipts among them.
-    pub unshared_sales: u64,
-    /// Receipts this lane has printed.
+    /// The number of this lane's journal entries that the store has not applied yet.
+    pub unreplicated_entries: u64,
+    /// The number of receipts among the unreplicated entries.
+    pub unreplicated_sales: u64,
+    /// The number of receipts this lane has issued.
     pub receipts: u64,
     pub book_version: u64,
     pub items: u64,
-    /// What no rule settled and a person has to look at.
+    /// The number of exceptions that need manual review.
     pub exceptions: u64,
     pub lanes: Vec<PeerStatus>,
     pub hq: HqStatus,
-    /// None where the lane has no printer and no paper waits.
+    /// `None` if the lane has no printer and no queued print jobs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub printer: Option<PrinterStatus>,
-    /// What does not work on this machine and what is used instead, for a person to read.
+    /// Human-readable warnings about features that do not work on this machine and the fallbacks in use.
     pub warnings: Vec<String>,
 }

@@ -1,26 +1,29 @@
-//! Everything a checkout window shows, as one value.
+//! The state that the checkout window displays.
 
 use catalog::Language;
 use money::{Currency, Money};
 
-use sale::{ApprovalAsked, Hint, LaneId, LocalTime, Register, StoreId, Totals, UsedUp};
+use sale::{
+    ApprovalRequest, Hint, LaneId, LocalTime, Register, StoreId, Totals, UnavailablePromotion,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::LaneStatus;
 
-/// Everything that the window of a lane shows.
+/// A snapshot of everything a lane's window displays.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LaneView {
     pub store: StoreId,
     pub store_name: String,
-    /// Rows under the store's name on a receipt.
+    /// The lines printed under the store's name on a receipt.
     pub address: Vec<String>,
-    /// Words at the end of a receipt; empty for none.
+    /// The text at the end of a receipt. May be empty.
     pub receipt_footer: String,
-    /// The text of a receipt's QR code, with `{receipt}` for its number; empty for none.
+    /// The template for a receipt's QR code, in which `{receipt}` is replaced by the receipt number. Empty to
+    /// print no QR code.
     pub receipt_qr: String,
-    /// The language of papers.
+    /// The language of printed documents.
     #[serde(default)]
     pub language: Language,
     pub lane: LaneId,
@@ -29,25 +32,25 @@ pub struct LaneView {
     pub currency: Currency,
     pub now: LocalTime,
     pub register: Register,
-    /// What the open cart costs now; none while no cart is open.
+    /// The open cart's current totals, or `None` if no cart is open.
     pub totals: Option<Totals>,
-    /// What the customer could still get for a little more, the nearest first.
+    /// Promotions that the customer could get by buying a little more, closest first.
     #[serde(default)]
     pub hints: Vec<Hint>,
-    /// Promotions that the open cart would have but for their limits.
+    /// Promotions that would apply to the open cart if it were not for their limits.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub used_up: Vec<UsedUp>,
-    /// What the open cart would cost with the newest prices and promotions, where it has older ones.
-    /// It gets them by itself as paying begins where that is less, and otherwise when it is asked for.
+    pub unavailable_promotions: Vec<UnavailablePromotion>,
+    /// The open cart's total with the latest prices and promotions, if it uses older ones. The cart is
+    /// repriced automatically at payment if this is lower, and otherwise only on request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub newest_total: Option<Money>,
-    /// What the card terminal says about the payment in progress, such as "Enter PIN".
+    /// The card terminal's current prompt, such as "Enter PIN".
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terminal_prompt: Option<String>,
-    /// What cashiers ask others to approve, here first, then at other lanes.
+    /// Pending approval requests, with this lane's first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub approvals: Vec<ApprovalAsked>,
-    /// The currencies of which cash is taken, besides the store's own.
+    pub approvals: Vec<ApprovalRequest>,
+    /// The foreign currencies that the store accepts as cash.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub foreign_cash: Vec<Currency>,
     /// The names of the tax categories.

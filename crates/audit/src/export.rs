@@ -1,10 +1,10 @@
-//! `lanemesh export`: all that a lane holds of the store's journals, as copies or applied: every entry
-//! as JSON lines, or receipts, sales that were put aside or given up and drawer work as a table (CSV) or as
-//! ARTS POSLog.
+//! `lanemesh export`: exports the store's journals as held by one lane, including replicas and applied
+//! entries. The output is either every entry as JSON lines, or receipts, suspended and voided sales, and
+//! drawer operations as CSV or ARTS POSLog.
 //!
-//! Nothing is written but the file asked for; the journal is read as of one moment, also while the
-//! lane runs. An entry that this release cannot read is exported as its bytes, and left out of tables
-//! and logs of receipts.
+//! Only the output file is written. The journal is read from a consistent snapshot, even while the lane is
+//! running. An entry that this release cannot decode is exported as raw bytes in JSON lines, and omitted from
+//! CSV and POSLog.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -18,7 +18,7 @@ use jiff::Timestamp;
 use lane::{Identity, LANE_FILE};
 use ledger::{Entry, Fact, Hlc, LaneId, Seq, StoreView};
 use money::{Money, Quantity};
-use sale::{BusinessDay, Cart, Event, LineTotal, LocalTime, Register, Signing, evolve};
+use sale::{BusinessDay, Cart, Event, LineTotal, LocalTime, Register, SigningEvent, evolve};
 use serde_json::{Value, json};
 use storage::{OfflineJournal, OfflineState};
 
@@ -28,29 +28,29 @@ mod table;
 use poslog::{PosLog, Workstation};
 use table::CsvTable;
 
-/// Entries read at a time, and their bytes.
+/// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Lane numbers by lane.
-type Numbers = BTreeMap<LaneId, u32>;
+/// Maps lane ids to lane numbers.
+type LaneNumbers = BTreeMap<LaneId, u32>;
 
 #[derive(Debug, Args)]
 pub struct ExportArgs {
-    /// The lane's folder, running or not.
+    /// The lane's data directory. The lane may be running.
     pub dir: PathBuf,
-    /// File to write; standard output without it.
+    /// The file to write. Defaults to standard output.
     #[arg(long)]
     pub out: Option<PathBuf>,
-    /// Only this lane's journal (its id or number); without it, every journal held.
+    /// Export only this lane's journal, given by id or number. Defaults to all journals.
     #[arg(long)]
     pub lane: Option<String>,
-    /// What to write: every entry as JSON lines; or receipts, sales that were put aside or voided and what
-    /// was in the drawer, as CSV with a row for each line and tender, or as ARTS POSLog 6 (XML), which also has
-    /// movements of cash.
+    /// The output format. JSON lines contains every entry. CSV contains receipts, suspended and voided sales,
+    /// and drawer counts, with one row per line and tender. ARTS POSLog 6 (XML) contains the same plus cash
+    /// movements.
     #[arg(long, value_enum, default_value = "json-lines")]
     pub format: ExportFormat,
-    /// Only this business day, such as 2026-11-27; for CSV and POSLog.
+    /// Export only this business day, such as 2026-11-27. Applies to CSV and POSLog.
     #[arg(long)]
     pub day: Option<String>,
 }
@@ -62,16 +62,16 @@ pub enum ExportFormat {
     Poslog,
 }
 
-/// Answers what was written, for a program; nothing where standard output has the export itself.
+/// Runs the export and returns a JSON summary, or null if the export itself went to standard output.
 pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     let path = args.dir.join(LANE_FILE);
     let bytes = std::fs::read(&path)
-        .with_context(|| format!("{} is no lane's folder", args.dir.display()))?;
+        .with_context(|| format!("{} is not a lane's data directory", args.dir.display()))?;
     let identity = Identity::parse(bytes)?;
     let day = day(args)?;
     let numbers = numbers(&args.dir, &identity);
     let journal = OfflineJournal::open(&args.dir)
-        .context("there is no journal to export, as in a lane that has never run")?;
+        .context("there is no journal to export; the lane may never have been started")?;
     let state = OfflineState::open(&args.dir)
         .inspect_err(|error| eprintln!("Receipts of other lanes may be missing: {error}"))
         .ok();
@@ -81,10 +81,10 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
         .chain(numbers.keys().copied())
         .collect();
     if let Some(wanted) = &args.lane {
-        let lane = lane_named(wanted, &numbers)?;
+        let lane = resolve_lane(wanted, &numbers)?;
         lanes.retain(|held| *held == lane);
     }
-    // Lanes of which only copies are known come last.
+    // Lanes that are known only from replicas have no number and come last.
     lanes.sort_by_key(|lane| (numbers.get(lane).copied().unwrap_or(u32::MAX), *lane));
 
     lanes.dedup();
@@ -104,13 +104,13 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     };
     match &args.out {
         None => {
-            let count = closed_early(export(&mut BufWriter::new(io::stdout().lock())))?;
-            say(&count, args.format, None);
+            let count = ignore_broken_pipe(export(&mut BufWriter::new(io::stdout().lock())))?;
+            print_summary(&count, args.format, None);
             Ok(Value::Null)
         }
         Some(file) => {
-            let count = write_whole(file, export)?;
-            say(&count, args.format, Some(file));
+            let count = write_atomically(file, export)?;
+            print_summary(&count, args.format, Some(file));
             Ok(json!({
                 "ok": true,
                 "file": file.display().to_string(),
@@ -122,9 +122,9 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     }
 }
 
-/// What the store calls its lanes; this lane alone where its state cannot be read.
-fn numbers(dir: &Path, identity: &Identity) -> Numbers {
-    let mut numbers = Numbers::from([(identity.lane, identity.number)]);
+/// Returns the numbers of the store's lanes, or only this lane's if its state cannot be read.
+fn numbers(dir: &Path, identity: &Identity) -> LaneNumbers {
+    let mut numbers = LaneNumbers::from([(identity.lane, identity.number)]);
     let lanes = OfflineState::open(dir)
         .ok()
         .and_then(|state| StoreView::new(state.tables()).lanes().ok());
@@ -133,69 +133,70 @@ fn numbers(dir: &Path, identity: &Identity) -> Numbers {
     numbers
 }
 
-/// The lane of an id or a number.
-fn lane_named(text: &str, numbers: &Numbers) -> anyhow::Result<LaneId> {
+/// Resolves a lane id or number.
+fn resolve_lane(text: &str, numbers: &LaneNumbers) -> anyhow::Result<LaneId> {
     if let Ok(lane) = text.parse::<LaneId>() {
         return Ok(lane);
     }
     let number: u32 = text.parse().map_err(|_| {
-        anyhow!("'{text}' is neither a lane's number nor its id of 32 hexadecimal digits")
+        anyhow!("'{text}' is neither a lane number nor a lane id of 32 hexadecimal digits")
     })?;
     match numbers.iter().find(|(_, known)| **known == number) {
         Some((lane, _)) => Ok(*lane),
-        None => bail!("this lane knows no lane {number}: see `lanemesh status` for the numbers"),
+        None => bail!("there is no lane {number}: run `lanemesh status` to list the lanes"),
     }
 }
 
 #[derive(Default)]
-struct Count {
-    /// Entries, or receipts and what else there is a transaction for.
+struct ExportCounts {
+    /// The number of entries or transactions exported.
     entries: u64,
     /// Entries that this release cannot read.
     unreadable: u64,
 }
 
-fn say(count: &Count, format: ExportFormat, file: Option<&PathBuf>) {
+fn print_summary(count: &ExportCounts, format: ExportFormat, file: Option<&PathBuf>) {
     let to = file.map_or(String::new(), |file| format!(" to {}", file.display()));
-    let (what, became) = match format {
+    let (what, unreadable_note) = match format {
         ExportFormat::JsonLines => (
             "entries",
-            "of them cannot be read by this release; they are there as bytes",
+            "of them cannot be read by this release and were exported as raw bytes",
         ),
-        ExportFormat::Csv => ("receipts, unpaid sales and counts", UNREAD),
-        ExportFormat::Poslog => ("transactions", UNREAD),
+        ExportFormat::Csv => ("receipts, unpaid sales and drawer counts", UNREADABLE_NOTE),
+        ExportFormat::Poslog => ("transactions", UNREADABLE_NOTE),
     };
     eprintln!("{} {what} exported{to}.", count.entries);
     if count.unreadable > 0 {
-        eprintln!("{} {became}.", count.unreadable);
+        eprintln!("{} {unreadable_note}.", count.unreadable);
     }
 }
 
-const UNREAD: &str = "entries cannot be read by this release and are left out";
+const UNREADABLE_NOTE: &str = "entries cannot be read by this release and were omitted";
 
-/// The business day that is asked for.
+/// Parses the `--day` argument.
 fn day(args: &ExportArgs) -> anyhow::Result<Option<BusinessDay>> {
     let Some(text) = &args.day else {
         return Ok(None);
     };
     if args.format == ExportFormat::JsonLines {
-        bail!("--day is for receipts: add --format csv or --format poslog");
+        bail!("--day requires --format csv or --format poslog");
     }
     let day = BusinessDay(text.clone());
     match day.is_date() {
         true => Ok(Some(day)),
-        false => bail!("'{text}' is no day: write one like 2026-11-27"),
+        false => bail!("'{text}' is not a valid date: use the format 2026-11-27"),
     }
 }
 
-/// What a log of receipts says of the store.
+/// The store's identification in a POSLog.
 struct Store {
     number: String,
     name: String,
 }
 
 impl Store {
-    /// As the lane's state has it; by its id alone where that cannot be read.
+    /// Reads the store's number and name from the lane's state. Falls back to the store id if the state
+    /// cannot be read.
     fn of(dir: &Path, identity: &Identity) -> Store {
         let state = OfflineState::open(dir).ok();
         let settings = state.map(|state| StoreView::new(state.tables()).settings());
@@ -208,19 +209,20 @@ impl Store {
     }
 }
 
-/// Something that happened on a register.
-struct Happened<'a> {
-    /// The number of its lane; 0 where that is not known.
+/// A register event with its context.
+struct RegisterEvent<'a> {
+    /// The lane number, or 0 if it is unknown.
     lane: u32,
     seq: Seq,
-    /// The register before it.
+    /// The register's state before the event.
     before: &'a Register,
     event: &'a Event,
 }
 
-impl Happened<'_> {
-    /// When it was, of what there is something to export; and who did it, where that is said.
-    fn at(&self) -> Option<(LocalTime, Option<&EmployeeId>)> {
+impl RegisterEvent<'_> {
+    /// Returns the event's time and, if recorded, the employee. Returns `None` for events that are not
+    /// exported.
+    fn time_and_employee(&self) -> Option<(LocalTime, Option<&EmployeeId>)> {
         let cashier = self.before.cashier.as_ref();
         let cashier = cashier.map(|cashier| &cashier.employee);
         match self.event {
@@ -238,15 +240,15 @@ impl Happened<'_> {
         }
     }
 
-    /// The business day that it is of.
+    /// Returns the business day that the event belongs to.
     fn day(&self) -> Option<BusinessDay> {
-        let (at, _) = self.at()?;
+        let (at, _) = self.time_and_employee()?;
         let of_sale = match self.event {
             Event::Completed { receipt, .. } => Some(&receipt.day),
             Event::Suspended { open, .. } => Some(&open.day),
             Event::CartVoided { .. } => self.before.cart.as_ref().map(|cart| &cart.day),
             Event::Signing {
-                what: Signing::Signed { link },
+                event: SigningEvent::Signed { link },
                 ..
             } => {
                 let last = self.before.last_receipt.as_ref();
@@ -258,8 +260,8 @@ impl Happened<'_> {
         Some(of_sale.cloned().unwrap_or_else(|| at.business_day()))
     }
 
-    /// What was counted in a drawer, of each kind; nothing where that did not happen.
-    fn counted(&self) -> Vec<Counted<'_>> {
+    /// Returns the count of each tender in the drawer. Empty unless the event is a drawer count.
+    fn tender_counts(&self) -> Vec<TenderCount<'_>> {
         let Event::DrawerCounted {
             pieces,
             counted,
@@ -270,13 +272,13 @@ impl Happened<'_> {
         else {
             return Vec::new();
         };
-        let own = Counted {
+        let own = TenderCount {
             tender: "cash",
             pieces,
             counted: *counted,
             expected: *expected,
         };
-        let others = others.iter().map(|(of, pile)| Counted {
+        let others = others.iter().map(|(of, pile)| TenderCount {
             tender: tender_of_pile(of),
             pieces: &pile.pieces,
             counted: pile.counted,
@@ -285,19 +287,19 @@ impl Happened<'_> {
         std::iter::once(own).chain(others).collect()
     }
 
-    /// A sale that ended without a receipt: put aside, or given up.
-    fn unpaid(&self) -> Option<Unpaid<'_>> {
+    /// Returns the sale that this event suspended or voided, if any.
+    fn unpaid(&self) -> Option<UnpaidSale<'_>> {
         match self.event {
-            Event::Suspended { slip, open, .. } => Some(Unpaid {
+            Event::Suspended { ticket, open, .. } => Some(UnpaidSale {
                 cart: open,
-                slip: Some(slip),
+                ticket: Some(ticket),
                 reason: None,
             }),
             Event::CartVoided { cart, reason, .. } => {
                 let open = self.before.cart.as_ref();
-                Some(Unpaid {
+                Some(UnpaidSale {
                     cart: open.filter(|open| open.id == *cart)?,
-                    slip: None,
+                    ticket: None,
                     reason: Some(reason),
                 })
             }
@@ -306,69 +308,73 @@ impl Happened<'_> {
     }
 }
 
-/// What was counted of one kind.
-struct Counted<'a> {
+/// The drawer count for one kind of tender.
+struct TenderCount<'a> {
     /// The kind of tender, as receipts name it.
     tender: &'static str,
-    /// Value of one piece and how many of them; none where only the sum was counted.
+    /// The (denomination, count) pairs. Empty if only the total was counted.
     pieces: &'a [(Money, u32)],
     counted: Money,
     expected: Money,
 }
 
-/// The kind of tender that lies in a pile which is not the store's own cash: the others are named by a currency.
+/// Returns the kind of tender for a drawer pile other than the store's own cash. Piles of foreign cash are
+/// named by their currency.
 fn tender_of_pile(of: &str) -> &'static str {
     match of {
-        "cheque" => "cheque",
+        "check" => "check",
         "voucher" => "voucher",
         _ => "foreign-cash",
     }
 }
 
-/// A sale without a receipt.
-struct Unpaid<'a> {
+/// A sale that was suspended or voided, and so has no receipt.
+struct UnpaidSale<'a> {
     cart: &'a Cart,
-    /// Set where it was put aside.
-    slip: Option<&'a str>,
-    /// Why it was given up.
+    /// The suspend ticket, if the sale was suspended.
+    ticket: Option<&'a str>,
+    /// The reason, if the sale was voided.
     reason: Option<&'a str>,
 }
 
-impl Unpaid<'_> {
-    /// What a line costs, as far as that was worked out.
+impl UnpaidSale<'_> {
+    /// Returns a line's total, if the sale has stored totals.
     fn total(&self, line: u32) -> Option<&LineTotal> {
-        let totals = &self.cart.kept.as_ref()?.totals;
+        let totals = &self.cart.document.as_ref()?.totals;
         totals.lines.iter().find(|total| total.line == line)
     }
 }
 
-/// A quantity without its unit.
-fn bare(quantity: Quantity) -> String {
+/// Formats a quantity without its unit.
+fn quantity_without_unit(quantity: Quantity) -> String {
     let text = quantity.to_string();
     let number = text.split(' ').next().unwrap_or_default();
     number.to_owned()
 }
 
-/// Whoever closes our output has read enough.
-fn closed_early(exported: anyhow::Result<Count>) -> anyhow::Result<Count> {
+/// Treats a broken pipe as success, because the reader has simply stopped reading.
+fn ignore_broken_pipe(exported: anyhow::Result<ExportCounts>) -> anyhow::Result<ExportCounts> {
     match exported {
         Err(error)
             if error
                 .downcast_ref::<io::Error>()
                 .is_some_and(|error| error.kind() == io::ErrorKind::BrokenPipe) =>
         {
-            Ok(Count::default())
+            Ok(ExportCounts::default())
         }
         other => other,
     }
 }
 
-/// Writes a file whole or not at all.
-fn write_whole(
+/// Writes a file atomically.
+fn write_atomically(
     file: &Path,
-    write: impl FnOnce(&mut dyn Write) -> anyhow::Result<Count>,
-) -> anyhow::Result<Count> {
-    let mut name = file.file_name().context("--out names no file")?.to_owned();
+    write: impl FnOnce(&mut dyn Write) -> anyhow::Result<ExportCounts>,
+) -> anyhow::Result<ExportCounts> {
+    let mut name = file
+        .file_name()
+        .context("--out must name a file")?
+        .to_owned();
     name.push(".new");
     let temporary = file.with_file_name(name);
     let failed = || format!("{} cannot be written", file.display());
@@ -380,7 +386,7 @@ fn write_whole(
         Ok(count)
     });
     if written.is_err() {
-        // What is there is of no use to anyone; that it stays harms no one either.
+        // The partial file is useless, but failing to remove it is harmless.
         let _ = std::fs::remove_file(&temporary);
     }
     written.with_context(failed)
@@ -391,12 +397,12 @@ struct Entries<'a> {
     journal: &'a OfflineJournal,
     state: Option<&'a OfflineState>,
     lanes: &'a [LaneId],
-    numbers: &'a Numbers,
+    numbers: &'a LaneNumbers,
 }
 
 impl Entries<'_> {
-    /// Hands over every entry, lane by lane, with the number of its lane where that is known.
-    fn each(
+    /// Calls `each` for every entry, lane by lane, with the lane number if it is known.
+    fn for_each(
         &self,
         mut each: impl FnMut(&Entry, Option<u32>) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
@@ -412,15 +418,16 @@ impl Entries<'_> {
                     each(entry, self.numbers.get(lane).copied())?;
                 }
             }
-            self.applied(*lane, next, |entry| {
+            self.for_each_applied(*lane, next, |entry| {
                 each(entry, self.numbers.get(lane).copied())
             })?;
         }
         Ok(())
     }
 
-    /// Hands over what the store has applied of a lane from `next` on. A lane that is gone sends no more copies.
-    fn applied(
+    /// Calls `each` for a lane's applied entries from `next` on. The journal may lack them, because a lane
+    /// that is gone sends no more replicas.
+    fn for_each_applied(
         &self,
         lane: LaneId,
         mut next: Seq,
@@ -452,28 +459,29 @@ impl Entries<'_> {
         Ok(())
     }
 
-    /// Hands over what happened on registers; counts what cannot be read, and that of which `each` says it was
-    /// exported.
-    fn events(
+    /// Calls `each` for every register event. Counts the unreadable entries, and the events for which `each`
+    /// returns true.
+    fn for_each_event(
         &self,
         day: Option<&BusinessDay>,
-        mut each: impl FnMut(&Happened<'_>) -> anyhow::Result<bool>,
-    ) -> anyhow::Result<Count> {
-        let mut count = Count::default();
+        mut each: impl FnMut(&RegisterEvent<'_>) -> anyhow::Result<bool>,
+    ) -> anyhow::Result<ExportCounts> {
+        let mut count = ExportCounts::default();
         let mut registers: BTreeMap<LaneId, Register> = BTreeMap::new();
-        self.each(|entry, number| {
+        self.for_each(|entry, number| {
             match entry.body() {
                 Ok(body) => {
                     if let Fact::Register { event, .. } = &body.fact {
                         let register = registers.entry(entry.lane).or_default();
-                        let happened = Happened {
+                        let register_event = RegisterEvent {
                             lane: number.unwrap_or(0),
                             seq: body.seq,
                             before: register,
                             event,
                         };
-                        let wanted = day.is_none_or(|day| happened.day().as_ref() == Some(day));
-                        let exported = wanted && each(&happened)?;
+                        let wanted =
+                            day.is_none_or(|day| register_event.day().as_ref() == Some(day));
+                        let exported = wanted && each(&register_event)?;
                         count.entries += u64::from(exported);
                         evolve(register, event);
                     }
@@ -486,9 +494,9 @@ impl Entries<'_> {
     }
 }
 
-fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> anyhow::Result<Count> {
-    let mut count = Count::default();
-    entries.each(|entry, number| {
+fn write_lines(out: &mut dyn Write, entries: &Entries<'_>) -> anyhow::Result<ExportCounts> {
+    let mut count = ExportCounts::default();
+    entries.for_each(|entry, number| {
         count.entries += 1;
         let (line, is_readable) = line(entry, number);
         count.unreadable += u64::from(!is_readable);
@@ -504,10 +512,10 @@ fn write_table(
     out: &mut dyn Write,
     entries: &Entries<'_>,
     day: Option<&BusinessDay>,
-) -> anyhow::Result<Count> {
+) -> anyhow::Result<ExportCounts> {
     let mut table = CsvTable::begin(out).map_err(io::Error::from)?;
-    let count = entries.events(day, |happened| {
-        let written = table.event(happened);
+    let count = entries.for_each_event(day, |register_event| {
+        let written = table.event(register_event);
         Ok(written.map_err(io::Error::from)?)
     })?;
     table.end()?;
@@ -519,22 +527,22 @@ fn write_poslog(
     entries: &Entries<'_>,
     store: &Store,
     day: Option<&BusinessDay>,
-) -> anyhow::Result<Count> {
+) -> anyhow::Result<ExportCounts> {
     let mut log = PosLog::begin(out)?;
-    let count = entries.events(day, |happened| {
+    let count = entries.for_each_event(day, |register_event| {
         let place = Workstation {
             store: &store.number,
             store_name: &store.name,
-            lane: happened.lane,
-            seq: happened.seq,
+            lane: register_event.lane,
+            seq: register_event.seq,
         };
-        Ok(log.event(&place, happened)?)
+        Ok(log.event(&place, register_event)?)
     })?;
     log.end()?.flush()?;
     Ok(count)
 }
 
-/// An entry as a line, and whether its content could be read.
+/// Converts an entry to a JSON line, and returns whether its body could be decoded.
 fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
     let hash = entry.hash().to_string();
     let read = entry
@@ -552,7 +560,7 @@ fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
                 "seq": entry.seq,
                 "hash": hash,
                 "hlc": hlc,
-                "at": moment(hlc),
+                "at": format_utc(hlc),
                 "fact": fact,
             });
             (line, true)
@@ -576,8 +584,8 @@ fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
     }
 }
 
-/// The wall clock's part of a stamp, as UTC.
-fn moment(hlc: Hlc) -> Option<String> {
+/// Formats the wall-clock part of a timestamp in UTC.
+fn format_utc(hlc: Hlc) -> Option<String> {
     let ms = i64::try_from(hlc.wall_ms).ok()?;
     Some(Timestamp::from_millisecond(ms).ok()?.to_string())
 }

@@ -1,12 +1,12 @@
-//! Everything that happens on registers, as it is written; the ledger's tests see to it that no event
-//! is missing.
+//! An example of every register event, decoded from the ledger's golden file. The ledger's tests ensure that
+//! no event is missing.
 
 use ledger::{Entry, Fact, LaneId, Seq};
 use sale::Event;
 
 const ENTRIES: &str = include_str!("../../ledger/tests/golden/entries.txt");
 
-/// Each with the number of its entry.
+/// Returns each event with the sequence number of its entry.
 pub fn events() -> impl Iterator<Item = (Seq, Event)> {
     ENTRIES.lines().filter_map(|line| {
         let (_, hex) = line.split_once(' ').expect("a name and bytes");

@@ -1,7 +1,8 @@
-//! What can be told of a store from its files: whether anything was lost, doubled or changed, and what
-//! was sold, for other programs.
+//! Audits a store from its files: verifies that nothing was lost, duplicated or altered, and exports sales
+//! for other programs.
 //!
-//! Nothing here changes a lane's folder or asks a running lane; both work while the store runs.
+//! This crate never modifies a lane's data directory or contacts a running lane. Both commands work while the
+//! store is running.
 
 mod export;
 #[cfg(test)]

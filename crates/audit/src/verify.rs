@@ -1,24 +1,23 @@
-//! `lanemesh verify`: whether a store has lost, doubled or changed anything.
+//! `lanemesh verify`: checks that a store has not lost, duplicated or altered any data.
 //!
-//! Nothing is written and no lane is asked: the databases are read as they lie there, each in one
-//! read transaction, also while the store runs. So that a running store is never accused of what
-//! merely happened between two reads, holders are read in the order in which entries reach them
-//! last to first: head office, then the applied states, then the journals. Whatever the earlier
-//! ones hold, the later ones must hold, too. What a journal has and head office has not yet is
-//! waited for.
+//! It writes nothing and contacts no lane. Each database is read directly in one read transaction, even while
+//! the store is running. To avoid false alarms caused by activity between two reads, the sources are read in
+//! the reverse of the order in which entries reach them: head office, then the applied states, then the
+//! journals. Each source must then hold everything that the earlier ones do. If head office has not yet
+//! received a journal's entries, verification waits for them.
 //!
-//! Memory: a hash for each entry, a number for each receipt, one page of anything else.
+//! Memory use is one hash per entry, one id per receipt, and one page of everything else.
 
 mod agreement;
 mod applied;
 mod audit;
 mod chain;
 mod findings;
-mod folders;
 mod head_office;
 mod journals;
-mod known;
+mod lane_dirs;
 mod rows;
+mod seen;
 mod signatures;
 mod tally;
 mod union;
@@ -33,19 +32,19 @@ use applied::StateSummary;
 use audit::{Audit, STATE_REMEDY};
 use findings::AuditCheck;
 pub use findings::Findings;
-use folders::LaneFolder;
 use head_office::HeadOffice;
+use lane_dirs::LaneDataDir;
 use union::StoreActivity;
 
 #[derive(Debug, Args)]
 pub struct VerifyArgs {
-    /// Folders of the store's lanes, running or not.
+    /// The data directories of the store's lanes. The lanes may be running.
     #[arg(required = true)]
     pub dirs: Vec<PathBuf>,
-    /// Head office: its folder, or its address.
+    /// Head office's data directory or URL.
     #[arg(long)]
     pub hq: Option<String>,
-    /// File with head office's token, where --hq is an address.
+    /// The file containing head office's token, if --hq is a URL.
     #[arg(long)]
     pub hq_token_file: Option<PathBuf>,
 }
@@ -56,56 +55,57 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     let hq = hq.map(|place| HeadOffice::new(place, token_file, &args.dirs));
     let hq = hq.transpose()?;
     let mut findings = Findings::default();
-    let (store, identities) = folders::of_one_store(&args.dirs, &mut findings);
+    let (store, identities) = lane_dirs::select_store(&args.dirs, &mut findings);
     let Some(store) = store else {
         return Ok(findings);
     };
     let mut audit = Audit::new(store, findings);
     let mut lanes = Vec::new();
     for (path, identity) in identities {
-        audit.number(identity.lane, identity.number);
-        lanes.extend(folders::check_files(path, identity, &mut audit.findings));
+        audit.set_lane_number(identity.lane, identity.number);
+        lanes.extend(lane_dirs::check_files(path, identity, &mut audit.findings));
     }
 
-    let hq = hq.filter(|hq| answers(&mut audit, hq, union::note_heads));
+    let hq = hq.filter(|hq| try_head_office(&mut audit, hq, union::record_heads));
     check_states(&mut audit, &lanes);
     check_journals(&mut audit, &lanes);
     audit.check_own_journals();
-    audit.note_unshared();
-    audit.note_unnamed_lanes();
+    audit.note_unreplicated();
+    audit.note_missing_lane_dirs();
     if let Some(hq) = &hq {
-        let store = match lanes.iter().any(LaneFolder::may_be_running) {
+        let store = match lanes.iter().any(LaneDataDir::may_be_running) {
             true => StoreActivity::Running,
             false => StoreActivity::Stopped,
         };
-        answers(&mut audit, hq, |audit, hq| union::check(audit, hq, store));
+        try_head_office(&mut audit, hq, |audit, hq| union::check(audit, hq, store));
     }
-    audit.check_same_everywhere();
+    audit.check_replicas_match();
     Ok(audit.findings)
 }
 
-/// Whether head office could be asked; that it cannot be is a problem like others.
-fn answers(
+/// Runs a check against head office and returns whether it could be completed. A failure is recorded as a
+/// problem.
+fn try_head_office(
     audit: &mut Audit,
     hq: &HeadOffice,
-    ask: impl FnOnce(&mut Audit, &HeadOffice) -> anyhow::Result<()>,
+    run_check: impl FnOnce(&mut Audit, &HeadOffice) -> anyhow::Result<()>,
 ) -> bool {
-    let asked = ask(audit, hq);
-    if let Err(error) = &asked {
+    let result = run_check(audit, hq);
+    if let Err(error) = &result {
         let message = format!("Head office could not be checked: {error:#}.");
         audit
             .findings
             .problem(AuditCheck::HeadOffice, hq.name(), message);
     }
-    asked.is_ok()
+    result.is_ok()
 }
 
-/// Checks each state against itself, and all with each other. They are opened together, so that
-/// lanes of a running store are seen at nearly the same moment.
-fn check_states(audit: &mut Audit, lanes: &[LaneFolder]) {
+/// Checks each state for internal consistency and compares the states with each other. They are all opened
+/// first, so that the lanes of a running store are seen at nearly the same moment.
+fn check_states(audit: &mut Audit, lanes: &[LaneDataDir]) {
     let mut opened: Vec<(String, OfflineState)> = Vec::new();
-    for lane in lanes.iter().filter(|lane| lane.state_is_whole) {
-        let place = lane.state_place();
+    for lane in lanes.iter().filter(|lane| lane.state_is_intact) {
+        let place = lane.state_location();
         match OfflineState::open(&lane.path) {
             Ok(state) => opened.push((place, state)),
             Err(error) => audit
@@ -127,17 +127,17 @@ fn check_states(audit: &mut Audit, lanes: &[LaneFolder]) {
     agreement::check(audit, &states);
 }
 
-/// Follows every chain of every journal.
-fn check_journals(audit: &mut Audit, lanes: &[LaneFolder]) {
-    let lanes = || lanes.iter().filter(|lane| lane.journal_is_whole);
+/// Verifies every hash chain in every journal.
+fn check_journals(audit: &mut Audit, lanes: &[LaneDataDir]) {
+    let lanes = || lanes.iter().filter(|lane| lane.journal_is_intact);
     for lane in lanes() {
-        let place = lane.journal_place();
-        // A failure is told below, where the same journal is read again.
+        let place = lane.journal_location();
+        // Any error is reported below, when the same journal is read again.
         let _ = OfflineJournal::open(&lane.path)
-            .and_then(|journal| journals::note_heads(audit, &place, &journal));
+            .and_then(|journal| journals::record_heads(audit, &place, &journal));
     }
     for lane in lanes() {
-        let place = lane.journal_place();
+        let place = lane.journal_location();
         let own = lane.identity.lane;
         let checked = OfflineJournal::open(&lane.path)
             .and_then(|journal| journals::check(audit, &place, own, &journal));

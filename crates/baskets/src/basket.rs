@@ -1,38 +1,38 @@
-//! A basket as a robot rings it up.
+//! Baskets for a robot cashier to ring up.
 
 use money::Money;
 
-/// What a customer carries to the lane.
+/// The items that a customer brings to the lane, and how the customer behaves.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShoppingTrip {
-    /// Unique among the baskets that are ever rung up on a lane; the receipt's reference.
+    /// Must be unique among all baskets ever rung up on a lane. Used as the receipt's reference.
     pub id: String,
     pub customer: Option<String>,
     pub lines: Vec<TripLine>,
-    pub habit: Habit,
+    pub behavior: ShopperBehavior,
 }
 
-/// What a shopper does besides putting goods down and paying with cash.
+/// A shopper's behavior beyond buying the items and paying cash.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Habit {
+pub enum ShopperBehavior {
     #[default]
     Plain,
-    /// Does not want the last thing after all.
+    /// Decides not to buy the last item.
     ChangesMind,
-    /// Has the sale put aside, and goes on with it at another lane.
-    SetsAside,
-    /// Pays with the points and the gift card they have, with a voucher, and the rest in cash.
-    PaysInParts,
-    /// Pays by card, and in cash where the card is declined.
+    /// Has the sale suspended and resumes it at another lane.
+    SuspendsSale,
+    /// Pays with any available points and gift card, then a voucher, and the rest in cash.
+    SplitsTender,
+    /// Pays by card, or in cash if the card is declined.
     PaysByCard,
     /// Pays on account.
-    PaysLater,
-    /// Finds the packing of the last thing damaged, and has something taken off.
+    PaysOnAccount,
+    /// Finds that the last item's packaging is damaged and gets a discount.
     FindsDamage,
-    /// Brings the first thing back at once.
-    BringsBack,
-    /// Hands empties in of something that is bought, where there is a deposit on it.
-    BringsEmpties,
+    /// Returns the first item immediately.
+    ReturnsItem,
+    /// Makes a bottle return for a purchased item that has a deposit.
+    ReturnsBottles,
 }
 
 /// A line of a basket.
@@ -40,48 +40,48 @@ pub enum Habit {
 pub struct TripLine {
     pub code: String,
     pub quantity: LineAmount,
-    /// What the whole line costs, where that is known; what the lane says otherwise.
+    /// The line's total price, if known. Otherwise the lane's price is used.
     pub extended: Option<Money>,
 }
 
 impl TripLine {
-    /// How many pieces; `None` for what is weighed.
+    /// Returns the number of pieces, or `None` for a weighed item.
     pub fn pieces(&self) -> Option<u32> {
         match &self.quantity {
             LineAmount::Pieces(pieces) => Some(*pieces),
-            LineAmount::Weighed(_) | LineAmount::OnTheLabel => None,
+            LineAmount::Weighed(_) | LineAmount::InBarcode => None,
         }
     }
 }
 
-/// How much of it.
+/// The quantity of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LineAmount {
-    /// At least one.
+    /// A number of pieces, at least one.
     Pieces(u32),
-    /// Kilograms as a scale says them, such as `0.455`.
+    /// A weight in kilograms as a scale reports it, such as `0.455`.
     Weighed(String),
-    /// The code says how much it is.
-    OnTheLabel,
+    /// The quantity is encoded in the barcode.
+    InBarcode,
 }
 
-/// One scan: as much of a line as has one price per piece.
+/// One scan, covering the pieces of a line that share a unit price.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ring {
+pub struct TripScan {
     pub code: String,
     pub quantity: Option<String>,
-    /// The price per piece that the line must have.
+    /// The unit price that the line must be sold at.
     pub unit_price: Option<Money>,
 }
 
 impl ShoppingTrip {
-    /// What to scan, in order.
-    pub fn rings(&self) -> Vec<Ring> {
-        self.lines.iter().flat_map(TripLine::rings).collect()
+    /// Returns the scans for the basket, in order.
+    pub fn scans(&self) -> Vec<TripScan> {
+        self.lines.iter().flat_map(TripLine::scans).collect()
     }
 
-    /// What the lines come to where all of them say it.
-    pub fn expected(&self) -> Option<Money> {
+    /// Returns the basket's total, or `None` unless every line has a known price.
+    pub fn expected_total(&self) -> Option<Money> {
         let mut amounts = self.lines.iter().map(|line| line.extended);
         let first = amounts.next()??;
         amounts.try_fold(first, |sum, amount| Some(sum + amount?))
@@ -89,10 +89,10 @@ impl ShoppingTrip {
 }
 
 impl TripLine {
-    /// The line as scans. An amount that its pieces do not divide becomes two scans whose prices
-    /// differ by one minor unit, so that their sum is exact.
-    fn rings(&self) -> Vec<Ring> {
-        let ring = |quantity: Option<String>, unit_price| Ring {
+    /// Converts the line to scans. If its total does not divide evenly by its pieces, it becomes two scans
+    /// whose unit prices differ by one minor unit, so that the sum is exact.
+    fn scans(&self) -> Vec<TripScan> {
+        let scan = |quantity: Option<String>, unit_price| TripScan {
             code: self.code.clone(),
             quantity,
             unit_price,
@@ -100,19 +100,19 @@ impl TripLine {
         match (&self.quantity, self.extended) {
             (LineAmount::Pieces(pieces), Some(extended)) => {
                 let split = split(i64::from(*pieces), extended);
-                let rings = split
+                let scans = split
                     .into_iter()
-                    .map(|(pieces, unit_price)| ring(Some(pieces.to_string()), Some(unit_price)));
-                rings.collect()
+                    .map(|(pieces, unit_price)| scan(Some(pieces.to_string()), Some(unit_price)));
+                scans.collect()
             }
-            (LineAmount::Pieces(pieces), None) => vec![ring(Some(pieces.to_string()), None)],
-            (LineAmount::Weighed(kilograms), _) => vec![ring(Some(kilograms.clone()), None)],
-            (LineAmount::OnTheLabel, _) => vec![ring(None, None)],
+            (LineAmount::Pieces(pieces), None) => vec![scan(Some(pieces.to_string()), None)],
+            (LineAmount::Weighed(kilograms), _) => vec![scan(Some(kilograms.clone()), None)],
+            (LineAmount::InBarcode, _) => vec![scan(None, None)],
         }
     }
 }
 
-/// Pieces and their price each, so that the sum is `extended` to the minor unit. `pieces` is over 0.
+/// Splits `extended` into (pieces, unit price) pairs that sum to it exactly. `pieces` must be positive.
 fn split(pieces: i64, extended: Money) -> Vec<(i64, Money)> {
     let currency = extended.currency();
     let low = extended.minor().div_euclid(pieces);
@@ -136,12 +136,12 @@ mod tests {
             quantity: LineAmount::Pieces(pieces),
             extended: Some(extended),
         };
-        let rings = line.rings();
-        let shown: Vec<(String, String)> = rings
+        let scans = line.scans();
+        let shown: Vec<(String, String)> = scans
             .iter()
-            .map(|ring| {
-                let price = ring.unit_price.map(|price| price.to_string());
-                (ring.quantity.clone().unwrap(), price.unwrap())
+            .map(|scan| {
+                let price = scan.unit_price.map(|price| price.to_string());
+                (scan.quantity.clone().unwrap(), price.unwrap())
             })
             .collect();
         let shown: Vec<(&str, &str)> = shown
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_split_so_that_it_is_exact() {
+    fn splitting_a_line_preserves_its_total() {
         check_split(1, "3.77", &[("1", "3.77")]);
         check_split(2, "7.38", &[("2", "3.69")]);
         check_split(3, "10.00", &[("2", "3.33"), ("1", "3.34")]);
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_basket_comes_to_is_known_only_with_every_line() {
+    fn the_total_is_known_only_if_every_line_has_a_price() {
         let line = |extended: Option<i64>| TripLine {
             code: "1".to_owned(),
             quantity: LineAmount::Pieces(2),
@@ -179,9 +179,9 @@ mod tests {
                 id: "b".to_owned(),
                 customer: None,
                 lines: lines.iter().map(|extended| line(*extended)).collect(),
-                habit: Habit::Plain,
+                behavior: ShopperBehavior::Plain,
             };
-            assert_eq!(basket.expected().map(Money::minor), expected);
+            assert_eq!(basket.expected_total().map(Money::minor), expected);
         };
         check(&[Some(738), Some(399)], Some(1137));
         check(&[Some(738), None], None);

@@ -1,8 +1,7 @@
-//! Baskets from a CSV file: one row per line of a basket, gzip or plain.
+//! Reads baskets from a plain or gzipped CSV file with one row per basket line.
 //!
-//! What a line costs is what was paid for it plus what the shop took off (`sales_value` +
-//! `retail_disc`), exact. A file with a row that cannot be rung up is refused whole: its sum would
-//! not be the file's.
+//! A line's price is exactly the amount paid plus the store's discount (`sales_value` + `retail_disc`). If
+//! any row cannot be rung up, the whole file is rejected, because the total would no longer match the file's.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -12,11 +11,11 @@ use csv::{ReaderBuilder, StringRecord, Trim};
 use flate2::read::MultiGzDecoder;
 use money::{Currency, Money};
 
-use crate::basket::{Habit, LineAmount, ShoppingTrip, TripLine};
+use crate::basket::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
 
-/// The most pieces one line may have; more is a slip or a fuel pump.
+/// The maximum number of pieces on one line. A larger number is a typo or a fuel sale.
 const PIECES_MAX: u32 = 1000;
-/// Problems told; a file that is wrong throughout is wrong in the first ones, too.
+/// The maximum number of problems to report. If a whole file is malformed, the first few problems show it.
 const PROBLEMS_MAX: usize = 20;
 
 const COLUMNS: [&str; 5] = [
@@ -27,20 +26,20 @@ const COLUMNS: [&str; 5] = [
     "retail_disc",
 ];
 
-/// The baskets of a file, in the order in which their first lines stand there.
+/// The baskets in a file, in order of first appearance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BasketFile {
     pub baskets: Vec<ShoppingTrip>,
-    /// What all lines come to.
-    pub expected: Money,
-    /// Lines in all baskets.
+    /// The total of all lines.
+    pub expected_total: Money,
+    /// The number of lines in all baskets.
     pub lines: usize,
 }
 
-/// What is wrong with a row.
+/// An error in a row of a basket file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FileProblem {
-    /// The line of the file, from 1.
+    /// The 1-based line number.
     pub row: u64,
     pub column: Option<&'static str>,
     pub message: String,
@@ -56,7 +55,7 @@ impl fmt::Display for FileProblem {
     }
 }
 
-/// Reads the baskets of a file, amounts in `currency`. Fails with at most 20 problems.
+/// Reads the baskets in a file, interpreting amounts in `currency`. On failure, returns at most 20 problems.
 pub fn read_baskets(bytes: &[u8], currency: Currency) -> Result<BasketFile, Vec<FileProblem>> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     match bytes.starts_with(&GZIP) {
@@ -91,7 +90,7 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
                         id,
                         customer: None,
                         lines: Vec::new(),
-                        habit: Habit::Plain,
+                        behavior: ShopperBehavior::Plain,
                     });
                 }
                 baskets[place].lines.push(line);
@@ -103,14 +102,14 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
         problems.push(FileProblem {
             row: 1,
             column: None,
-            message: "the file holds no basket".to_owned(),
+            message: "the file contains no baskets".to_owned(),
         });
     }
     match problems.is_empty() {
         true => Ok(BasketFile {
-            expected: baskets
+            expected_total: baskets
                 .iter()
-                .filter_map(ShoppingTrip::expected)
+                .filter_map(ShoppingTrip::expected_total)
                 .fold(Money::zero(currency), |sum, amount| sum + amount),
             lines: baskets.iter().map(|basket| basket.lines.len()).sum(),
             baskets,
@@ -127,7 +126,7 @@ fn unreadable(row: u64, error: &csv::Error) -> FileProblem {
     }
 }
 
-/// Where each of [`COLUMNS`] stands.
+/// Returns the position of each of [`COLUMNS`] in the header.
 fn columns(header: &StringRecord) -> Result<[usize; COLUMNS.len()], FileProblem> {
     let mut found = [0; COLUMNS.len()];
     for (place, name) in found.iter_mut().zip(COLUMNS) {
@@ -138,7 +137,7 @@ fn columns(header: &StringRecord) -> Result<[usize; COLUMNS.len()], FileProblem>
                 row: 1,
                 column: Some(name),
                 message: format!(
-                    "the header lacks it: a file of baskets has {}",
+                    "the column is missing: a basket file needs {}",
                     COLUMNS.join(", ")
                 ),
             })?;
@@ -164,7 +163,7 @@ fn line(
     };
     for column in [0, 1] {
         if text(column).is_empty() {
-            return Err(problem(column, "it is empty".to_owned()));
+            return Err(problem(column, "the value is empty".to_owned()));
         }
     }
     let pieces = text(2)
@@ -177,10 +176,7 @@ fn line(
     })?;
     let extended = amount(3)? + amount(4)?;
     if extended.is_negative() {
-        return Err(problem(
-            3,
-            format!("the line comes to {extended}, below zero"),
-        ));
+        return Err(problem(3, format!("the line total {extended} is negative")));
     }
     let line = TripLine {
         code: text(1).to_owned(),
@@ -216,7 +212,10 @@ mod tests {
                     format!("{}: {}", basket.id, lines.collect::<Vec<_>>().join(", "))
                 });
                 let baskets = baskets.collect::<Vec<_>>().join("; ");
-                Ok(format!("{baskets} = {} in {}", file.expected, file.lines))
+                Ok(format!(
+                    "{baskets} = {} in {}",
+                    file.expected_total, file.lines
+                ))
             }
             Err(problems) => {
                 let problems = problems.iter().map(FileProblem::to_string);
@@ -242,20 +241,20 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_its_place() {
-        check("", Err("line 1: the file holds no basket"));
+    fn errors_report_their_line_and_column() {
+        check("", Err("line 1: the file contains no baskets"));
         check(
             "1,8,3,x,852856,0,7.38,0.0,0.0,0.0\n1,8,3,x,,1,7.38,0.0,0.0,0.0\n",
             Err(
                 "line 2, quantity: '0' is not a whole number from 1 to 1000; \
-                 line 3, product_id: it is empty",
+                 line 3, product_id: the value is empty",
             ),
         );
         check(
             "1,8,3,x,852856,1,7.385,0.0,0.0,0.0\n1,8,3,x,852856,1,-1.00,0.5,0.0,0.0\n",
             Err(
-                "line 2, sales_value: '7.385' has more than 2 decimal places, the most that \
-                 USD has; line 3, sales_value: the line comes to -0.50, below zero",
+                "line 2, sales_value: '7.385' has more than 2 decimal places, the maximum for \
+                 USD; line 3, sales_value: the line total -0.50 is negative",
             ),
         );
     }
@@ -267,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn gzip_is_read_as_it_is() {
+    fn reads_gzipped_files() {
         let text = format!("{HEADER}1,8,3,x,852856,2,7.38,0.0,0.0,0.0\n");
         let mut packed = GzEncoder::new(Vec::new(), Compression::fast());
         packed.write_all(text.as_bytes()).unwrap();

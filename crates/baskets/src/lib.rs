@@ -1,7 +1,7 @@
-//! Shopping baskets for robots, simulations and benchmarks: their type, and a reader for files of past ones.
+//! Shopping baskets for robot cashiers, simulations and benchmarks, and a reader for files of past sales.
 
 mod basket;
 mod file;
 
-pub use basket::{Habit, LineAmount, Ring, ShoppingTrip, TripLine};
+pub use basket::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine, TripScan};
 pub use file::{BasketFile, FileProblem, read_baskets};

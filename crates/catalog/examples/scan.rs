@@ -1,5 +1,5 @@
-//! Reads codes, a JSON string on each line, and says on a line of JSON each what a lane makes of them.
-//! For `compare-codes.py`, which holds that against another parser.
+//! Reads barcodes from stdin, one JSON string per line, and prints each parse result as a line of JSON.
+//! `compare-codes.py` compares the output with that of another parser.
 
 use std::error::Error;
 use std::io::{BufRead, Write, stdin, stdout};
@@ -8,7 +8,7 @@ use catalog::{CodeRules, ItemCode, ScannedCode};
 use money::Currency;
 use serde_json::{Value, json};
 
-/// Decides on the centuries of dates.
+/// The reference year for expanding two-digit years.
 const THIS_YEAR: i32 = 2026;
 
 fn main() -> Result<(), Box<dyn Error>> {

@@ -1,4 +1,4 @@
-//! Attributes of an item besides its department and brand, such as `size` = `1l`.
+//! Item attributes other than department and brand, such as `size` = `1l`.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,19 +6,19 @@ use std::sync::Arc;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// Names with their values.
-// Copies share them and an empty set allocates nothing, because every line of a sale has one and a sale is priced
-// after every scan.
+/// A map from attribute names to values.
+// Clones share the map and an empty set does not allocate, because every sale line has attributes and a sale
+// is repriced after every scan.
 #[derive(Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[schemars(with = "BTreeMap<String, String>")]
 pub struct Attributes(Option<Arc<BTreeMap<String, String>>>);
 
 impl Attributes {
-    /// The most that one item has.
+    /// The maximum number of attributes per item.
     pub const COUNT_MAX: usize = 20;
 
-    /// Reads `organic=yes size=xl`: names and values without a space, at most [`Attributes::COUNT_MAX`]; `None`
-    /// if it is written differently or has a name twice.
+    /// Parses space-separated pairs such as `organic=yes size=xl`. Returns `None` if the text is malformed,
+    /// repeats a name, or has more than [`Attributes::COUNT_MAX`] pairs.
     pub fn parse(text: &str) -> Option<Attributes> {
         let mut read = BTreeMap::new();
         for word in text.split_whitespace() {
@@ -35,7 +35,7 @@ impl Attributes {
         self.0.is_none()
     }
 
-    /// In the order of their names.
+    /// Iterates over the attributes in name order.
     pub fn iter(&self) -> impl Iterator<Item = (&String, &String)> {
         self.0.iter().flat_map(|known| known.iter())
     }
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn attributes_are_read() {
+    fn parses_attributes() {
         let check = |text: &str, expected: Option<&str>| {
             let read = Attributes::parse(text).map(|read| {
                 let words = read.iter().map(|(name, value)| format!("{name}={value}"));

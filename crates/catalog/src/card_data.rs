@@ -1,14 +1,15 @@
-//! Recognizes payment card numbers and magnetic stripe data, so that neither is ever stored.
+//! Detects payment card numbers and magnetic stripe data, so that neither is ever stored.
 //!
-//! Sources: ISO/IEC 7812-1 (numbers) and ISO/IEC 7813 (tracks). Barcodes pass, and so do gift and loyalty cards
-//! outside the ranges of the payment networks.
+//! Sources: ISO/IEC 7812-1 (numbers) and ISO/IEC 7813 (tracks). Barcodes are not flagged, nor are gift and
+//! loyalty cards outside the payment networks' number ranges.
 
 use serde::Serialize;
 use serde_json::Value;
 
 const DIGITS_MIN: usize = 13;
 const DIGITS_MAX: usize = 19;
-/// Item numbers often have 13 or 14 digits, and cards hardly ever do.
+/// The minimum card number length in code fields. Item numbers often have 13 or 14 digits, whereas card
+/// numbers rarely do.
 const CODE_DIGITS_MIN: usize = 15;
 /// Fields that hold item numbers and other codes.
 pub(crate) const CODE_FIELDS: &[&str] = &[
@@ -33,56 +34,57 @@ pub(crate) const CODE_FIELDS: &[&str] = &[
     "phone",
     "Promotions",
 ];
-/// Fields that are never stored, or that nobody types.
+/// Fields that are not checked, because they are never stored or never typed in.
 const SKIPPED_FIELDS: [&str; 3] = ["pin", "pin_hash", "receipt_logo"];
 
-/// Whether a text contains a card number or track data.
-pub fn holds_card_data(text: &str) -> bool {
-    holds(text, DIGITS_MIN)
+/// Returns whether `text` contains a card number or track data.
+pub fn contains_card_data(text: &str) -> bool {
+    detect(text, DIGITS_MIN)
 }
 
-/// The same for a text that may be an item number or a barcode.
-pub fn code_holds_card_data(text: &str) -> bool {
-    holds(text, CODE_DIGITS_MIN)
+/// Like [`contains_card_data`], but for text that may be an item number or a barcode.
+pub fn code_contains_card_data(text: &str) -> bool {
+    detect(text, CODE_DIGITS_MIN)
 }
 
-/// Whether any text anywhere in a value holds card data. New fields are covered automatically.
+/// Returns whether any string nested in `value` contains card data. New fields are covered automatically.
 pub fn any_card_data(value: &impl Serialize) -> bool {
-    // Nearly every value is cleared by this cheap look. An escape ends in digits, which would hide a number.
+    // This cheap check clears almost every value. A JSON escape can end in digits and hide a number, so
+    // escapes force the full check.
     let json = serde_json::to_string(value).unwrap_or_default();
-    let is_suspect = holds(&json, DIGITS_MIN) || is_garbled(&json) || json.contains('\\');
+    let is_suspect = detect(&json, DIGITS_MIN) || is_garbled(&json) || json.contains('\\');
     is_suspect && serde_json::from_str(&json).is_ok_and(|value| walk(&value, DIGITS_MIN))
 }
 
 fn walk(value: &Value, digits_min: usize) -> bool {
     match value {
-        Value::String(text) => holds(text, digits_min),
+        Value::String(text) => detect(text, digits_min),
         Value::Array(values) => values.iter().any(|value| walk(value, digits_min)),
         Value::Object(fields) => fields.iter().any(|(name, value)| match name.as_str() {
             name if SKIPPED_FIELDS.contains(&name) => false,
             name if CODE_FIELDS.contains(&name) => walk(value, CODE_DIGITS_MIN),
-            name => code_holds_card_data(name) || walk(value, digits_min),
+            name => code_contains_card_data(name) || walk(value, digits_min),
         }),
         _ => false,
     }
 }
 
-fn holds(text: &str, digits_min: usize) -> bool {
+fn detect(text: &str, digits_min: usize) -> bool {
     if text.len() < DIGITS_MIN {
         return false;
     }
-    let holds_as = |digit: fn(char) -> Option<char>| {
+    let detect_as = |digit: fn(char) -> Option<char>| {
         let meant = text.chars().map(|key| digit(key).unwrap_or(key));
-        holds_digits(&String::from_iter(meant), digits_min)
+        detect_in_ascii_digits(&String::from_iter(meant), digits_min)
     };
-    holds_digits(text, digits_min)
-        || (is_garbled(text) && holds_as(azerty_digit))
+    detect_in_ascii_digits(text, digits_min)
+        || (is_garbled(text) && detect_as(azerty_digit))
         || (!text.is_ascii()
             && text.chars().any(|key| native_digit(key).is_some())
-            && holds_as(native_digit))
+            && detect_as(native_digit))
 }
 
-/// A digit as Arabic, Persian, Hindi, Bengali, Thai and East Asian keyboards type it.
+/// Converts a digit typed on an Arabic, Persian, Hindi, Bengali, Thai or East Asian keyboard to ASCII.
 fn native_digit(key: char) -> Option<char> {
     let zeros = ['٠', '۰', '०', '০', '๐', '０'];
     zeros
@@ -98,7 +100,8 @@ fn is_garbled(text: &str) -> bool {
     })
 }
 
-/// The digit that a card reader means when it types for a US keyboard on a French one.
+/// Returns the digit that a card reader intended when it sends US key codes to a machine with a French
+/// keyboard layout.
 fn azerty_digit(key: char) -> Option<char> {
     Some(match key {
         'à' => '0',
@@ -115,7 +118,7 @@ fn azerty_digit(key: char) -> Option<char> {
     })
 }
 
-fn holds_digits(text: &str, digits_min: usize) -> bool {
+fn detect_in_ascii_digits(text: &str, digits_min: usize) -> bool {
     let bytes = text.as_bytes();
     (0..bytes.len()).any(|at| {
         if !bytes[at].is_ascii_digit() {
@@ -123,14 +126,14 @@ fn holds_digits(text: &str, digits_min: usize) -> bool {
         }
         match bytes[..at].last() {
             Some(b'0'..=b'9') => false,
-            // An international telephone number has up to 15 digits.
+            // An international phone number has up to 15 digits.
             Some(b'+') => starts_with_number(&text[at..], 16),
             _ => starts_with_track(&bytes[at..]) || starts_with_number(&text[at..], digits_min),
         }
     })
 }
 
-/// An account number, then the holder's name (track 1) or the expiry date (track 2).
+/// Matches an account number followed by the cardholder's name (track 1) or the expiration date (track 2).
 fn starts_with_track(bytes: &[u8]) -> bool {
     let digits = |bytes: &[u8]| bytes.iter().take_while(|b| b.is_ascii_digit()).count();
     let length = digits(bytes);
@@ -142,7 +145,7 @@ fn starts_with_track(bytes: &[u8]) -> bool {
         }
 }
 
-/// A card number in one piece or in groups, whatever follows it.
+/// Matches a card number at the start of `text`, written with or without group separators.
 fn starts_with_number(text: &str, digits_min: usize) -> bool {
     let mut digits = [0; DIGITS_MAX + 1];
     let (mut count, mut group) = (0, 0);
@@ -165,9 +168,9 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
         let separates = c.is_whitespace()
             || c.is_control()
             || matches!(c, '-' | '.' | '/' | '_' | '\u{200b}'..='\u{2015}')
-            // Between codes, these make a list.
+            // In a code field, these characters separate list entries instead.
             || (digits_min == DIGITS_MIN && matches!(c, ',' | ':' | '*'));
-        // Lists of sizes and dates have shorter groups, and a barcode is complete.
+        // Lists of sizes or dates have shorter groups than a card number, and a barcode is one longer group.
         if !separates || !matches!(group, 0 | 4..=8) {
             return false;
         }
@@ -176,7 +179,7 @@ fn starts_with_number(text: &str, digits_min: usize) -> bool {
     false
 }
 
-/// A number of 15 or 16 digits with its month and year typed right behind it.
+/// Matches a number of 15 or 16 digits followed immediately by its expiration month and year.
 fn ends_with_expiry(digits: &[u32]) -> bool {
     matches!(digits, [number @ .., m1, m2, 2..=4, _]
         if matches!(number.len(), 15 | 16) && (1..=12).contains(&(m1 * 10 + m2)) && is_card_number(number))
@@ -193,9 +196,9 @@ fn is_card_number(digits: &[u32]) -> bool {
         3000..=3059 | 3600..=3699 | 3800..=3999 => matches!(digits.len(), 14 | 16),
         // Mir, Mastercard, RuPay, Troy.
         2200..=2204 | 2221..=2720 | 5100..=5599 | 6061..=6085 | 9792 => digits.len() == 16,
-        // Elo, among many gift cards.
+        // Elo, whose ranges lie among those of many gift cards.
         6362 | 6363 => digits.len() == 16 && matches!(digits[3..6], [2, 9, 7] | [3, 6, 8]),
-        // UnionPay, around the coupons of GS1.
+        // UnionPay, excluding the GS1 coupon prefixes.
         8100..=8109 | 8113..=8171 => digits.len() >= 16,
         // JCB, Maestro, Discover, UnionPay.
         3528..=3589 | 5000..=5099 | 5600..=5899 | 6011 | 6200..=6304 | 6440..=6799 => {
@@ -217,14 +220,15 @@ fn is_card_number(digits: &[u32]) -> bool {
 mod tests {
     use super::*;
 
-    /// Of ten numbers that differ in the last digit, one passes the Luhn check.
-    fn found(pattern: &str) -> usize {
+    /// Counts how many of the ten substitutions for `#` are flagged. Exactly one of them passes the Luhn
+    /// check.
+    fn count_flagged(pattern: &str) -> usize {
         let texts = (0..10).map(|digit| pattern.replace('#', &digit.to_string()));
         texts.filter(|text| any_card_data(&[text])).count()
     }
 
     #[test]
-    fn card_data_is_told_from_other_numbers() {
+    fn distinguishes_card_data_from_other_numbers() {
         for (pattern, expected) in [
             ("411111111111111#", 1),
             ("422222222222#", 1),
@@ -252,15 +256,15 @@ mod tests {
             ("sizes 40 41 42 43 44 45 46 4#", 0),
             ("010400638133393110411111111111111#", 0),
         ] {
-            assert_eq!(found(pattern), expected, "{pattern}");
+            assert_eq!(count_flagged(pattern), expected, "{pattern}");
         }
     }
 
     #[test]
-    fn barcodes_pass() {
+    fn barcodes_are_not_flagged() {
         let codes = (4_006_381_330_000..4_006_381_333_000_u64).map(|code| code.to_string());
         let valid = codes
             .filter(|code| matches!(crate::ItemCode::parse(code), Ok(crate::ItemCode::Gtin(_))));
-        assert_eq!(valid.filter(|code| !holds_card_data(code)).count(), 300);
+        assert_eq!(valid.filter(|code| !contains_card_data(code)).count(), 300);
     }
 }

@@ -1,19 +1,20 @@
-//! Codes that find an item: GTIN, PLU, the store's own short codes, and store codes that carry a
-//! price or a weight.
+//! Codes that identify an item: GTINs, PLUs, the store's internal codes, and in-store codes with an embedded
+//! price or weight.
 
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A GTIN as GTIN-14, check digit proved. Source: GS1 General Specifications, section 7.9.
+/// A GTIN with a verified check digit, normalized to GTIN-14. Source: GS1 General Specifications, section
+/// 7.9.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(transparent)]
 pub struct Gtin(pub u64);
 
-/// What an item is looked up by.
+/// A code by which an item can be looked up.
 #[derive(
     Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
@@ -23,41 +24,41 @@ pub enum ItemCode {
     Plu(u32),
     /// The item part of a price- or weight-embedded store code.
     Embedded(u32),
-    /// Any other code of the store's own, such as its item number.
+    /// Any other code assigned by the store, such as its item number.
     Internal(String),
 }
 
-/// The meaning of the variable part of an embedded store code.
+/// The kind of value embedded in an in-store code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Embeds {
+pub enum EmbeddedValueKind {
     /// A price in minor units.
     Price,
     /// A weight in grams.
     Weight,
-    /// A number of pieces.
+    /// A number of units.
     Count,
 }
 
-/// One layout of a 13-digit store code: the prefix, `item_digits` for the item, a check digit of
-/// the value where `value_check` says so, `value_digits` for the price, weight or count, and the
-/// check digit of it all. Source: GS1 General Specifications, section 2.1.12 (restricted
-/// circulation numbers for variable measure items).
+/// The layout of a 13-digit in-store code: the prefix, `item_digits` digits for the item, a check digit for
+/// the value if `value_check` is set, `value_digits` digits for the price, weight or count, and the overall
+/// check digit. Source: GS1 General Specifications, section 2.1.12 (restricted circulation numbers for
+/// variable measure items).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EmbeddedLayout {
-    /// The digits with which such a code begins.
+    /// The leading digits of codes with this layout.
     #[schemars(extend("pattern" = "^[0-9]+$"))]
     pub prefix: String,
-    /// How many digits name the item.
+    /// The number of digits that identify the item.
     #[schemars(range(min = 1, max = 9))]
     pub item_digits: u8,
-    /// How many digits hold the price, weight or count.
+    /// The number of digits for the price, weight or count.
     #[schemars(range(min = 1, max = 11))]
     pub value_digits: u8,
-    pub embeds: Embeds,
-    /// Whether the value has a check digit of its own in front of it; it then has four or five
-    /// digits. Source: GS1 General Specifications, section 7.9.
+    pub embeds: EmbeddedValueKind,
+    /// Whether the value is preceded by its own check digit. If so, the value must have four or five digits.
+    /// Source: GS1 General Specifications, section 7.9.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub value_check: bool,
 }
@@ -66,36 +67,40 @@ pub struct EmbeddedLayout {
 pub(crate) struct EmbeddedParts {
     pub item: u32,
     pub value: i64,
-    /// The value's check digit as read and as it should be.
+    /// The value's actual and expected check digit.
     pub check: Option<(u8, u8)>,
 }
 
-/// The most characters an internal code or item id may have.
+/// The maximum length of an internal code or item id, in characters.
 pub(crate) const INTERNAL_CHARS_MAX: usize = 48;
 
-/// Why a text is not a code, and what to do.
+/// An error from parsing a code. The message tells the cashier what to do.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CodeError {
     #[error("nothing was scanned: scan the item again or type its number")]
     Empty,
     #[error(
-        "the check digit of {text} does not match (it would be {expected}): scan it again or type the number under the bars"
+        "the check digit of {text} does not match (expected {expected}): scan it again or \
+         type the number under the barcode"
     )]
     WrongCheckDigit { text: String, expected: u8 },
     #[error("the code is longer than {INTERNAL_CHARS_MAX} characters: scan one code at a time")]
     TooLong,
     #[error(
-        "'{0}' is not a code: scan the item again or type its number, digits, letters and dashes only"
+        "'{0}' is not a code: scan the item again, or type its number using only digits, \
+         letters and dashes"
     )]
     NotACode(String),
     #[error(
-        "{0} is not a PLU code: they run from 3000 to 4999, with an 8 or a 9 in front for some"
+        "{0} is not a PLU code: PLU codes range from 3000 to 4999, optionally prefixed with \
+         8 or 9"
     )]
     NotAPlu(String),
-    #[error("the label {0} carries no price or weight: weigh the item again or type its price")]
+    #[error("the label {0} has no price or weight: weigh the item again or type its price")]
     NothingEmbedded(String),
     #[error(
-        "the price or weight in {text} was misread (its check digit is {found}, it would be {expected}): scan the label again"
+        "the price or weight in {text} was misread (its check digit is {found}, expected \
+         {expected}): scan the label again"
     )]
     WrongValueDigit {
         text: String,
@@ -103,14 +108,15 @@ pub enum CodeError {
         expected: u8,
     },
     #[error(
-        "the part ({ai}) of the code cannot be used: {reason}; scan it again or type the number under the bars"
+        "element ({ai}) of the code is invalid: {reason}; scan it again or type the number \
+         under the barcode"
     )]
-    WrongElement { ai: String, reason: String },
+    InvalidElement { ai: String, reason: String },
 }
 
 impl Gtin {
-    /// The check digit that completes `digits` (all digits but the last). Source: GS1 General
-    /// Specifications, section 7.9: weights 3 and 1 from the right, up to the next ten.
+    /// Computes the check digit for `digits`, which is a GTIN without its last digit. Source: GS1 General
+    /// Specifications, section 7.9.
     pub fn check_digit(digits: u64) -> u8 {
         let mut rest = digits;
         let mut sum = 0;
@@ -123,11 +129,11 @@ impl Gtin {
         u8::try_from((10 - sum % 10) % 10).unwrap_or(0)
     }
 
-    /// Reads a GTIN-8, -12 (UPC-A), -13 or -14, or an 8-digit UPC-E, and proves its check digit.
+    /// Parses a GTIN-8, -12 (UPC-A), -13 or -14, or an 8-digit UPC-E, and verifies its check digit.
     ///
-    /// Eight digits that begin with 0 are read as UPC-E where its check digit holds, and otherwise as a GTIN-8.
-    /// Both hold for one such code in ten, and then UPC-E wins: GTIN-8s that begin with 0 are only used inside
-    /// companies.
+    /// Eight digits that start with 0 are read as UPC-E if the UPC-E check digit is valid, and otherwise as a
+    /// GTIN-8. For one such code in ten both readings are valid. UPC-E then wins, because GTIN-8s that start
+    /// with 0 are only used within companies.
     pub fn parse(text: &str) -> Result<Gtin, CodeError> {
         let text = text.trim();
         if text.is_empty() {
@@ -137,55 +143,54 @@ impl Gtin {
             return Err(CodeError::NotACode(text.to_owned()));
         }
         if let Some(upc_a) = expand_upc_e(text)
-            && let Some(gtin) = Gtin::proved(upc_a)
+            && let Some(gtin) = Gtin::verified(upc_a)
         {
             return Ok(gtin);
         }
         let value = number(text)?;
-        Gtin::proved(value).ok_or_else(|| CodeError::WrongCheckDigit {
+        Gtin::verified(value).ok_or_else(|| CodeError::WrongCheckDigit {
             text: text.to_owned(),
             expected: Gtin::check_digit(value / 10),
         })
     }
 
-    /// Reads the eight digits of an EAN-8, which are never a UPC-E.
+    /// Parses eight digits as an EAN-8, without trying UPC-E.
     pub(crate) fn parse_ean_8(text: &str) -> Result<Gtin, CodeError> {
         if text.len() != 8 || !all_digits(text) {
             return Err(CodeError::NotACode(text.to_owned()));
         }
         let value = number(text)?;
-        Gtin::proved(value).ok_or_else(|| CodeError::WrongCheckDigit {
+        Gtin::verified(value).ok_or_else(|| CodeError::WrongCheckDigit {
             text: text.to_owned(),
             expected: Gtin::check_digit(value / 10),
         })
     }
 
-    fn proved(value: u64) -> Option<Gtin> {
+    fn verified(value: u64) -> Option<Gtin> {
         (u64::from(Gtin::check_digit(value / 10)) == value % 10).then_some(Gtin(value))
     }
 
-    /// Its fourteen digits, written into a buffer that has room for any number.
-    pub(crate) fn digits(self, place: &mut [u8; 20]) -> &str {
+    /// Formats the GTIN as 14 digits into a buffer that is large enough for any `u64`.
+    pub(crate) fn digits(self, position: &mut [u8; 20]) -> &str {
         let mut rest = self.0;
-        let mut from = place.len();
-        while rest > 0 || place.len() - from < 14 {
+        let mut from = position.len();
+        while rest > 0 || position.len() - from < 14 {
             from -= 1;
-            place[from] = b'0' + (rest % 10) as u8;
+            position[from] = b'0' + (rest % 10) as u8;
             rest /= 10;
         }
-        std::str::from_utf8(&place[from..]).expect("digits are text")
+        std::str::from_utf8(&position[from..]).expect("digits are valid UTF-8")
     }
 }
 
 impl fmt::Display for Gtin {
-    /// Fourteen digits.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.digits(&mut [0; 20]))
     }
 }
 
-/// The UPC-A number that a zero-suppressed UPC-E (number system 0, six digits, check digit) stands
-/// for. Source: GS1 General Specifications, section 5.2.2.4.
+/// Expands a zero-suppressed UPC-E (number system 0, six digits, check digit) to its UPC-A number. Source:
+/// GS1 General Specifications, section 5.2.2.4.
 fn expand_upc_e(text: &str) -> Option<u64> {
     let digits: [u8; 8] = text.as_bytes().try_into().ok()?;
     let [0, a, b, c, d, e, last, check] = digits.map(|digit| u64::from(digit - b'0')) else {
@@ -211,7 +216,8 @@ fn number(digits: &str) -> Result<u64, CodeError> {
 }
 
 impl ItemCode {
-    /// A short text that is unique to the code: `g:00012345678905`, `p:4011`, `e:12345`, `i:HAM-2`.
+    /// Returns a short string that uniquely identifies the code: `g:00012345678905`, `p:4011`, `e:12345`,
+    /// `i:HAM-2`.
     pub fn key(&self) -> String {
         match self {
             ItemCode::Gtin(gtin) => ["g:", gtin.digits(&mut [0; 20])].concat(),
@@ -221,8 +227,8 @@ impl ItemCode {
         }
     }
 
-    /// Reads what `key` wrote, or a bare code as a scanner would send it. `e:12345` is the only way
-    /// to write the item part of an embedded code.
+    /// Parses the output of `key`, or a bare code as a scanner would send it. The item part of an embedded
+    /// code can only be written as `e:12345`.
     pub fn parse(text: &str) -> Result<ItemCode, CodeError> {
         let text = text.trim();
         match text.split_once(':') {
@@ -237,8 +243,8 @@ impl ItemCode {
         }
     }
 
-    /// Reads an IFPS PLU code: 3000 to 4999, or the same with an 8 or a 9 in front. Source: the
-    /// IFPS PLU code user's guide.
+    /// Parses an IFPS PLU code: 3000 to 4999, optionally prefixed with 8 or 9. Source: the IFPS PLU code
+    /// user's guide.
     pub fn parse_plu(text: &str) -> Result<ItemCode, CodeError> {
         let text = text.trim();
         plu(text)
@@ -246,15 +252,15 @@ impl ItemCode {
             .ok_or_else(|| CodeError::NotAPlu(text.to_owned()))
     }
 
-    /// Reads a code of the store's own: letters, digits, `-`, `_` and `.`, at most 48.
+    /// Parses an internal code: up to 48 letters, digits, `-`, `_` and `.`.
     pub fn parse_internal(text: &str) -> Result<ItemCode, CodeError> {
         let text = text.trim();
-        let sound = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
+        let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
         if text.is_empty() {
             Err(CodeError::Empty)
         } else if text.chars().count() > INTERNAL_CHARS_MAX {
             Err(CodeError::TooLong)
-        } else if !text.chars().all(sound) {
+        } else if !text.chars().all(is_allowed) {
             Err(CodeError::NotACode(text.to_owned()))
         } else {
             Ok(ItemCode::Internal(text.to_owned()))
@@ -281,18 +287,18 @@ fn plu(text: &str) -> Option<u32> {
 }
 
 impl EmbeddedLayout {
-    /// All digits of an embedded store code but its check digit.
+    /// The number of digits in an embedded store code, excluding its check digit.
     pub(crate) const DIGITS: usize = 12;
 
-    /// The layouts of a new store, each with five item digits and five value digits:
+    /// Returns the default layouts, each with five item digits and five value digits:
     /// - `02` price: the UPC-A label of number system 2 that scales print in the United States,
-    ///   with the price in all five digits and no price check digit;
+    ///   with a five-digit price and no price check digit;
     /// - `21` price and `23` weight in grams: prefixes that GS1 leaves to each country or store.
     pub fn defaults() -> Vec<EmbeddedLayout> {
         [
-            ("02", Embeds::Price),
-            ("21", Embeds::Price),
-            ("23", Embeds::Weight),
+            ("02", EmbeddedValueKind::Price),
+            ("21", EmbeddedValueKind::Price),
+            ("23", EmbeddedValueKind::Weight),
         ]
         .into_iter()
         .map(|(prefix, embeds)| EmbeddedLayout {
@@ -305,9 +311,8 @@ impl EmbeddedLayout {
         .collect()
     }
 
-    /// Whether prefix, item and value fill the twelve digits. A layout that is not sound matches no
-    /// code.
-    pub fn is_sound(&self) -> bool {
+    /// Returns whether the prefix, item and value add up to twelve digits. An invalid layout matches no code.
+    pub fn is_valid(&self) -> bool {
         let variable = usize::from(self.item_digits)
             + usize::from(self.value_check)
             + usize::from(self.value_digits);
@@ -318,9 +323,9 @@ impl EmbeddedLayout {
             && self.prefix.len() + variable == Self::DIGITS
     }
 
-    /// The parts of the first twelve of thirteen digits.
+    /// Splits the first twelve digits of a 13-digit code into its parts.
     pub(crate) fn split(&self, twelve: &str) -> Option<EmbeddedParts> {
-        if !self.is_sound() {
+        if !self.is_valid() {
             return None;
         }
         let rest = twelve.strip_prefix(self.prefix.as_str())?;
@@ -338,16 +343,16 @@ impl EmbeddedLayout {
     }
 }
 
-/// The check digit of a price or weight of four or five digits; `None` for other lengths. Source:
-/// GS1 General Specifications, section 7.9.2 to 7.9.4.
+/// Computes the check digit of a four- or five-digit price or weight, or returns `None` for other lengths.
+/// Source: GS1 General Specifications, sections 7.9.2 to 7.9.4.
 pub(crate) fn value_check_digit(value: &str) -> Option<u8> {
-    /// Units of the digit's double, less its tens.
+    /// Weighting factor 2-: double the digit, then subtract the product's tens digit.
     const TWO_MINUS: [u32; 10] = [0, 2, 4, 6, 8, 9, 1, 3, 5, 7];
-    /// Three times the digit.
+    /// Weighting factor 3: the last digit of three times the digit.
     const THREE: [u32; 10] = [0, 3, 6, 9, 2, 5, 8, 1, 4, 7];
-    /// Units of five times the digit, plus its tens.
+    /// Weighting factor 5+: multiply by five, then add the product's tens digit.
     const FIVE_PLUS: [u32; 10] = [0, 5, 1, 6, 2, 7, 3, 8, 4, 9];
-    /// Units of five times the digit, less its tens.
+    /// Weighting factor 5-: multiply by five, then subtract the product's tens digit.
     const FIVE_MINUS: [u32; 10] = [0, 5, 9, 4, 8, 3, 7, 2, 6, 1];
     let weighted = |weights: &[[u32; 10]]| -> u32 {
         let digits = value.bytes().map(|b| usize::from(b - b'0'));
@@ -358,8 +363,8 @@ pub(crate) fn value_check_digit(value: &str) -> Option<u8> {
         5 => {
             let sum = weighted(&[FIVE_PLUS, TWO_MINUS, FIVE_MINUS, FIVE_PLUS, TWO_MINUS]);
             let missing = (10 - sum % 10) % 10;
-            let place = FIVE_MINUS.iter().position(|product| *product == missing)?;
-            u32::try_from(place).ok()?
+            let position = FIVE_MINUS.iter().position(|product| *product == missing)?;
+            u32::try_from(position).ok()?
         }
         _ => return None,
     };
@@ -371,7 +376,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn gtins_are_read_in_all_their_lengths() {
+    fn parses_gtins_of_every_length() {
         let check = |text: &str, expected: Result<&str, &str>| match expected {
             Ok(digits) => assert_eq!(Gtin::parse(text).unwrap().to_string(), digits, "{text}"),
             Err(part) => {
@@ -383,14 +388,14 @@ mod tests {
         check(" 036000291452 ", Ok("00036000291452"));
         check("96385074", Ok("00000096385074"));
         check("10036000291459", Ok("10036000291459"));
-        // UPC-E, one for each way of leaving zeros out.
+        // UPC-E, one case for each zero-suppression pattern.
         check("04252614", Ok("00042100005264"));
         check("01234133", Ok("00012300000413"));
         check("01234543", Ok("00012340000053"));
         check("01234558", Ok("00012345000058"));
         check("01234557", Err("check digit"));
         check("01234565", Ok("00012345000065"));
-        check("4006381333932", Err("would be 1"));
+        check("4006381333932", Err("expected 1"));
         check("400638133393", Err("check digit"));
         check("40063813339", Err("not a code"));
         check("4006381333 31", Err("not a code"));
@@ -399,12 +404,12 @@ mod tests {
     }
 
     #[test]
-    fn every_wrong_digit_is_noticed() {
+    fn detects_every_single_digit_error() {
         let good = "4006381333931";
-        for place in 0..good.len() {
+        for position in 0..good.len() {
             for digit in '0'..='9' {
                 let mut text: Vec<char> = good.chars().collect();
-                let was = std::mem::replace(&mut text[place], digit);
+                let was = std::mem::replace(&mut text[position], digit);
                 let text: String = text.into_iter().collect();
                 assert_eq!(Gtin::parse(&text).is_ok(), was == digit, "{text}");
             }
@@ -412,7 +417,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_read_back() {
+    fn keys_round_trip() {
         for text in ["g:00036000291452", "p:4011", "e:12345", "i:HAM-2", "i:4011"] {
             assert_eq!(ItemCode::parse(text).unwrap().key(), text);
         }
@@ -422,7 +427,7 @@ mod tests {
     }
 
     #[test]
-    fn values_have_the_check_digit_of_the_standard() {
+    fn value_check_digits_match_the_standard() {
         let check = |value: &str, expected: Option<u8>| {
             assert_eq!(value_check_digit(value), expected, "{value}");
         };

@@ -1,15 +1,16 @@
-//! Which version stands when head office publishes a record that the store has changed itself.
+//! Rules that decide which version wins when head office publishes a record that the store has also changed.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// What can have a rule. Quantities need none: all movements of stock, points and money add up.
+/// A kind of record that can have a conflict rule. Quantities need no rule, because movements of stock,
+/// points and money are simply added up.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum RecordKind {
-    /// The price of an item. Its other columns are head office's wherever a publication has them.
+    /// The price of an item. For all other item columns, the published value always wins.
     Prices,
     Promotions,
     Settings,
@@ -20,21 +21,22 @@ pub enum RecordKind {
     Recalls,
 }
 
-/// A manager is told whenever the store's version stays, or was the newer one and goes.
+/// How a conflict between the store and head office is resolved. A manager is notified whenever the store's
+/// version is kept, or is overwritten despite being newer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum ConflictRule {
     HeadOffice,
-    /// The store's stays. It is recorded, and nobody has to look at it.
+    /// Keep the store's version. The conflict is recorded but needs no review.
     Store,
-    /// The one that was made later.
+    /// Keep the more recent version.
     Newest,
-    /// The store's stays until a manager takes head office's.
+    /// Keep the store's version until a manager accepts the one from head office.
     Ask,
 }
 
 impl ConflictRule {
-    /// As the settings write it.
+    /// Returns the name used in the settings file.
     pub fn name(self) -> &'static str {
         match self {
             ConflictRule::HeadOffice => "head-office",

@@ -1,10 +1,9 @@
-//! Paper coupons of North America, GS1 application identifier (8110): who pays, what must be bought,
-//! and on which days.
+//! Parses North American paper coupons, GS1 application identifier (8110): the funder, the required purchases
+//! and the validity dates.
 //!
-//! Every field is read and must be sound; the promotion decides what the coupon takes off, and which items a
-//! family code means. Source: Joint Industry Coupon Committee, North American Coupon Application Guideline
-//! Using GS1 DataBar Expanded Symbols. Under rules code 3 the first purchase does not count, as in other
-//! registers.
+//! Every field is parsed and must be valid. The promotion determines the discount and the items that a family
+//! code refers to. Under rules code 3 the first purchase is ignored, as in other registers. Source: Joint
+//! Industry Coupon Committee, North American Coupon Application Guideline Using GS1 DataBar Expanded Symbols.
 
 use money::Money;
 use schemars::JsonSchema;
@@ -18,71 +17,72 @@ const HUNDREDTH_POUND: i64 = 45_359_237;
 const GRAM: i64 = 10_000_000;
 const GRAMS_IN_HUNDREDTH_KILOGRAM: i64 = 10;
 
-/// How much must be bought for a coupon.
+/// The minimum purchase that a coupon requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Least {
-    /// Pieces of the company's goods; code 0.
+pub enum MinimumPurchase {
+    /// A number of units of the company's items (code 0).
     Units(i64),
-    /// An amount spent on the company's goods, in minor units before discounts; code 1.
+    /// An amount spent on the company's items, in minor units before discounts (code 1).
     Spend(i64),
-    /// An amount spent in the whole sale, in minor units before discounts; code 2.
+    /// An amount spent in the whole sale, in minor units before discounts (code 2).
     Sale(i64),
-    /// A weight of the company's goods, rounded up to the gram; codes 3 (pounds) and 4 (kilograms).
+    /// A weight of the company's items, rounded up to the gram (code 3 for pounds, code 4 for kilograms).
     Grams(i64),
-    /// Something that a register cannot count: the cashier checks it; code 9.
-    CashierLooks,
+    /// A requirement that the lane cannot verify, so the cashier must check it (code 9).
+    CashierCheck,
 }
 
-/// One purchase that a coupon asks for.
+/// One purchase that a coupon requires.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Purchase {
-    pub least: Least,
-    /// The GS1 company prefix of the goods.
+    pub minimum: MinimumPurchase,
+    /// The GS1 company prefix of the items.
     pub company: String,
-    /// Three digits for a group of the company's goods. The store does not know which.
+    /// The three-digit family code of a group of the company's items. The store does not know which items
+    /// belong to it.
     pub family: String,
 }
 
-/// Which of the purchases must be made.
+/// Specifies which of a coupon's purchases are required.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PurchaseRule {
-    /// Any one of them; code 0, and if there is only one.
+    /// Any one purchase (code 0, and the default for coupons with a single purchase).
     Any,
-    /// All; code 1.
+    /// All purchases (code 1).
     All,
-    /// The first, and the second or the third; code 2.
+    /// The first purchase, plus either the second or the third (code 2).
     FirstAndOther,
-    /// The second or the third; code 3.
+    /// Either the second or the third purchase (code 3).
     Other,
 }
 
-/// What must be bought for a coupon.
+/// The purchase requirements of a coupon.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Purchases {
     pub rule: PurchaseRule,
     pub first: Purchase,
-    /// The second and the third.
+    /// The second and third purchases, if any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub others: Vec<Purchase>,
 }
 
 impl Purchase {
-    /// Whether an item with this number belongs to the company. Six digits may be a U.P.C. company prefix,
-    /// which follows a zero in a GTIN.
+    /// Returns whether the item with this GTIN belongs to the company. A six-digit prefix may be a U.P.C.
+    /// company prefix, which is preceded by a zero in a GTIN.
     pub fn is_of_company(&self, gtin: Gtin) -> bool {
         let digits = gtin.to_string();
-        // The digit before the company prefix tells a case from a piece.
+        // Skip the indicator digit, which distinguishes a case from a single unit.
         let number = &digits[1..];
-        let behind_zero = number.strip_prefix('0').filter(|_| self.company.len() == 6);
+        let after_zero = number.strip_prefix('0').filter(|_| self.company.len() == 6);
         number.starts_with(&self.company)
-            || behind_zero.is_some_and(|number| number.starts_with(&self.company))
+            || after_zero.is_some_and(|number| number.starts_with(&self.company))
     }
 }
 
 impl Purchases {
-    /// The sets of purchases; one of the sets must be made in full.
+    /// Returns the alternative sets of purchases. The coupon requires every purchase in at least one set.
     pub fn alternatives(&self) -> Vec<Vec<&Purchase>> {
         let first = &self.first;
         let others = self.others.iter();
@@ -95,7 +95,7 @@ impl Purchases {
     }
 }
 
-/// Reads field after field from the front of the code, and names the one that is wrong.
+/// A cursor over the fields of a coupon code. Its errors name the invalid field.
 struct Fields<'a>(&'a str);
 
 impl<'a> Fields<'a> {
@@ -103,7 +103,7 @@ impl<'a> Fields<'a> {
         let (taken, rest) = self
             .0
             .split_at_checked(count)
-            .ok_or_else(|| wrong(format!("it ends within the {field}")))?;
+            .ok_or_else(|| invalid(format!("it ends within the {field}")))?;
         self.0 = rest;
         Ok(taken)
     }
@@ -112,10 +112,10 @@ impl<'a> Fields<'a> {
         let found = self.digits(1, field)?.chars().next();
         found
             .filter(|digit| allowed.contains(*digit))
-            .ok_or_else(|| wrong(format!("the {field} must be one of {allowed}")))
+            .ok_or_else(|| invalid(format!("the {field} must be one of {allowed}")))
     }
 
-    /// A field after a digit that says how much longer than `base` it is.
+    /// Reads a variable-length field. Its length is `base` plus the digit that precedes it.
     fn sized(&mut self, base: u32, allowed: &str, field: &str) -> Result<&'a str, CodeError> {
         let size = self.digit(allowed, &format!("length of the {field}"))?;
         let digits = base + size.to_digit(10).unwrap_or(0);
@@ -126,25 +126,26 @@ impl<'a> Fields<'a> {
         let digits = self.sized(0, "12345", field)?;
         digits
             .parse()
-            .map_err(|_| wrong(format!("the {field} is no number")))
+            .map_err(|_| invalid(format!("the {field} is not a number")))
     }
 
-    fn least(&mut self) -> Result<(Least, String), CodeError> {
+    fn requirement(&mut self) -> Result<(MinimumPurchase, String), CodeError> {
         let number = self.number("purchase requirement")?;
         let least = match self.digit("012349", "purchase requirement code")? {
-            '0' => Least::Units(number),
-            '1' => Least::Spend(number),
-            '2' => Least::Sale(number),
-            '3' => Least::Grams((number * HUNDREDTH_POUND + GRAM - 1) / GRAM),
-            '4' => Least::Grams(number * GRAMS_IN_HUNDREDTH_KILOGRAM),
-            _ => Least::CashierLooks,
+            '0' => MinimumPurchase::Units(number),
+            '1' => MinimumPurchase::Spend(number),
+            '2' => MinimumPurchase::Sale(number),
+            '3' => MinimumPurchase::Grams((number * HUNDREDTH_POUND + GRAM - 1) / GRAM),
+            '4' => MinimumPurchase::Grams(number * GRAMS_IN_HUNDREDTH_KILOGRAM),
+            _ => MinimumPurchase::CashierCheck,
         };
         Ok((least, self.digits(3, "family code")?.to_owned()))
     }
 
-    /// The second or third purchase; without a company of its own it has the first one's.
-    fn other(&mut self, company: &str) -> Result<Purchase, CodeError> {
-        let (least, family) = self.least()?;
+    /// Reads the second or third purchase. If it has no company prefix, it inherits that of the first
+    /// purchase.
+    fn additional_purchase(&mut self, company: &str) -> Result<Purchase, CodeError> {
+        let (minimum, family) = self.requirement()?;
         let company = if let Some(rest) = self.0.strip_prefix('9') {
             self.0 = rest;
             company
@@ -152,7 +153,7 @@ impl<'a> Fields<'a> {
             self.sized(6, "0123456", "company prefix")?
         };
         Ok(Purchase {
-            least,
+            minimum,
             company: company.to_owned(),
             family,
         })
@@ -160,28 +161,28 @@ impl<'a> Fields<'a> {
 
     fn day(&mut self, field: &str, rules: &CodeRules<'_>) -> Result<String, CodeError> {
         let digits = self.digits(6, field)?;
-        date(digits, rules.this_year).map_err(|()| wrong(format!("the {field} is no date")))
+        date(digits, rules.this_year).map_err(|()| invalid(format!("the {field} is not a date")))
     }
 }
 
-fn wrong(reason: String) -> CodeError {
-    CodeError::WrongElement {
+fn invalid(reason: String) -> CodeError {
+    CodeError::InvalidElement {
         ai: "8110".to_owned(),
         reason,
     }
 }
 
-/// Reads the digits after the application identifier.
+/// Parses the digits after the application identifier.
 pub(crate) fn coupon_8110(text: &str, rules: &CodeRules<'_>) -> Result<CouponCode, CodeError> {
     let mut fields = Fields(text);
     let funder = fields.sized(6, "0123456", "company prefix")?.to_owned();
     let offer = fields.digits(6, "offer code")?.to_owned();
     let saved = fields.number("save value")?;
-    let (least, family) = fields.least()?;
+    let (minimum, family) = fields.requirement()?;
     let mut purchases = Purchases {
         rule: PurchaseRule::Any,
         first: Purchase {
-            least,
+            minimum,
             company: funder.clone(),
             family,
         },
@@ -194,13 +195,15 @@ pub(crate) fn coupon_8110(text: &str, rules: &CodeRules<'_>) -> Result<CouponCod
         value: Some(Money::from_minor(saved, rules.currency)),
         starts: None,
         expires: None,
-        asks: None,
+        requirements: None,
     };
     let mut before = '0';
     while !fields.0.is_empty() {
         let field = fields.digit("1234569", "number of an optional field")?;
         if field <= before {
-            return Err(wrong(format!("the optional field {field} is out of order")));
+            return Err(invalid(format!(
+                "the optional field {field} is out of order"
+            )));
         }
         before = field;
         optional(field, &mut fields, &mut coupon, &mut purchases, rules)?;
@@ -208,9 +211,9 @@ pub(crate) fn coupon_8110(text: &str, rules: &CodeRules<'_>) -> Result<CouponCod
     if let (Some(first), Some(last)) = (&coupon.starts, &coupon.expires)
         && first > last
     {
-        return Err(wrong("it expires before it starts".to_owned()));
+        return Err(invalid("it expires before it starts".to_owned()));
     }
-    coupon.asks = Some(purchases);
+    coupon.requirements = Some(purchases);
     Ok(coupon)
 }
 
@@ -229,12 +232,16 @@ fn optional(
                 '2' => PurchaseRule::FirstAndOther,
                 _ => PurchaseRule::Other,
             };
-            purchases.others.push(fields.other(&coupon.funder)?);
+            purchases
+                .others
+                .push(fields.additional_purchase(&coupon.funder)?);
         }
         '2' if purchases.others.is_empty() => {
-            return Err(wrong("it has a third purchase and no second".to_owned()));
+            return Err(invalid("it has a third purchase and no second".to_owned()));
         }
-        '2' => purchases.others.push(fields.other(&coupon.funder)?),
+        '2' => purchases
+            .others
+            .push(fields.additional_purchase(&coupon.funder)?),
         '3' => coupon.expires = Some(fields.day("expiration date", rules)?),
         '4' => coupon.starts = Some(fields.day("start date", rules)?),
         '5' => coupon.serial = Some(fields.sized(6, "0123456789", "serial number")?.to_owned()),
@@ -242,7 +249,8 @@ fn optional(
             fields.sized(6, "1234567", "retailer's number")?;
         }
         _ => {
-            // Only 0 is an amount off goods; the others are free goods, a percentage, or off the sale.
+            // Only code 0 is an amount off the qualifying items. The other codes mean free items, a
+            // percentage, or an amount off the sale.
             if fields.digit("01256", "save value code")? != '0' {
                 coupon.value = None;
             }
@@ -272,13 +280,19 @@ mod tests {
     const HEAD: &str = "100360001234563100";
 
     #[test]
-    fn purchases_are_read() {
+    fn parses_purchase_requirements() {
         let check = |rest: &str, expected: &str| {
-            let asks = read(&format!("{HEAD}{rest}")).unwrap().asks.unwrap();
-            let purchases = [&asks.first].into_iter().chain(&asks.others);
-            let purchases = purchases.map(|p| format!("{:?} {} {}", p.least, p.company, p.family));
+            let requirements = read(&format!("{HEAD}{rest}"))
+                .unwrap()
+                .requirements
+                .unwrap();
+            let purchases = [&requirements.first]
+                .into_iter()
+                .chain(&requirements.others);
+            let purchases =
+                purchases.map(|p| format!("{:?} {} {}", p.minimum, p.company, p.family));
             let purchases: Vec<String> = purchases.collect();
-            let got = format!("{:?}: {}", asks.rule, purchases.join(", "));
+            let got = format!("{:?}: {}", requirements.rule, purchases.join(", "));
             assert_eq!(got, expected, "{rest}");
         };
         check("120110", "Any: Units(2) 0036000 110");
@@ -286,7 +300,7 @@ mod tests {
         check("425002110", "Any: Sale(2500) 0036000 110");
         check("31003110", "Any: Grams(454) 0036000 110");
         check("31504110", "Any: Grams(1500) 0036000 110");
-        check("109992", "Any: CashierLooks 0036000 992");
+        check("109992", "Any: CashierCheck 0036000 992");
         check(
             "110110101308509",
             "Any: Units(1) 0036000 110, Units(3) 0036000 850",
@@ -306,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn the_other_fields_are_read() {
+    fn parses_optional_fields() {
         let coupon = |rest: &str| read(&format!("{HEAD}110110{rest}")).unwrap();
         let days = coupon("32612314261101");
         assert_eq!(days.expires.as_deref(), Some("2026-12-31"));
@@ -319,10 +333,10 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn errors_name_the_invalid_field() {
         let check = |text: &str, part: &str| {
-            let said = read(text).unwrap_err().to_string();
-            assert!(said.contains(part), "{text}: {said}");
+            let message = read(text).unwrap_err().to_string();
+            assert!(message.contains(part), "{text}: {message}");
         };
         let then = |rest: &str, part: &str| check(&format!("{HEAD}110110{rest}"), part);
         check("", "ends within the length of the company prefix");
@@ -339,7 +353,7 @@ mod tests {
         then("1011085070361", "company prefix must be one of");
         then("21108509", "a third purchase and no second");
         then("32612314261101511234567326", "field 3 is out of order");
-        then("3261301", "expiration date is no date");
+        then("3261301", "expiration date is not a date");
         then("426110", "ends within the start date");
         then("32611014261102", "expires before it starts");
         then("51123", "ends within the serial number");
@@ -350,10 +364,10 @@ mod tests {
     }
 
     #[test]
-    fn goods_are_known_by_their_company() {
+    fn matches_items_by_company_prefix() {
         let check = |company: &str, gtin: &str, expected: bool| {
             let purchase = Purchase {
-                least: Least::Units(1),
+                minimum: MinimumPurchase::Units(1),
                 company: company.to_owned(),
                 family: "000".to_owned(),
             };

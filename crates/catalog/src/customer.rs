@@ -1,4 +1,4 @@
-//! Customers and their fields, as files, cashiers and journals write them.
+//! Customers, and the text format of their fields in files, cashier input and journals.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -6,7 +6,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::gs1::days_of_month;
+use crate::gs1::days_in_month;
 use crate::item::text_id;
 
 text_id!(
@@ -14,13 +14,13 @@ text_id!(
     CustomerId
 );
 
-/// The most groups, contracts, or consents of one customer.
+/// The maximum number of groups, contracts or consents per customer.
 const WORDS_MAX: usize = 20;
-/// The longest text of a field, in characters.
+/// The maximum length of a field, in characters.
 const TEXT_CHARS_MAX: usize = 200;
-/// The longest telephone number, in characters.
+/// The maximum length of a phone number, in characters.
 const PHONE_CHARS_MAX: usize = 32;
-/// Birthdays may be on 29 February.
+/// The year used to validate birthdays, so that February 29 is accepted.
 const A_LEAP_YEAR: i32 = 2000;
 
 /// A loyalty tier, lowest first.
@@ -44,34 +44,34 @@ pub struct Customer {
     pub detail: CustomerDetail,
 }
 
-/// What else a store may know about a customer.
+/// Optional details about a customer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CustomerDetail {
     pub email: Option<String>,
     /// The number of the tax exemption certificate.
     pub exemption: Option<String>,
-    /// May buy on account.
+    /// Whether the customer may buy on account.
     pub on_account: bool,
-    /// Groups that promotions name, such as `club`.
+    /// Customer groups that promotions can refer to, such as `club`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub groups: BTreeSet<String>,
-    /// Works for the store.
+    /// Whether the customer works for the store.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub employee: bool,
-    /// Contracts whose prices apply.
+    /// The contracts whose prices apply to the customer.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub contracts: BTreeSet<String>,
     /// Month and day.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub birthday: Option<(u8, u8)>,
-    /// What the customer agreed to, such as `email` or `sms`.
+    /// The kinds of contact that the customer has consented to, such as `email` or `sms`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub consent: BTreeSet<String>,
     /// A note for the store's staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
-    /// The last day of the tax exemption, an ISO 8601 date; none if it does not end.
+    /// The last day of the tax exemption as an ISO 8601 date, or `None` if it does not expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exempt_until: Option<String>,
 }
@@ -81,7 +81,7 @@ impl CustomerDetail {
         *self == CustomerDetail::default()
     }
 
-    /// The exemption certificate that is valid on a day, an ISO 8601 date.
+    /// Returns the exemption certificate if it is valid on `day`, an ISO 8601 date.
     pub fn exemption_on(&self, day: &str) -> Option<&String> {
         let holds = self
             .exempt_until
@@ -91,16 +91,17 @@ impl CustomerDetail {
     }
 }
 
-/// A field of a customer. Files, commands and journals write it as the same text; an empty text clears it.
+/// A field of a customer. Files, commands and journals all use the same text format for its value. An empty
+/// string clears the field.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum CustomerField {
     Name,
-    /// Such as `+1 555-0123`.
+    /// A phone number, such as `+1 555-0123`.
     Phone,
-    /// Such as `ada@example.org`.
+    /// An email address, such as `ada@example.org`.
     Email,
     /// Month and day, such as `04-27`.
     Birthday,
@@ -116,21 +117,21 @@ pub enum CustomerField {
     Employee,
     /// `yes` or `no`.
     OnAccount,
-    /// The number of a certificate.
+    /// The number of the tax exemption certificate.
     Exemption,
-    /// The last day on which that certificate is valid, such as `2027-12-31`.
+    /// The last day on which the tax exemption certificate is valid, such as `2027-12-31`.
     ExemptUntil,
     /// A note for the store's staff.
     Note,
 }
 
-/// A text that a field cannot have, and what to write instead.
+/// An invalid value for a customer field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}: {why}", field.name())]
+#[error("{}: {hint}", field.name())]
 pub struct CustomerFieldError {
     pub field: CustomerField,
-    /// What to write instead, in words.
-    pub why: &'static str,
+    /// A human-readable hint that describes a valid value.
+    pub hint: &'static str,
 }
 
 impl CustomerField {
@@ -150,7 +151,7 @@ impl CustomerField {
         CustomerField::Note,
     ];
 
-    /// As files, commands and journals name it.
+    /// Returns the field's name in files, commands and journals.
     pub fn name(self) -> &'static str {
         match self {
             CustomerField::Name => "name",
@@ -169,8 +170,8 @@ impl CustomerField {
         }
     }
 
-    /// Whether it affects what the customer pays, or when.
-    pub fn is_worth_money(self) -> bool {
+    /// Returns whether the field affects how much the customer pays, or when.
+    pub fn affects_payment(self) -> bool {
         match self {
             CustomerField::Name
             | CustomerField::Phone
@@ -190,7 +191,7 @@ impl CustomerField {
 }
 
 impl Customer {
-    /// A customer about whom nothing is known.
+    /// Creates a customer with all fields empty.
     pub fn new(id: CustomerId) -> Customer {
         Customer {
             id,
@@ -201,9 +202,9 @@ impl Customer {
         }
     }
 
-    /// Sets a field. An error changes nothing.
+    /// Sets a field. On error, the customer is left unchanged.
     pub fn set(&mut self, field: CustomerField, text: &str) -> Result<(), CustomerFieldError> {
-        let wrong = |why| CustomerFieldError { field, why };
+        let wrong = |hint| CustomerFieldError { field, hint };
         let text = text.trim();
         if text.chars().any(char::is_control) {
             return Err(wrong("write it without line breaks"));
@@ -211,21 +212,21 @@ impl Customer {
         if text.chars().count() > TEXT_CHARS_MAX {
             return Err(wrong("write at most 200 characters"));
         }
-        let told = (!text.is_empty()).then(|| text.to_owned());
+        let value = (!text.is_empty()).then(|| text.to_owned());
         let detail = &mut self.detail;
         match field {
-            CustomerField::Name => self.name = told.ok_or(wrong("it is empty"))?,
+            CustomerField::Name => self.name = value.ok_or(wrong("it is empty"))?,
             CustomerField::Phone if !is_phone(text) => {
                 return Err(wrong("write a number such as +1 555-0123"));
             }
-            CustomerField::Phone => self.phone = told,
-            CustomerField::Email if told.is_some() && !is_email(text) => {
+            CustomerField::Phone => self.phone = value,
+            CustomerField::Email if value.is_some() && !is_email(text) => {
                 return Err(wrong("write an address such as ada@example.org"));
             }
-            CustomerField::Email => detail.email = told,
+            CustomerField::Email => detail.email = value,
             CustomerField::Birthday => {
                 let day = month_and_day(text);
-                if told.is_some() && day.is_none() {
+                if value.is_some() && day.is_none() {
                     return Err(wrong("write month and day such as 04-27"));
                 }
                 detail.birthday = day;
@@ -243,17 +244,17 @@ impl Customer {
             CustomerField::Contracts => detail.contracts = words(text).map_err(wrong)?,
             CustomerField::Employee => detail.employee = yes(text).map_err(wrong)?,
             CustomerField::OnAccount => detail.on_account = yes(text).map_err(wrong)?,
-            CustomerField::Exemption => detail.exemption = told,
-            CustomerField::ExemptUntil if told.is_some() && !is_day(text) => {
+            CustomerField::Exemption => detail.exemption = value,
+            CustomerField::ExemptUntil if value.is_some() && !is_date(text) => {
                 return Err(wrong("write a day such as 2027-12-31"));
             }
-            CustomerField::ExemptUntil => detail.exempt_until = told,
-            CustomerField::Note => detail.note = told,
+            CustomerField::ExemptUntil => detail.exempt_until = value,
+            CustomerField::Note => detail.note = value,
         }
         Ok(())
     }
 
-    /// A field as it is written; empty if it is not known.
+    /// Returns a field's value as text, or an empty string if it is not set.
     pub fn text(&self, field: CustomerField) -> String {
         let detail = &self.detail;
         let words = |set: &BTreeSet<String>| set.iter().cloned().collect::<Vec<_>>().join(" ");
@@ -283,8 +284,9 @@ impl Customer {
         }
     }
 
-    /// Whether a search finds this customer: by number, telephone, e-mail address, or every word of a name.
-    pub fn is_found_by(&self, words: &str) -> bool {
+    /// Returns whether the customer matches a search by number, phone number, email address or name. For a
+    /// name, every search word must match.
+    pub fn matches_search(&self, words: &str) -> bool {
         let words = words.trim().to_lowercase();
         if words.is_empty() {
             return false;
@@ -294,37 +296,38 @@ impl Customer {
                 .filter(char::is_ascii_digit)
                 .collect::<String>()
         };
-        let dialled = digits(&words);
-        let looks_dialled = is_phone(&words) && dialled.len() >= PHONE_DIGITS_MIN;
+        let query_digits = digits(&words);
+        let looks_like_phone = is_phone(&words) && query_digits.len() >= PHONE_DIGITS_MIN;
         let phone = self.phone.as_deref().map(digits).unwrap_or_default();
         let email = self.detail.email.as_deref().unwrap_or_default();
         let name = self.name.to_lowercase();
         self.id.0.to_lowercase() == words
-            || (looks_dialled && phone.ends_with(&dialled))
+            || (looks_like_phone && phone.ends_with(&query_digits))
             || (words.contains('@') && email.to_lowercase() == words)
             || words.split_whitespace().all(|word| name.contains(word))
     }
 }
 
-/// The fewest digits of a telephone number that find a customer; the last ones are enough.
+/// The minimum number of digits in a search by phone number. The digits are matched against the end of the
+/// number.
 const PHONE_DIGITS_MIN: usize = 4;
 
 fn is_phone(text: &str) -> bool {
-    let is_fit = |c: char| c.is_ascii_digit() || " +-().".contains(c);
-    text.len() <= PHONE_CHARS_MAX && text.chars().all(is_fit)
+    let is_allowed = |c: char| c.is_ascii_digit() || " +-().".contains(c);
+    text.len() <= PHONE_CHARS_MAX && text.chars().all(is_allowed)
 }
 
-/// Whether it looks like an e-mail address; not whether it exists.
+/// Returns whether `text` looks like an email address. Does not check that the address exists.
 pub fn is_email(text: &str) -> bool {
-    let sound = |c: char| !c.is_control() && !c.is_whitespace() && c != '@';
+    let is_allowed = |c: char| !c.is_control() && !c.is_whitespace() && c != '@';
     let parts = text.split_once('@');
     let (name, host) = parts.unwrap_or_default();
     [name, host]
         .iter()
-        .all(|part| !part.is_empty() && part.chars().all(sound))
+        .all(|part| !part.is_empty() && part.chars().all(is_allowed))
 }
 
-/// Words separated by spaces.
+/// Parses a space-separated list of words.
 fn words(text: &str) -> Result<BTreeSet<String>, &'static str> {
     let words: BTreeSet<String> = text.split_whitespace().map(str::to_owned).collect();
     match words.len() <= WORDS_MAX {
@@ -341,8 +344,8 @@ fn yes(text: &str) -> Result<bool, &'static str> {
     }
 }
 
-/// Whether it is a day such as `2027-12-31`.
-fn is_day(text: &str) -> bool {
+/// Returns whether `text` is a date such as `2027-12-31`.
+fn is_date(text: &str) -> bool {
     let parts: Vec<&str> = text.split('-').collect();
     let [year, month, day] = parts.as_slice() else {
         return false;
@@ -351,15 +354,15 @@ fn is_day(text: &str) -> bool {
     let (Ok(year), Ok(month), Ok(day)) = (year.parse(), month.parse(), day.parse::<i32>()) else {
         return false;
     };
-    let longest = days_of_month(year, month).filter(|_| is_whole);
+    let longest = days_in_month(year, month).filter(|_| is_whole);
     longest.is_some_and(|longest| (1..=longest).contains(&day))
 }
 
-/// `04-27`.
+/// Parses a month and day such as `04-27`.
 fn month_and_day(text: &str) -> Option<(u8, u8)> {
     let (month, day) = text.split_once('-')?;
     let (month, day): (u8, u8) = (month.parse().ok()?, day.parse().ok()?);
-    let longest = days_of_month(A_LEAP_YEAR, month.into())?;
+    let longest = days_in_month(A_LEAP_YEAR, month.into())?;
     (1..=longest).contains(&day.into()).then_some((month, day))
 }
 
@@ -376,8 +379,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_said_is_written_the_same_way() {
-        let said = [
+    fn fields_round_trip_as_text() {
+        let values = [
             (CustomerField::Name, "Ada King"),
             (CustomerField::Phone, "+1 555-0101"),
             (CustomerField::Email, "ada@example.org"),
@@ -392,15 +395,15 @@ mod tests {
             (CustomerField::ExemptUntil, "2028-02-29"),
             (CustomerField::Note, "Allergic to nuts"),
         ];
-        assert_eq!(said.map(|(field, _)| field), CustomerField::ALL);
-        let ada = customer(&said);
-        for (field, text) in said {
+        assert_eq!(values.map(|(field, _)| field), CustomerField::ALL);
+        let ada = customer(&values);
+        for (field, text) in values {
             assert_eq!(ada.text(field), text);
             let written = toml::Value::try_from(field).unwrap();
             assert_eq!(
                 written.as_str(),
                 Some(field.name()),
-                "as it is named in journals"
+                "the name must match the one used in journals"
             );
         }
         let mut nobody = ada.clone();
@@ -411,12 +414,12 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_is_refused_and_changes_nothing() {
+    fn invalid_values_are_rejected_and_change_nothing() {
         let check = |field, text: &str, why: &str| {
             let before = customer(&[(CustomerField::Name, "Ada")]);
             let mut after = before.clone();
             let error = after.set(field, text).unwrap_err();
-            assert_eq!((error.field, error.why), (field, why));
+            assert_eq!((error.field, error.hint), (field, why));
             assert_eq!(after, before, "{text}");
         };
         check(CustomerField::Name, "  ", "it is empty");
@@ -452,14 +455,14 @@ mod tests {
     }
 
     #[test]
-    fn somebody_is_found_by_what_they_say_of_themselves() {
+    fn finds_a_customer_by_id_name_phone_or_email() {
         let ada = customer(&[
             (CustomerField::Name, "Ada King"),
             (CustomerField::Phone, "+1 (555) 010-1234"),
             (CustomerField::Email, "Ada@Example.org"),
         ]);
         let check = |words: &str, expected: bool| {
-            assert_eq!(ada.is_found_by(words), expected, "{words}");
+            assert_eq!(ada.matches_search(words), expected, "{words}");
         };
         check("c1", true);
         check("king ada", true);

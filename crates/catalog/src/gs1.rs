@@ -1,36 +1,36 @@
-//! GS1 element strings: application identifiers as GS1-128, GS1 DataBar, GS1 DataMatrix and GS1 QR
-//! carry them, as people write them in brackets, and as a GS1 Digital Link.
+//! Parses GS1 element strings: as encoded in GS1-128, GS1 DataBar, GS1 DataMatrix and GS1 QR, in the
+//! human-readable form with parentheses, and as a GS1 Digital Link.
 //!
-//! Every element that is returned has the length, the characters and, where it has one, the check digit that
-//! the standard asks for. Identifiers that a lane has no use for are skipped. One that the table does not know
-//! is an error, because nobody can tell where its value ends. Source: GS1 General Specifications, section 3,
-//! and GS1 Digital Link: URI syntax.
+//! Every returned element has the length, character set and check digit (if any) that the standard requires.
+//! Application identifiers that a lane does not need are skipped. An unknown identifier is an error, because
+//! the end of its value cannot be determined. Source: GS1 General Specifications, section 3, and GS1 Digital
+//! Link: URI syntax.
 //!
-//! `compare-codes.py` in this crate's folder compares what is read from thousands of random codes with another
-//! parser.
+//! `compare-codes.py` in this crate's directory compares the results with those of another parser on
+//! thousands of random codes.
 
 use std::cmp::Reverse;
 
 use crate::{CodeError, Gtin};
 
-/// The longest scan that is read, in characters: a DataMatrix can hold more than any till needs.
+/// The maximum length of a scan, in characters. A DataMatrix can hold more than a lane ever needs.
 const SCAN_CHARS_MAX: usize = 400;
-/// The most elements of one scan.
+/// The maximum number of elements in one scan.
 const ELEMENTS_MAX: usize = 24;
 /// FNC1 as scanners transmit it between elements: ASCII group separator.
 const SEPARATOR: char = '\u{1d}';
-/// Symbology identifiers after which element strings come: GS1-128, GS1 DataBar, GS1 DataMatrix,
-/// GS1 QR Code, GS1 DotCode. Source: ISO/IEC 15424.
+/// Symbology identifiers that are followed by element strings: GS1-128, GS1 DataBar, GS1 DataMatrix, GS1 QR
+/// Code, GS1 DotCode. Source: ISO/IEC 15424.
 const GS1_SYMBOLOGIES: [&str; 5] = ["]C1", "]e0", "]d2", "]Q3", "]J1"];
 
-/// What scanners and their drivers write for the separator.
+/// Strings that scanners and their drivers send in place of the separator.
 const SEPARATOR_NAMES: [&str; 14] = [
     "<GS>", "<gs>", "{GS}", "[GS]", "<FNC1>", "{FNC1}", "[FNC1]", "Alt0029", "Alt029", "^]",
     "\\x1d", "\\u001d", "↔", "␝",
 ];
-/// What may be left of a separator, but may also be part of a value.
-const SEPARATOR_REMAINS: [&str; 6] = ["0029", "029", "%1D", "GS", "F8", ""];
-/// The most elements that are tried in the search for lost separators.
+/// Strings that may be remnants of a separator, but may also be part of a value.
+const SEPARATOR_REMNANTS: [&str; 6] = ["0029", "029", "%1D", "GS", "F8", ""];
+/// The maximum number of candidate elements to try when searching for lost separators.
 const TRIES_MAX: usize = 2000;
 
 /// One application identifier and its value.
@@ -41,7 +41,7 @@ pub struct Element {
     pub value: String,
 }
 
-/// The characters that a value may have.
+/// The character set of a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Characters {
     Digits,
@@ -54,7 +54,7 @@ struct Rule {
     characters: Characters,
     length_min: usize,
     length_max: usize,
-    /// No separator follows: the length is known from the identifier alone.
+    /// Whether the length is implied by the identifier, so that no separator follows the value.
     fixed: bool,
 }
 
@@ -76,7 +76,8 @@ const fn up_to(characters: Characters, length_max: usize) -> Rule {
     }
 }
 
-/// The number of digits of identifiers, by their first two. Source: GS1 General Specifications, figure 3.2-1.
+/// Returns the length of an application identifier, given its first two digits. Source: GS1 General
+/// Specifications, figure 3.2-1.
 fn identifier_digits(first_two: &str) -> Option<usize> {
     Some(match first_two {
         "00" | "01" | "02" | "03" | "10" | "11" | "12" | "13" | "15" | "16" | "17" | "20"
@@ -89,7 +90,7 @@ fn identifier_digits(first_two: &str) -> Option<usize> {
     })
 }
 
-/// The rule of an identifier that [`identifier_digits`] knows.
+/// Returns the value format for an identifier that [`identifier_digits`] recognizes.
 fn rule(ai: &str) -> Rule {
     use Characters::{Digits, Text};
     match ai {
@@ -125,8 +126,8 @@ fn rule(ai: &str) -> Rule {
     }
 }
 
-fn wrong(ai: &str, reason: impl Into<String>) -> CodeError {
-    CodeError::WrongElement {
+fn invalid(ai: &str, reason: impl Into<String>) -> CodeError {
+    CodeError::InvalidElement {
         ai: ai.to_owned(),
         reason: reason.into(),
     }
@@ -140,31 +141,33 @@ fn is_set_82(c: char) -> bool {
         )
 }
 
-/// Checks an element against its rule and its check digit.
+/// Validates an element's format and check digit.
 fn checked(ai: &str, value: &str) -> Result<Element, CodeError> {
     let rule = rule(ai);
     let length = value.chars().count();
     if !(rule.length_min..=rule.length_max).contains(&length) {
-        return Err(wrong(ai, format!("it has {length} characters")));
+        return Err(invalid(ai, format!("it has {length} characters")));
     }
-    let sound = match rule.characters {
+    let is_valid = match rule.characters {
         Characters::Digits => value.bytes().all(|b| b.is_ascii_digit()),
         Characters::Text => value.chars().all(is_set_82),
     };
-    if !sound {
-        return Err(wrong(
+    if !is_valid {
+        return Err(invalid(
             ai,
-            format!("'{value}' has characters that it cannot have"),
+            format!("'{value}' contains invalid characters"),
         ));
     }
-    let proved = match ai {
+    let checked_digits = match ai {
         "00" | "01" | "02" | "03" => Some(value),
         "255" => Some(&value[..13]),
         _ => None,
     };
-    if let Some(number) = proved {
+    if let Some(number) = checked_digits {
         let (body, last) = number.split_at(number.len() - 1);
-        let body: u64 = body.parse().map_err(|_| wrong(ai, "it is no number"))?;
+        let body: u64 = body
+            .parse()
+            .map_err(|_| invalid(ai, "it is not a number"))?;
         let expected = Gtin::check_digit(body);
         if last != expected.to_string() {
             return Err(CodeError::WrongCheckDigit {
@@ -174,8 +177,8 @@ fn checked(ai: &str, value: &str) -> Result<Element, CodeError> {
         }
     }
     if matches!(ai, "11" | "12" | "13" | "15" | "16" | "17") {
-        // Whether it is a date does not depend on the century.
-        date(value, 2000).map_err(|()| wrong(ai, format!("{value} is no date")))?;
+        // Any century will do for checking that the date is valid.
+        date(value, 2000).map_err(|()| invalid(ai, format!("{value} is not a date")))?;
     }
     Ok(Element {
         ai: ai.to_owned(),
@@ -183,9 +186,14 @@ fn checked(ai: &str, value: &str) -> Result<Element, CodeError> {
     })
 }
 
-/// Takes the identifier off the front.
+/// Splits `text` into the leading application identifier and the rest.
 fn identifier(text: &str) -> Result<(&str, &str), CodeError> {
-    let unknown = || wrong(&text.chars().take(4).collect::<String>(), "it is not known");
+    let unknown = || {
+        invalid(
+            &text.chars().take(4).collect::<String>(),
+            "unknown identifier",
+        )
+    };
     let digits = text
         .get(..2)
         .and_then(identifier_digits)
@@ -197,11 +205,11 @@ fn identifier(text: &str) -> Result<(&str, &str), CodeError> {
     }
 }
 
-/// Adds an element. An identifier that comes twice must have the same value.
+/// Adds an element. A repeated identifier must have the same value each time.
 fn add(elements: &mut Vec<Element>, element: Element) -> Result<(), CodeError> {
     match elements.iter().find(|known| known.ai == element.ai) {
         Some(known) if known.value == element.value => Ok(()),
-        Some(_) => Err(wrong(&element.ai, "it stands there twice")),
+        Some(_) => Err(invalid(&element.ai, "it appears twice")),
         None if elements.len() >= ELEMENTS_MAX => Err(CodeError::TooLong),
         None => {
             elements.push(element);
@@ -210,9 +218,9 @@ fn add(elements: &mut Vec<Element>, element: Element) -> Result<(), CodeError> {
     }
 }
 
-/// Reads elements as scanners transmit them: one after the other, with a separator after each whose identifier
-/// does not fix its length.
-fn transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
+/// Parses elements as scanners transmit them: concatenated, with a separator after each variable-length
+/// element.
+fn parse_transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
     let mut elements = Vec::new();
     text = text.trim_start_matches(SEPARATOR);
     while !text.is_empty() {
@@ -220,7 +228,7 @@ fn transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
         let rule = rule(ai);
         let (value, after) = if rule.fixed {
             rest.split_at_checked(rule.length_max)
-                .ok_or_else(|| wrong(ai, "it is cut off"))?
+                .ok_or_else(|| invalid(ai, "it is truncated"))?
         } else {
             rest.split_once(SEPARATOR).unwrap_or((rest, ""))
         };
@@ -230,10 +238,11 @@ fn transmitted(mut text: &str) -> Result<Vec<Element>, CodeError> {
     Ok(elements)
 }
 
-/// Reads transmitted elements whose separators may have been replaced or lost. A value is only split where that
-/// uncovers a date or a weight: a lot may well contain `21`, but hardly ends in `17` and a valid date.
-fn repaired(text: &str) -> Result<Vec<Element>, CodeError> {
-    let literal = transmitted(&with_separators(text)).or_else(|_| transmitted(text));
+/// Parses transmitted elements whose separators may have been replaced or lost. A value is split only if that
+/// reveals a date or a weight: a lot number may well contain `21`, but is unlikely to end in `17` followed by
+/// a valid date.
+fn parse_with_repair(text: &str) -> Result<Vec<Element>, CodeError> {
+    let literal = parse_transmitted(&with_separators(text)).or_else(|_| parse_transmitted(text));
     let known = literal.as_deref().map_or(0, evidence);
     let better = splits(text)
         .into_iter()
@@ -242,7 +251,7 @@ fn repaired(text: &str) -> Result<Vec<Element>, CodeError> {
     best.map_or(literal, Ok)
 }
 
-/// How much speaks for a reading: the elements in it that rarely occur by chance.
+/// Scores how plausible a parse is, by counting the elements that rarely occur by chance.
 fn evidence(elements: &[Element]) -> usize {
     let is_weight = |e: &Element| matches!(e.ai.as_bytes(), [b'3', b'1' | b'2', b'0', b'0'..=b'3']);
     let is_weighed = elements.iter().any(is_weight);
@@ -254,7 +263,7 @@ fn evidence(elements: &[Element]) -> usize {
     points.sum()
 }
 
-/// Puts separators in place of their names, and of ASCII characters that no value can have.
+/// Replaces separator names, and ASCII characters that are invalid in any value, with the separator.
 fn with_separators(text: &str) -> String {
     let separator = SEPARATOR.to_string();
     let names = SEPARATOR_NAMES.iter();
@@ -262,7 +271,8 @@ fn with_separators(text: &str) -> String {
     text.replace(|c: char| c.is_ascii() && !is_set_82(c), &separator)
 }
 
-/// Every way to read an item's code if its separators were lost; none if one of them arrived.
+/// Returns every possible parse of an item's code, assuming that its separators were lost. Returns nothing if
+/// the code contains a separator.
 fn splits(text: &str) -> Vec<Vec<Element>> {
     let text = with_separators(text);
     let text = text.trim_matches(SEPARATOR);
@@ -280,11 +290,13 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
     let Ok((ai, rest)) = identifier(text) else {
         return;
     };
-    let on_goods = [
+    let item_identifiers = [
         "01", "1", "20", "21", "22", "240", "241", "30", "31", "32", "39", "42", "700", "710",
         "711", "712", "713", "714", "715", "8005", "8008", "91",
     ];
-    if !on_goods.iter().any(|start| ai.starts_with(start)) || before.iter().any(|e| e.ai == ai) {
+    if !item_identifiers.iter().any(|start| ai.starts_with(start))
+        || before.iter().any(|e| e.ai == ai)
+    {
         return;
     }
     let rule = rule(ai);
@@ -298,7 +310,7 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
             return;
         };
         let elements = [before, &[element]].concat();
-        let rests = SEPARATOR_REMAINS
+        let rests = SEPARATOR_REMNANTS
             .iter()
             .filter_map(|left| after.strip_prefix(left));
         for rest in rests.chain(after.strip_prefix(|c: char| !c.is_ascii_alphanumeric())) {
@@ -307,27 +319,31 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
     }
 }
 
-/// The lots in all readings of a code.
+/// Returns the lot numbers in all possible parses of a code.
 pub(crate) fn lots(text: &str) -> Vec<String> {
     let bare = without_symbology(text);
-    let read = [elements(text).and_then(Result::ok), transmitted(bare).ok()];
+    let read = [
+        elements(text).and_then(Result::ok),
+        parse_transmitted(bare).ok(),
+    ];
     let all = read.into_iter().flatten().chain(splits(bare)).flatten();
     all.filter(|e| e.ai == "10").map(|e| e.value).collect()
 }
 
-/// Reads elements as people write them: `(01)09521234543213(10)ABC`.
-fn bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
+/// Parses the human-readable form: `(01)09521234543213(10)ABC`.
+fn parse_bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
     let mut elements = Vec::new();
     let mut rest = text;
     while !rest.is_empty() {
-        let (ai, after) = opening(rest).ok_or_else(|| CodeError::NotACode(text.to_owned()))?;
+        let (ai, after) =
+            split_bracketed_identifier(rest).ok_or_else(|| CodeError::NotACode(text.to_owned()))?;
         let end = (1..after.len())
             .filter(|at| after.is_char_boundary(*at))
-            .find(|at| opening(&after[*at..]).is_some())
+            .find(|at| split_bracketed_identifier(&after[*at..]).is_some())
             .unwrap_or(after.len());
         let (value, next) = after.split_at(end);
         if identifier_digits(&ai[..2]) != Some(ai.len()) {
-            return Err(wrong(ai, "it is not known"));
+            return Err(invalid(ai, "unknown identifier"));
         }
         add(&mut elements, checked(ai, value)?)?;
         rest = next;
@@ -335,14 +351,14 @@ fn bracketed(text: &str) -> Result<Vec<Element>, CodeError> {
     Ok(elements)
 }
 
-/// An identifier in brackets at the front, and what follows.
-fn opening(text: &str) -> Option<(&str, &str)> {
+/// Splits `text` into a leading parenthesized identifier and the rest.
+fn split_bracketed_identifier(text: &str) -> Option<(&str, &str)> {
     let (ai, rest) = text.strip_prefix('(')?.split_once(')')?;
-    let sound = (2..=4).contains(&ai.len()) && ai.bytes().all(|b| b.is_ascii_digit());
-    sound.then_some((ai, rest))
+    let is_valid = (2..=4).contains(&ai.len()) && ai.bytes().all(|b| b.is_ascii_digit());
+    is_valid.then_some((ai, rest))
 }
 
-/// Reads the elements of a GS1 Digital Link; `None` where the address is none.
+/// Parses the elements of a GS1 Digital Link. Returns `None` if the URL is not a Digital Link.
 fn digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     let rest = strip_scheme(text)?;
     let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -358,14 +374,14 @@ fn digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
         .map(|pair| (pair[0], pair[1]));
     let in_query = query.split('&').filter_map(|part| part.split_once('='));
     for (name, value) in in_path.chain(in_query) {
-        // Links of the first version may have names for their identifiers.
+        // Version 1 links may use short names instead of numeric identifiers.
         let ai = match name {
             "lot" => "10",
             "exp" => "17",
             "ser" => "21",
             _ => primary_key(name).unwrap_or(name),
         };
-        // The rest of the address does not matter here.
+        // Ignore the parts of the URL that are not application identifiers.
         let known = ai.len() >= 2
             && ai.bytes().all(|b| b.is_ascii_digit())
             && identifier_digits(&ai[..2]) == Some(ai.len());
@@ -373,7 +389,7 @@ fn digital_link(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
             continue;
         }
         let element = percent_decoded(value)
-            .ok_or_else(|| wrong(ai, "it is not written as an address"))
+            .ok_or_else(|| invalid(ai, "invalid percent-encoding"))
             .and_then(|value| checked(ai, &padded(ai, &value)))
             .and_then(|element| add(&mut elements, element));
         if let Err(error) = element {
@@ -390,7 +406,7 @@ fn strip_scheme(text: &str) -> Option<&str> {
     is_web.then(|| &text[at + 3..])
 }
 
-/// The identifiers that a Digital Link can begin with at a till.
+/// Recognizes the Digital Link primary keys that a lane supports.
 fn primary_key(name: &str) -> Option<&'static str> {
     match name {
         "01" | "gtin" => Some("01"),
@@ -399,7 +415,7 @@ fn primary_key(name: &str) -> Option<&'static str> {
     }
 }
 
-/// A GTIN may be written with 8, 12 or 13 digits in an address.
+/// Pads a GTIN to 14 digits, since a URL may use 8, 12 or 13.
 fn padded(ai: &str, value: &str) -> String {
     match ai {
         "01" if matches!(value.len(), 8 | 12 | 13) => format!("{value:0>14}"),
@@ -422,16 +438,16 @@ fn percent_decoded(text: &str) -> Option<String> {
     String::from_utf8(bytes).ok()
 }
 
-/// Whether a scan has more characters than are read.
+/// Returns whether a scan exceeds `SCAN_CHARS_MAX`.
 pub(crate) fn is_too_long(text: &str) -> bool {
-    // No text has more characters than bytes.
+    // Check the byte length first, because it is a cheap upper bound on the character count.
     text.len() > SCAN_CHARS_MAX && text.chars().count() > SCAN_CHARS_MAX
 }
 
-/// The elements of a scan; `None` if it is another kind of code.
+/// Parses the elements of a scan. Returns `None` if it is a different kind of code.
 ///
-/// Without a symbology identifier, a separator or brackets, a text counts as element strings only
-/// where it begins with `01` and a GTIN whose check digit holds, and is longer than that.
+/// Text without a symbology identifier, separator or parentheses is treated as element strings only if it
+/// starts with `01` and a valid GTIN, and has more characters after that.
 pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     if is_too_long(text) {
         return Some(Err(CodeError::TooLong));
@@ -439,11 +455,11 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
     if let Some(rest) = GS1_SYMBOLOGIES.iter().find_map(|id| text.strip_prefix(id)) {
         return Some(match rest.starts_with("http") {
             true => digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned()))),
-            false => repaired(rest),
+            false => parse_with_repair(rest),
         });
     }
     if text.starts_with('(') {
-        return Some(bracketed(text));
+        return Some(parse_bracketed(text));
     }
     if text.contains("://") {
         let plain = without_symbology(text);
@@ -461,10 +477,10 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
                 gtin.bytes().all(|b| b.is_ascii_digit()) && Gtin::parse(gtin).is_ok()
             })
     });
-    (bare || text.contains(SEPARATOR)).then(|| repaired(text))
+    (bare || text.contains(SEPARATOR)).then(|| parse_with_repair(text))
 }
 
-/// The text without the symbology identifier (`]E0`, `]C0`, …) that a scanner may send first.
+/// Strips the symbology identifier (`]E0`, `]C0`, …) that a scanner may send before the code.
 pub(crate) fn without_symbology(text: &str) -> &str {
     match text.as_bytes() {
         [b']', letter, modifier, ..]
@@ -476,8 +492,8 @@ pub(crate) fn without_symbology(text: &str) -> &str {
     }
 }
 
-/// How many days a month has; `None` where there is no such month.
-pub(crate) fn days_of_month(year: i32, month: i32) -> Option<i32> {
+/// Returns the number of days in a month, or `None` if the month is invalid.
+pub(crate) fn days_in_month(year: i32, month: i32) -> Option<i32> {
     let leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
     match month {
         1 | 3 | 5 | 7 | 8 | 10 | 12 => Some(31),
@@ -488,8 +504,8 @@ pub(crate) fn days_of_month(year: i32, month: i32) -> Option<i32> {
     }
 }
 
-/// A date of six digits, YYMMDD, as an ISO 8601 date. The century is the one that brings it within
-/// 49 years before and 50 after `this_year`; day 00 is the month's last. Source: GS1 General
+/// Converts a YYMMDD date to ISO 8601. The century is chosen so that the date lies between 49 years before
+/// and 50 years after `this_year`. Day 00 means the last day of the month. Source: GS1 General
 /// Specifications, sections 3.4.2 and 7.12.
 pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
     let number = |range: std::ops::Range<usize>| -> Result<i32, ()> {
@@ -505,7 +521,7 @@ pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
         ..=-50 => century + 100 + short,
         _ => century + short,
     };
-    let days = days_of_month(year, month).ok_or(())?;
+    let days = days_in_month(year, month).ok_or(())?;
     let day = if day == 0 { days } else { day };
     match day <= days {
         true => Ok(format!("{year:04}-{month:02}-{day:02}")),
@@ -517,7 +533,7 @@ pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
 mod tests {
     use super::*;
 
-    fn shown(text: &str) -> String {
+    fn render(text: &str) -> String {
         match elements(text) {
             None => "no elements".to_owned(),
             Some(Err(error)) => format!("{error}"),
@@ -529,9 +545,9 @@ mod tests {
     }
 
     #[test]
-    fn element_strings_are_read() {
-        let check = |text: &str, expected: &str| assert_eq!(shown(text), expected, "{text}");
-        // The examples of the GS1 General Specifications and of the Digital Link standard.
+    fn parses_element_strings() {
+        let check = |text: &str, expected: &str| assert_eq!(render(text), expected, "{text}");
+        // Examples from the GS1 General Specifications and the Digital Link standard.
         check(
             "]C10109521234543213\u{1d}10ABC123",
             "(01)09521234543213(10)ABC123",
@@ -542,7 +558,8 @@ mod tests {
         );
         check(
             "]e001952123456788973103000195",
-            "the check digit of 95212345678897 does not match (it would be 1): scan it again or type the number under the bars",
+            "the check digit of 95212345678897 does not match (expected 1): scan it again \
+             or type the number under the barcode",
         );
         check(
             "01095212345432133103000195",
@@ -571,9 +588,9 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_element_string_is_said() {
+    fn reports_invalid_element_strings() {
         let check = |text: &str, part: &str| {
-            let got = shown(text);
+            let got = render(text);
             assert!(got.contains(part), "{text}: {got}");
         };
         check("4006381333931", "no elements");
@@ -581,25 +598,25 @@ mod tests {
         check("HAM-2", "no elements");
         check("(01)0952123454321", "it has 13 characters");
         check("(01)09521234543214", "check digit");
-        check("(17)261331(01)09521234543213", "is no date");
+        check("(17)261331(01)09521234543213", "is not a date");
         check("(10)", "it has 0 characters");
-        check("(10)A(10)B", "it stands there twice");
-        check("(50)A", "it is not known");
-        check("]C1505", "it is not known");
-        check("]C10109", "it is cut off");
-        check("]C110A{B", "characters that it cannot have");
+        check("(10)A(10)B", "it appears twice");
+        check("(50)A", "unknown identifier");
+        check("]C1505", "unknown identifier");
+        check("]C10109", "it is truncated");
+        check("]C110A{B", "contains invalid characters");
         check("https://example.com/", "is not a code");
         check(
             "https://id.gs1.org/01/09521234543213/10/%zz",
-            "not written as an address",
+            "invalid percent-encoding",
         );
         check(&"9".repeat(401), "longer");
-        check("é\u{1d}", "it is not known");
+        check("é\u{1d}", "unknown identifier");
         check("(é", "is not a code");
     }
 
     #[test]
-    fn dates_are_of_the_nearest_century() {
+    fn dates_use_the_nearest_century() {
         let check = |value: &str, this_year, expected: Result<&str, ()>| {
             assert_eq!(
                 date(value, this_year),

@@ -1,13 +1,14 @@
-//! CSV files with a header become records.
+//! Imports records from CSV files that have a header row.
 //!
-//! Rows are read as they are asked for, so a file of any size needs little memory beyond the ids and codes seen
-//! so far. A wrong row becomes an `ImportProblem` with its line and column, and the rows after it are still
-//! read. So is the rest of a damaged file, as long as it still has lines.
+//! Rows are read lazily, so a file of any size needs little memory beyond the ids and codes seen so far. An
+//! invalid row produces an `ImportProblem` with its line and column, and the import continues with the next
+//! row. The same applies to a damaged file, as long as it can still be split into lines.
 //!
-//! What the importer does not do: it does not open or decompress files, and never puts a PIN into a problem.
+//! The importer does not open or decompress files, and never includes a PIN in a problem.
 //!
-//! There are two steps, because head office takes the first and each store the second: a row becomes a
-//! [`RowPatch`], and a [`Merger`] lays that over what the store holds. IMPORTING.md is the guide.
+//! An import has two steps, because head office performs the first and each store the second: a row is
+//! translated into a [`RowPatch`], and a [`Merger`] applies the patch to the store's data. See IMPORTING.md
+//! for the user guide.
 
 mod header;
 mod merge;
@@ -38,27 +39,28 @@ use patch::Translator;
 use rows::{Row, Rows};
 use text::PlainText;
 
-/// The most variations that wait for their product.
+/// The maximum number of variants that can be postponed until their parent product has been read.
 const POSTPONED_MAX: usize = 10_000;
 
-/// The field that a column means, by the column's name; empty to leave it out. Other columns are guessed.
+/// Maps column names to field names. An empty field name ignores the column. The fields of unmapped columns
+/// are guessed.
 pub type ColumnMap = BTreeMap<String, String>;
 
-/// How a column is read.
+/// Describes how a column is interpreted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ColumnUse {
     pub column: String,
-    /// Empty if it is left out.
+    /// The field that the column maps to, or empty if the column is ignored.
     pub field: String,
-    /// Its cell in the first row of a file of goods.
+    /// The column's value in the first row. Only set for item files.
     pub example: String,
 }
 
-/// Turns an employee's PIN into an argon2id hash in PHC string format. Given by the caller, because
-/// this crate has no randomness for the salt.
-pub type MapPin = Box<dyn FnMut(&str) -> String + Send>;
+/// Hashes an employee's PIN with argon2id, in PHC string format. The caller provides it because this crate
+/// has no source of randomness for the salt.
+pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 
-/// What kind of records a file has.
+/// The kind of records in a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ImportKind {
@@ -71,7 +73,7 @@ pub enum ImportKind {
 }
 
 impl ImportKind {
-    /// The kinds, in the order in which a header is tried against them.
+    /// All kinds, in the order in which they are matched against a header.
     pub const ALL: [ImportKind; 6] = [
         ImportKind::Employees,
         ImportKind::Customers,
@@ -81,8 +83,9 @@ impl ImportKind {
         ImportKind::Departments,
     ];
 
-    /// Whether a record is of the file's own kind, and not one that its rows mention, such as a department.
-    pub fn is(self, record: &Record) -> bool {
+    /// Returns whether `record` is of this kind, as opposed to a record that the rows merely refer to, such
+    /// as a department.
+    pub fn matches(self, record: &Record) -> bool {
         matches!(
             (self, record),
             (ImportKind::Items, Record::Item(_))
@@ -94,7 +97,7 @@ impl ImportKind {
         )
     }
 
-    /// The word for it in messages and on the command line, such as `items`.
+    /// Returns the name used in messages and on the command line, such as `items`.
     pub fn name(self) -> &'static str {
         match self {
             ImportKind::Items => "items",
@@ -113,20 +116,20 @@ impl fmt::Display for ImportKind {
     }
 }
 
-/// One mistake in a row; a row may have several. Never holds a PIN.
+/// An error in a row. A row may have several. Never contains a PIN.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImportProblem {
-    /// The line of the file at which the row begins, from 1.
+    /// The 1-based line number at which the row starts.
     pub row: u64,
-    /// The column as the header names it, where one column is at fault.
+    /// The column's name in the header, if the error concerns a single column.
     pub column: Option<String>,
-    /// The cell's text, shortened; empty if it could be a PIN.
+    /// The cell's text, truncated. Empty if it could be a PIN.
     pub value: String,
     pub message: String,
 }
 
 impl ImportProblem {
-    fn of_row(row: u64, message: impl Into<String>) -> ImportProblem {
+    fn for_row(row: u64, message: impl Into<String>) -> ImportProblem {
         ImportProblem {
             row,
             column: None,
@@ -137,7 +140,7 @@ impl ImportProblem {
 }
 
 impl fmt::Display for ImportProblem {
-    /// `line 7, price '1,5': ...`
+    /// Formats the problem as `line 7, price '1,5': ...`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}", self.row)?;
         if let Some(column) = &self.column {
@@ -150,7 +153,7 @@ impl fmt::Display for ImportProblem {
     }
 }
 
-/// Everything that is wrong with one row; never empty.
+/// All errors in one row. Never empty.
 struct Problems(Vec<ImportProblem>);
 
 impl From<ImportProblem> for Problems {
@@ -159,7 +162,7 @@ impl From<ImportProblem> for Problems {
     }
 }
 
-/// Both values, or all mistakes of both, so that a row has to be corrected only once.
+/// Returns both values, or the errors of both, so that the user can correct a row in one pass.
 fn both<A, B>(
     one: Result<A, impl Into<Problems>>,
     other: Result<B, impl Into<Problems>>,
@@ -176,20 +179,21 @@ fn both<A, B>(
     }
 }
 
-/// The ids and codes of a file so far, to find duplicates.
+/// The ids and codes seen so far in a file, used to detect duplicates.
 #[derive(Default)]
 struct Seen {
-    /// The row of each id, and of each code's key, by its hash: a million rows take little memory that way.
+    /// Maps the hash of each id and code key to its row. Storing hashes keeps memory use low for a million
+    /// rows.
     rows: BTreeMap<u64, u64>,
     departments: BTreeSet<DepartmentId>,
     no_tax: bool,
     recalls: BTreeMap<String, crate::Recall>,
 }
 
-/// The records of a CSV file, read as they are asked for. As an iterator it reads for an empty store.
+/// Lazily reads the records of a CSV file. Its `Iterator` implementation assumes an empty store.
 pub struct Import<R: Read> {
     rows: std::iter::Peekable<Rows<PlainText<R>>>,
-    /// Variations that stand before their product, and are read last.
+    /// Variants that appear before their parent product. They are processed last.
     postponed: VecDeque<Row>,
     header: Header,
     columns: Vec<ColumnUse>,
@@ -199,23 +203,23 @@ pub struct Import<R: Read> {
 }
 
 impl<R: Read> Import<R> {
-    /// Reads the header at once and the rows as they are asked for. Without `kind` the header says
-    /// what the rows are. Prices are in `currency`.
+    /// Reads the header immediately and the rows lazily. If `kind` is `None`, it is inferred from the header.
+    /// Prices are in `currency`.
     pub fn new(
         reader: R,
         kind: Option<ImportKind>,
         currency: Currency,
-        map_pin: MapPin,
+        hash_pin: PinHasher,
     ) -> Import<R> {
-        Import::mapped(reader, kind, currency, map_pin, &ColumnMap::new())
+        Import::with_column_map(reader, kind, currency, hash_pin, &ColumnMap::new())
     }
 
-    /// The same where somebody has said what columns mean.
-    pub fn mapped(
+    /// Like [`Import::new`], but with an explicit mapping from columns to fields.
+    pub fn with_column_map(
         reader: R,
         kind: Option<ImportKind>,
         currency: Currency,
-        map_pin: MapPin,
+        hash_pin: PinHasher,
         map: &ColumnMap,
     ) -> Import<R> {
         let mut rows = Rows::new(PlainText::new(reader));
@@ -223,19 +227,20 @@ impl<R: Read> Import<R> {
         let translator = Translator {
             currency,
             delimiter: rows.delimiter,
-            map_pin,
+            map_pin: hash_pin,
             products: BTreeMap::new(),
         };
         let mut rows = rows.peekable();
-        // A file of unknown kind may hold PINs.
-        let is_goods = kind == Some(ImportKind::Items) || header.place("price").is_some();
+        // Show example values only for item files, because a file of unknown kind may contain PINs.
+        let is_item_file =
+            kind == Some(ImportKind::Items) || header.column_index("price").is_some();
         let first = rows
             .peek()
             .and_then(|row| row.as_ref().ok())
-            .filter(|_| is_goods);
-        let example = |place: usize| {
+            .filter(|_| is_item_file);
+        let example = |index: usize| {
             first
-                .and_then(|row| row.cells.get(place))
+                .and_then(|row| row.cells.get(index))
                 .map(|cell| text::cell_text(cell).chars().take(40).collect())
         };
         let columns = header
@@ -243,10 +248,10 @@ impl<R: Read> Import<R> {
             .iter()
             .zip(&header.fields)
             .enumerate()
-            .map(|(place, (name, field))| ColumnUse {
+            .map(|(index, (name, field))| ColumnUse {
                 column: name.clone(),
                 field: field.unwrap_or_default().to_owned(),
-                example: example(place).unwrap_or_default(),
+                example: example(index).unwrap_or_default(),
             })
             .collect();
         Import {
@@ -260,13 +265,13 @@ impl<R: Read> Import<R> {
         }
     }
 
-    /// Sets the store's tax categories, which rows may name.
+    /// Sets the store's tax categories, which rows may refer to by name.
     pub fn with_taxes(mut self, taxes: Vec<TaxCategory>) -> Self {
         self.merger = Merger::new(taxes);
         self
     }
 
-    /// What the rows are; `None` where the header cannot be used.
+    /// Returns the kind of records in the file, or `None` if the header is invalid.
     pub fn kind(&self) -> Option<ImportKind> {
         self.header.problem.is_none().then_some(self.header.kind)
     }
@@ -275,7 +280,7 @@ impl<R: Read> Import<R> {
         &self.columns
     }
 
-    /// The columns that are not understood and are left out.
+    /// Returns the unrecognized columns, which are ignored.
     pub fn ignored_columns(&self) -> Vec<String> {
         self.columns
             .iter()
@@ -284,25 +289,25 @@ impl<R: Read> Import<R> {
             .collect()
     }
 
-    /// What the rows so far change.
+    /// Summarizes the changes made by the rows read so far.
     pub fn summary(&self) -> ImportSummary {
         self.merger.summary()
     }
 
-    /// The next record, merged with what `store` holds.
+    /// Returns the next record, merged with the existing data in `store`.
     pub fn next_for(&mut self, store: &dyn Reference) -> Option<Result<Record, ImportProblem>> {
-        self.next_by(|merger, patch| merger.records(patch, Some(store)))
+        self.next_with(|merger, patch| merger.records(patch, Some(store)))
     }
 
-    /// The next [`Record::Row`], checked as far as that is possible without a store.
+    /// Returns the next [`Record::Row`], validated as far as possible without a store's data.
     pub fn next_row(&mut self) -> Option<Result<Record, ImportProblem>> {
-        self.next_by(|merger, patch| {
+        self.next_with(|merger, patch| {
             merger.check(&patch)?;
             Ok(vec![Record::Row(Box::new(patch))])
         })
     }
 
-    /// The next row, with what other rows add to it.
+    /// Returns the next row, combined with its continuation rows.
     fn next_whole_row(&mut self) -> Option<Result<Row, ImportProblem>> {
         loop {
             let mut row = match self.rows.next() {
@@ -310,17 +315,18 @@ impl<R: Read> Import<R> {
                 Some(problem) => return Some(problem),
                 None => self.postponed.pop_front()?,
             };
-            if self.translator.lacks_product(&self.header, &row) {
+            if self.translator.is_missing_parent(&self.header, &row) {
                 if self.rows.peek().is_some() && self.postponed.len() < POSTPONED_MAX {
                     self.postponed.push_back(row);
                     continue;
                 }
                 self.merger.note(
                     row.line,
-                    "The file lacks the product of this variation: check its tax and department",
+                    "The parent product of this variant is not in the file: check its tax \
+                     and department",
                 );
             }
-            // Odoo gives each further tax of a product a row of its own.
+            // Odoo exports each additional tax of a product as a separate row.
             let tax = self
                 .header
                 .odoo_taxes()
@@ -337,7 +343,7 @@ impl<R: Read> Import<R> {
         }
     }
 
-    fn next_by(
+    fn next_with(
         &mut self,
         make: impl Fn(&mut Merger, RowPatch) -> Result<Vec<Record>, Vec<ImportProblem>>,
     ) -> Option<Result<Record, ImportProblem>> {
@@ -347,7 +353,11 @@ impl<R: Read> Import<R> {
             let made = match row.and_then(|row| self.translator.patch(&self.header, &row)) {
                 Ok(Some(patch)) => make(&mut self.merger, patch),
                 Ok(None) => {
-                    self.merger.note(line, "Skipped, because it is archived or inactive, a picture, or the product above variations");
+                    self.merger.note(
+                        line,
+                        "Skipped, because the row is archived, inactive, an image, or the \
+                     parent of variants",
+                    );
                     continue;
                 }
                 Err(problem) => Err(vec![problem]),
@@ -356,12 +366,12 @@ impl<R: Read> Import<R> {
                 Ok(records) => self.pending.extend(records.into_iter().map(Ok)),
                 Err(problems) => {
                     for mut problem in problems {
-                        if let Some(place) = problem
+                        if let Some(index) = problem
                             .column
                             .as_deref()
-                            .and_then(|field| self.header.place(field))
+                            .and_then(|field| self.header.column_index(field))
                         {
-                            problem.column = Some(self.header.names[place].clone());
+                            problem.column = Some(self.header.names[index].clone());
                         }
                         self.pending.push_back(Err(problem));
                     }
@@ -376,7 +386,7 @@ impl<R: Read> Iterator for Import<R> {
     type Item = Result<Record, ImportProblem>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        self.next_by(|merger, patch| merger.records(patch, None))
+        self.next_with(|merger, patch| merger.records(patch, None))
     }
 }
 
@@ -387,13 +397,13 @@ fn hash(key: &str) -> u64 {
 }
 
 impl Seen {
-    /// Notes the keys of this row, or reports that an earlier row has one of them. A refused row notes nothing.
-    fn note(&mut self, cells: &RowPatch, keys: &[(&str, String)]) -> Result<(), ImportProblem> {
+    /// Records this row's keys, or fails if an earlier row has one of them. A rejected row records nothing.
+    fn record(&mut self, cells: &RowPatch, keys: &[(&str, String)]) -> Result<(), ImportProblem> {
         for (field, key) in keys {
             if let Some(earlier) = self.rows.get(&hash(key)) {
                 return Err(cells.problem(
                     field,
-                    format!("line {earlier} has it already: change one of the two"),
+                    format!("duplicate of line {earlier}: change one of the two"),
                 ));
             }
         }

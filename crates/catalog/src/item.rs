@@ -33,7 +33,7 @@ macro_rules! text_id {
 pub(crate) use text_id;
 
 text_id!(
-    /// The store's own number for an item. Never used again for another item.
+    /// The store's own number for an item. It is never reused for another item.
     ItemId
 );
 text_id!(
@@ -51,59 +51,59 @@ pub struct Department {
     pub name: String,
 }
 
-/// A tax category and its rate. Tax is added to the price (`included: false`) or contained in it.
+/// A tax category and its rate. The tax is either added to the price (`included: false`) or included in it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaxCategory {
     pub id: TaxId,
     pub name: String,
     pub rate: Rate,
     pub included: bool,
-    /// The part of each authority where several tax one sale. The rate above is then their sum, for display
-    /// only.
+    /// Each authority's part, if several authorities tax the same sale. `rate` is then the sum of the parts,
+    /// and is for display only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<TaxPart>,
 }
 
-/// The tax of one authority, such as a state, a county or a city.
+/// The tax levied by one authority, such as a state, county or city.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaxPart {
     pub name: String,
     pub rate: Rate,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub threshold: Option<TaxThreshold>,
-    /// Days on which it is not charged.
+    /// The periods in which this tax is not charged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub holidays: Vec<TaxHoliday>,
 }
 
-/// A price per piece that part of a tax depends on.
+/// A unit price threshold for a part of a tax.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TaxThreshold {
-    /// Below this price nothing is taxed; at or above it, the whole price is.
+    /// Items below this price are exempt. At or above it, the whole price is taxed.
     ExemptBelow(Money),
-    /// Only the part of the price above this is taxed.
+    /// Only the portion of the price above this amount is taxed.
     OnlyAbove(Money),
 }
 
-/// Days on which part of a tax is not charged, first and last included, as ISO 8601 dates.
+/// A period in which a part of a tax is not charged. The first and last day are inclusive ISO 8601 dates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TaxHoliday {
     pub first_day: String,
     pub last_day: String,
-    /// The highest price of a piece that it applies to.
+    /// The maximum unit price that the holiday applies to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price_max: Option<Money>,
 }
 
-/// A price and the book version from which it holds.
+/// A price and the price book version at which it took effect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PriceSince {
     pub since: BookVersion,
     pub price: Money,
 }
 
-/// Something a lane can sell.
+/// An item that a lane can sell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Item {
     pub id: ItemId,
@@ -111,111 +111,114 @@ pub struct Item {
     pub department: DepartmentId,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub brand: Option<String>,
-    /// The unit that its price is for.
+    /// The unit that the price refers to.
     pub sold_by: Unit,
     /// The regular price per piece, kilogram or pound.
     pub price: Money,
-    /// Earlier prices, newest first, so that an open cart keeps the price of its pinned book
-    /// version. Filled by the ledger when a price changes; empty in what is imported. At most
-    /// `Item::PRICES_KEPT`.
+    /// Earlier prices, newest first, so that an open cart keeps the price of its pinned book version. The
+    /// ledger fills this in when a price changes, so it is empty in imported records. Holds at most
+    /// `Item::PRICES_KEPT` entries.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub earlier_prices: Vec<PriceSince>,
     /// The book version at which `price` took effect. Set by the ledger.
     #[serde(default)]
     pub price_since: BookVersion,
     pub tax: TaxId,
-    /// Whole years a buyer must be, for age-restricted items.
+    /// The buyer's minimum age in years, for age-restricted items.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age_min: Option<u8>,
     /// Bottle deposit per piece, charged with the line and never discounted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deposit: Option<Money>,
-    /// Every code that finds this item, besides its id.
+    /// All codes that identify this item, other than its id.
     pub codes: Vec<ItemCode>,
-    #[serde(default, skip_serializing_if = "Selling::is_plain")]
-    pub selling: Selling,
+    #[serde(default, skip_serializing_if = "SellingOptions::is_default")]
+    pub selling: SellingOptions,
 }
 
-/// How selling an item differs from the ordinary.
+/// Special rules for selling an item.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct Selling {
-    /// The price is typed at the lane.
+pub struct SellingOptions {
+    /// The cashier enters the price.
     pub open_price: bool,
-    /// The serial number of each piece is asked for.
+    /// The cashier is prompted for each unit's serial number.
     pub ask_serial: bool,
-    /// Cannot be returned.
+    /// The item cannot be returned.
     pub not_returnable: bool,
-    /// Items sold together with it, one for each piece: a bag, a fee, a warranty.
+    /// Items that are added with each unit sold, such as a bag, a fee or a warranty.
     pub linked: Vec<ItemId>,
-    /// The parts of a kit: these leave stock, not the kit itself.
+    /// The components of a kit. Selling the kit reduces their stock instead of its own.
     pub kit: Vec<KitPart>,
-    /// What the buyer chooses for a kit. An item belongs to only one choice.
+    /// The components of a kit that the buyer chooses. An item may appear in only one choice.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<KitChoice>,
-    /// The weight of the packaging, subtracted from a weight that is typed or read.
+    /// The weight of the packaging, which is subtracted from the entered or measured weight.
     pub tare_grams: i64,
-    /// The lowest price of a piece, a kilogram or a pound after promotions and manual discounts. At most the
-    /// regular price.
+    /// The minimum price per piece, kilogram or pound after promotions and manual discounts. It cannot exceed
+    /// the regular price.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub floor: Option<Money>,
-    /// A gift card: what it costs is loaded onto the card whose number is asked for.
+    /// The item is a gift card. The cashier is prompted for the card number, and the price is loaded onto
+    /// that card.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub gift_card: bool,
-    /// What else promotions can select it by, besides department and brand.
+    /// Attributes that promotions can select the item by, in addition to department and brand.
     #[serde(skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
-    /// A delivery or a service: it has no stock, and only promotions that say so apply to it.
+    /// The item is a fee, such as for a delivery or a service. It has no stock, and promotions apply to it
+    /// only if they explicitly include fees.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fee: bool,
-    /// Its price is a deposit, refunded for each empty that comes back. It is a fee, too.
+    /// The item's price is a deposit, which is refunded for each returned container. A deposit is also a fee.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_deposit: bool,
-    /// Its stock is also kept by lot: the lot of each piece is asked for.
+    /// Stock is also tracked by lot, and the cashier is prompted for each unit's lot.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_lot: bool,
 }
 
-impl Selling {
-    /// The most items that one is linked to, and the most parts of one kit.
+impl SellingOptions {
+    /// The maximum number of linked items, and of components in a kit.
     pub const PARTS_MAX: usize = 50;
 
-    pub fn is_plain(&self) -> bool {
-        *self == Selling::default()
+    pub fn is_default(&self) -> bool {
+        *self == SellingOptions::default()
     }
 
-    /// Whether its parts are in stock, and not the item itself.
+    /// Returns whether the item is a kit, whose stock is tracked through its components.
     pub fn is_kit(&self) -> bool {
         !self.kit.is_empty() || !self.choices.is_empty()
     }
 }
 
-/// One part of a kit.
+/// One component of a kit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KitPart {
     pub item: ItemId,
-    /// How much of it one kit holds, in thousandths of its unit.
+    /// The quantity per kit, in thousandths of the component's unit.
     pub milli: i64,
 }
 
-/// A number of pieces of a kit that the buyer chooses among some items.
+/// A choice in a kit: the buyer picks `pieces` units from the items in `of`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct KitChoice {
     pub pieces: u32,
-    #[schemars(length(max = Selling::PARTS_MAX))]
+    #[schemars(length(max = SellingOptions::PARTS_MAX))]
     pub of: Vec<ItemId>,
 }
 
 impl KitChoice {
-    /// The most pieces of one.
+    /// The maximum number of units in one choice.
     pub const PIECES_MAX: u32 = 100;
 }
 
 impl Item {
-    /// How many earlier prices are kept for open carts.
+    /// The number of earlier prices that are kept for open carts.
     pub const PRICES_KEPT: usize = 8;
 
-    /// The price in force at a book version; the oldest known price for a version before that.
+    /// Returns the price in effect at a book version. For a version older than the price history, returns the
+    /// oldest known price.
     pub fn price_at(&self, version: BookVersion) -> Money {
         if self.price_since <= version {
             return self.price;

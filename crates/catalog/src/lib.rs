@@ -1,8 +1,8 @@
-//! What a store knows: items and their codes, prices, departments, tax rates, employees, customers
-//! and settings; how codes are read; how CSV files become records.
+//! A store's reference data (items and their codes, prices, departments, tax rates, employees, customers and
+//! settings), barcode parsing, and CSV import.
 //!
-//! Everything here is reference data in the sense of the design: versioned, replicated, the same on
-//! every lane. Nothing in this crate does I/O, knows a clock or draws randomness.
+//! Reference data is versioned, replicated and identical on every lane. This crate does no I/O and uses no
+//! clock or randomness.
 
 mod attributes;
 mod card_data;
@@ -10,11 +10,11 @@ mod code;
 mod conflicts;
 mod coupon;
 mod customer;
-mod cut_off;
 mod gs1;
 mod import;
 mod item;
 mod mail;
+mod offline_policy;
 mod people;
 mod record;
 mod restrictions;
@@ -24,31 +24,31 @@ mod settings;
 mod tender_rule;
 
 pub use attributes::Attributes;
-pub use card_data::{any_card_data, code_holds_card_data, holds_card_data};
-pub use code::{CodeError, EmbeddedLayout, Embeds, Gtin, ItemCode};
+pub use card_data::{any_card_data, code_contains_card_data, contains_card_data};
+pub use code::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode};
 pub use conflicts::{ConflictRule, RecordKind};
-pub use coupon::{Least, Purchase, PurchaseRule, Purchases};
+pub use coupon::{MinimumPurchase, Purchase, PurchaseRule, Purchases};
 pub use customer::{
     Customer, CustomerDetail, CustomerField, CustomerFieldError, CustomerId, Tier, is_email,
 };
-pub use cut_off::{CutOffPolicy, CutOffRule, RightKind};
 pub use i18n::Language;
 pub use import::{
-    ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, MapPin, Merger,
+    ColumnMap, ColumnUse, Import, ImportKind, ImportProblem, ImportSummary, Merger, PinHasher,
     RowPatch, merge_settings,
 };
 pub use item::{
-    Department, DepartmentId, Item, ItemId, KitChoice, KitPart, PriceSince, Selling, TaxCategory,
-    TaxHoliday, TaxId, TaxPart, TaxThreshold,
+    Department, DepartmentId, Item, ItemId, KitChoice, KitPart, PriceSince, SellingOptions,
+    TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold,
 };
 pub use mail::{MailSecurity, MailServer};
+pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};
 pub use people::{Employee, EmployeeId, Role, RoleLimits};
 pub use record::{BookVersion, Recall, Record, Reference};
-pub use restrictions::{GoodsFilter, SalesBan};
-pub use scan::{CodeRules, CouponCode, Marks, ScannedCode, ScannedItem};
-pub use scanner::{completed_codes, possible_lots, retyped_codes};
+pub use restrictions::{ItemFilter, SalesBan};
+pub use scan::{CodeRules, CouponCode, ScannedCode, ScannedItem, UnitDetails};
+pub use scanner::{keyboard_layout_candidates, possible_lots, truncation_candidates};
 pub use settings::{
-    ForeignRate, OfflineCards, PartReturns, PastBestBefore, Permission, PointsWorth, Settings,
-    TaxRounding, UnreceiptedReturns, plain_brand,
+    ForeignRate, OfflineCards, PartialReturns, PastBestBefore, Permission, PointsValue, Settings,
+    TaxRounding, UnreceiptedReturns, normalize_brand,
 };
 pub use tender_rule::TenderRule;

@@ -5,33 +5,33 @@ use serde::{Deserialize, Serialize};
 
 use crate::is_email;
 
-/// An SMTP server. Settings reach every lane and head office, so the password is not among them: each lane reads it
-/// from the file `mail-password` in its folder.
+/// An SMTP server. Settings are replicated to every lane and to head office, so they do not include the
+/// password. Each lane reads it from the file `mail-password` in its data directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MailServer {
-    /// Its host name; empty if the store sends no e-mail.
+    /// The server's host name. Leave it empty to disable email.
     pub server: String,
-    /// 0 for the usual one: 587 with `starttls`, 465 with `tls`, 25 with `none`.
+    /// The server's port. 0 selects the standard port: 587 for `starttls`, 465 for `tls`, and 25 for `none`.
     pub port: u16,
-    /// How the connection is encrypted.
+    /// The type of encryption to use.
     pub security: MailSecurity,
-    /// The sender's address.
+    /// The sender's email address.
     pub from: String,
-    /// The name to log in with; empty if the server needs no login.
+    /// The user name to log in with. Leave it empty if the server needs no login.
     pub user: String,
 }
 
-/// How the connection to a mail server is encrypted.
+/// The type of encryption for the connection to a mail server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum MailSecurity {
-    /// After the greeting (RFC 3207). A server that cannot do so is sent nothing.
+    /// Upgrade to TLS after the greeting (RFC 3207). No mail is sent to a server that does not support this.
     #[default]
     Starttls,
-    /// From the first byte (RFC 8314).
+    /// Use TLS from the start of the connection (RFC 8314).
     Tls,
-    /// Not at all: for a relay inside the shop.
+    /// Use no encryption. Intended for a relay inside the store.
     None,
 }
 
@@ -40,16 +40,18 @@ impl MailServer {
         *self == MailServer::default()
     }
 
-    /// What is wrong, and what to write instead.
-    pub fn fault(&self) -> Option<&'static str> {
+    /// Returns a message that explains how to fix the settings, if they are invalid.
+    pub fn validation_error(&self) -> Option<&'static str> {
         if self.server.contains([':', '/', ' ']) {
             Some(
                 "mail.server is not a host name: write one such as smtp.example.com, and the port as mail.port",
             )
         } else if !self.server.is_empty() && !is_email(&self.from) {
-            Some("mail.from is not an e-mail address: write the one that receipts are sent from")
+            Some("mail.from is not an email address: write the address that receipts are sent from")
         } else if self.security == MailSecurity::None && !self.user.is_empty() {
-            Some("the mail password would travel unencrypted: set mail.security to starttls or tls")
+            Some(
+                "the mail password would be sent unencrypted: set mail.security to starttls or tls",
+            )
         } else {
             None
         }

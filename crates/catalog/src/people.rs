@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::item::text_id;
 
 text_id!(
-    /// What an employee types to sign in, such as `101`.
+    /// The number that an employee types to sign in, such as `101`.
     EmployeeId
 );
 
-/// What an employee may do. Each role may do everything that the roles before it may.
+/// An employee's role. Each role has all the permissions of the roles listed before it.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -23,50 +23,52 @@ pub enum Role {
     Manager,
 }
 
-/// The limits of a role, in minor units; what is left out has no limit. Another role can approve more.
+/// The limits of a role, in minor units. An omitted limit means unlimited. An employee with a higher limit
+/// can approve a larger amount.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RoleLimits {
-    /// The most that a price override may take off a line.
+    /// The maximum amount by which a price override may reduce a line.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price_off_minor: Option<u32>,
-    /// The most that is paid out of the drawer.
+    /// The maximum amount of a payout from the drawer.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pay_out_minor: Option<u32>,
-    /// The most that is refunded for goods with a receipt in one sale.
+    /// The maximum amount refunded in one sale for items returned with a receipt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub return_minor: Option<u32>,
 }
 
-/// Someone who may sign in. The PIN is kept only as an argon2id hash (PHC string format).
+/// An employee who can sign in. The PIN is stored only as an argon2id hash (PHC string format).
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Employee {
     pub id: EmployeeId,
     pub name: String,
     pub role: Role,
     pub pin_hash: String,
-    /// No longer works here: may do nothing, but stays on record.
+    /// Whether the employee has left the company. A former employee has no permissions, but their record is
+    /// kept.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub left: bool,
 }
 
 impl Employee {
-    /// The lengths a PIN may have, in digits.
+    /// The allowed lengths of a PIN, in digits.
     const PIN_DIGITS: std::ops::RangeInclusive<usize> = 4..=8;
 
-    /// Whether this is a manager who still works here.
-    pub fn manages(&self) -> bool {
+    /// Returns whether this is a manager who still works at the store.
+    pub fn is_active_manager(&self) -> bool {
         self.role == Role::Manager && !self.left
     }
 
-    /// Whether a PIN has a valid length and only digits.
-    pub fn may_have_pin(pin: &str) -> bool {
+    /// Returns whether a PIN has a valid length and consists only of digits.
+    pub fn is_valid_pin(pin: &str) -> bool {
         Employee::PIN_DIGITS.contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit())
     }
 }
 
 impl fmt::Debug for Employee {
-    /// Leaves the PIN hash out, so that no log can hold it.
+    /// Omits the PIN hash, so that it cannot end up in a log.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Employee")
             .field("id", &self.id)

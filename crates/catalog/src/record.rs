@@ -1,4 +1,4 @@
-//! One change of reference data, and the look-ups that a lane makes.
+//! Changes to reference data, and the trait through which a lane looks up that data.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,7 +11,8 @@ use crate::{
     Settings, TaxCategory, TaxId,
 };
 
-/// Counts the committed changes of reference data. A cart pins the version at its first scan.
+/// The version of the price book, which counts the committed changes to reference data. A cart pins the
+/// version at its first scan.
 #[derive(
     Clone,
     Copy,
@@ -43,41 +44,41 @@ pub enum Record {
     Tax(TaxCategory),
     Employee(Employee),
     Customer(Customer),
-    /// The whole of the store's promotions, as the text of a promotion file.
+    /// All of the store's promotions, as the text of a promotion file.
     Promotions(String),
     Settings(Settings),
     Recall(Recall),
-    /// What is on hand of an item, in thousandths of its unit.
+    /// An item's stock on hand, in thousandths of its unit.
     Stock {
         item: ItemId,
         milli: i64,
     },
-    /// A row that head office publishes. Each store merges it with what it holds before it proposes the result.
+    /// A row published by head office. Each store merges it with its own data and then proposes the result.
     Row(Box<crate::RowPatch>),
-    /// Likewise the settings that a file names, as TOML.
-    SomeSettings(String),
+    /// A partial settings file in TOML, published by head office. Each store merges it like a `Row`.
+    SettingsPatch(String),
 }
 
-/// Goods that must not be sold, by item and lot. A new recall of an item replaces the one before; a recall of
-/// nothing lifts it.
+/// A product recall, which blocks the sale of an item or of some of its lots. A new recall of an item
+/// replaces the previous one, and an empty recall lifts it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recall {
     pub item: ItemId,
-    /// Every lot, and goods without a known lot.
+    /// Whether the recall covers every lot, including units whose lot is unknown.
     #[serde(default)]
     pub all_lots: bool,
-    /// At most [`Recall::LOTS_MAX`].
+    /// The recalled lots, at most [`Recall::LOTS_MAX`].
     #[serde(default)]
     pub lots: Vec<String>,
-    /// Why, in words for a cashier and a customer.
+    /// The reason, as shown to the cashier and the customer.
     pub reason: String,
 }
 
 impl Recall {
-    /// The most lots of one item that can be recalled one by one; beyond that, recall all of it.
+    /// The maximum number of individually recalled lots per item. Beyond that, recall all lots.
     pub const LOTS_MAX: usize = 1000;
 
-    /// Whether goods of this lot must not be sold.
+    /// Returns whether units of this lot must not be sold.
     pub fn covers(&self, lot: Option<&str>) -> bool {
         self.all_lots
             || lot.is_some_and(|lot| {
@@ -88,7 +89,7 @@ impl Recall {
     }
 }
 
-/// What a lane can look up. Answers come from the replicated store and never from the network.
+/// Read access to reference data. Lookups use the local replica and never the network.
 pub trait Reference {
     fn version(&self) -> BookVersion;
     fn item(&self, id: &ItemId) -> Option<Item>;
@@ -97,15 +98,15 @@ pub trait Reference {
     fn tax(&self, id: &TaxId) -> Option<TaxCategory>;
     fn employee(&self, id: &EmployeeId) -> Option<Employee>;
     fn customer(&self, id: &CustomerId) -> Option<Customer>;
-    /// Shared, because every command needs them.
+    /// Returns the settings. They are shared through an `Arc` because every command needs them.
     fn settings(&self) -> Arc<Settings>;
 
-    /// The employee to whom the badge with this code was issued.
+    /// Returns the employee to whom the badge with this code was issued.
     fn badge_holder(&self, _code: &str) -> Option<Employee> {
         None
     }
 
-    /// The recall of an item, where there is one.
+    /// Returns the item's recall, if it has one.
     fn recall(&self, _item: &ItemId) -> Option<Recall> {
         None
     }

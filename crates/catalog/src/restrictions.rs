@@ -1,22 +1,22 @@
-//! Goods that settings single out: those that a tender may pay for, and those that are not sold at all hours.
+//! Restrictions on items: which ones a tender may pay for, and which ones cannot be sold at certain times.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::gs1::days_of_month;
+use crate::gs1::days_in_month;
 use crate::{Attributes, DepartmentId, Item, ItemId};
 
-/// The goods that match any of these.
+/// Selects the items that match any of these criteria.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct GoodsFilter {
-    /// By id, or by the name that the catalog gives them.
+pub struct ItemFilter {
+    /// Departments, given by id or by their name in the catalog.
     #[serde(deserialize_with = "by_name")]
     pub departments: BTreeSet<DepartmentId>,
     pub items: BTreeSet<ItemId>,
-    /// Such as `{ snap = "yes" }`.
+    /// Item attributes, such as `{ snap = "yes" }`.
     pub attributes: BTreeMap<String, String>,
 }
 
@@ -28,8 +28,8 @@ fn by_name<'de, D: Deserializer<'de>>(names: D) -> Result<BTreeSet<DepartmentId>
         .collect())
 }
 
-impl GoodsFilter {
-    pub fn has(&self, item: &Item) -> bool {
+impl ItemFilter {
+    pub fn matches_item(&self, item: &Item) -> bool {
         self.matches(&item.id, &item.department, &item.selling.attributes)
     }
 
@@ -46,18 +46,19 @@ impl GoodsFilter {
     }
 }
 
-/// Hours in which some goods may not be sold, by the store's clock.
+/// A period, in the store's local time, during which certain items cannot be sold.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SalesBan {
-    pub goods: GoodsFilter,
-    /// The days on which it begins: `mon` to `sun`, `12-25` for every year, or `2027-05-09`. Empty for every day.
+    pub goods: ItemFilter,
+    /// The days on which the ban starts: `mon` to `sun`, a yearly date such as `12-25`, or a single date such
+    /// as `2027-05-09`. Leave it empty for every day.
     #[serde(default)]
     pub days: Vec<String>,
-    /// When it begins, such as `22:00`; by default at midnight.
+    /// The start time, such as `22:00`. Defaults to midnight.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub from: Option<String>,
-    /// When it ends, on the next day if that is not after `from`; by default at midnight.
+    /// The end time. If it is not later than `from`, the ban ends on the next day. Defaults to midnight.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub until: Option<String>,
 }
@@ -65,26 +66,26 @@ pub struct SalesBan {
 impl SalesBan {
     pub const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
-    /// Whether it names goods, and its days and times exist.
-    pub fn is_sound(&self) -> bool {
+    /// Returns whether the ban selects some items and has valid days and times.
+    pub fn is_valid(&self) -> bool {
         let is_time = |text: &String| {
             text.len() == 5 && matches!(numbers(text, ':')[..], [0..24, 0..60] | [24, 0])
         };
         let exists = |year, month, day| {
-            days_of_month(year, month).is_some_and(|last| (1..=last).contains(&day))
+            days_in_month(year, month).is_some_and(|last| (1..=last).contains(&day))
         };
         let is_day = |text: &String| match (text.len(), &numbers(text, '-')[..]) {
             (5, &[month, day]) => exists(2000, month, day),
             (10, &[year, month, day]) => exists(year, month, day),
             _ => Self::WEEKDAYS.contains(&text.as_str()),
         };
-        self.goods != GoodsFilter::default()
+        self.goods != ItemFilter::default()
             && self.days.iter().all(is_day)
             && self.from.iter().chain(&self.until).all(is_time)
     }
 }
 
-/// The numbers between separators; -1 for anything else.
+/// Splits `text` into numbers, using -1 for any part that is not a number.
 fn numbers(text: &str, separator: char) -> Vec<i32> {
     text.split(separator)
         .map(|part| part.parse().unwrap_or(-1))

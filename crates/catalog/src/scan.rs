@@ -1,6 +1,7 @@
-//! What a scan means: an item with what its code says (price, weight, count, lot, dates, serial), or a coupon.
+//! Interprets a scan as either an item, with the data in its code (price, weight, count, lot, dates, serial
+//! number), or a coupon.
 //!
-//! Nothing here looks anything up: the meaning depends only on the text, the store's layouts and currency, and
+//! This module does no lookups. The result depends only on the text, the store's layouts and currency, and
 //! the current year.
 
 use std::borrow::Cow;
@@ -11,21 +12,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::coupon::coupon_8110;
 use crate::gs1::{Element, date, elements, is_too_long, without_symbology};
-use crate::{CodeError, EmbeddedLayout, Embeds, Gtin, ItemCode, Purchases};
+use crate::{CodeError, EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Purchases};
 
-/// What a code says about the individual piece. Dates are ISO 8601.
+/// Data that a barcode carries about an individual unit. Dates are ISO 8601.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Marks {
+pub struct UnitDetails {
     /// Batch or lot, AI 10.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lot: Option<String>,
     /// Serial number, AI 21.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub serial: Option<String>,
-    /// Best before, AI 15.
+    /// Best-before date, AI 15.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub best_before: Option<String>,
-    /// Expires at the end of this day, AI 17.
+    /// Expiration date, AI 17. The unit expires at the end of this day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expires: Option<String>,
     /// The two- or five-digit add-on of a magazine or a book.
@@ -33,39 +34,39 @@ pub struct Marks {
     pub add_on: Option<String>,
 }
 
-/// An item as a code names it.
+/// An item code and the data embedded in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ScannedItem {
     /// The code to look up.
     pub code: ItemCode,
-    /// Sell it for this, whatever the price book says: a label's price, or AI 392 and 393.
+    /// The price from a label or from AI 392 or 393. It overrides the price book.
     pub price: Option<Money>,
-    /// Sell this weight: a label's, or AI 310 and 320.
+    /// The weight from a label or from AI 310 or 320.
     pub weight: Option<Quantity>,
-    /// Sell this many pieces, AI 30.
+    /// The number of units, from AI 30.
     pub count: Option<Quantity>,
-    pub marks: Marks,
+    pub marks: UnitDetails,
 }
 
-/// A coupon's own serial number.
+/// The data in a coupon's barcode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CouponCode {
-    /// The GS1 company prefix of the company that pays for it.
+    /// The GS1 company prefix of the company that funds the coupon.
     pub funder: String,
     pub offer: String,
     pub serial: Option<String>,
-    /// What it takes off, if its code states an amount.
+    /// The discount, if the code specifies an amount.
     pub value: Option<Money>,
-    /// The first and the last day on which it is valid.
+    /// The first day on which the coupon is valid. `expires` is the last.
     pub starts: Option<String>,
     pub expires: Option<String>,
-    /// What must be bought for it, if its code says so.
-    pub asks: Option<Purchases>,
+    /// The required purchases, if the code specifies them.
+    pub requirements: Option<Purchases>,
 }
 
 impl CouponCode {
-    /// The name that promotions use for it: `0614141-123456`, company prefix and offer; the 13 digits of a
-    /// Global Coupon Number.
+    /// Returns the name by which promotions refer to the coupon: the company prefix and offer code
+    /// (`0614141-123456`), or the 13 digits of a Global Coupon Number.
     pub fn name(&self) -> String {
         match self.funder == self.offer {
             true => self.offer.clone(),
@@ -74,19 +75,19 @@ impl CouponCode {
     }
 }
 
-/// A code as scanned or typed, understood.
+/// A scanned or typed code after parsing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ScannedCode {
     Item(Box<ScannedItem>),
     Coupon(Box<CouponCode>),
 }
 
-/// The store's settings for reading codes.
+/// The store's settings for parsing codes.
 #[derive(Clone, Copy, Debug)]
 pub struct CodeRules<'a> {
     pub layouts: &'a [EmbeddedLayout],
     pub currency: Currency,
-    /// Decides the century of six-digit dates.
+    /// The reference year for expanding two-digit years.
     pub this_year: i32,
 }
 
@@ -97,7 +98,7 @@ impl ScannedItem {
             price: None,
             weight: None,
             count: None,
-            marks: Marks::default(),
+            marks: UnitDetails::default(),
         }
     }
 }
@@ -109,20 +110,25 @@ impl From<ScannedItem> for ScannedCode {
 }
 
 impl ScannedCode {
-    /// Understands what a scanner read or a person typed.
+    /// Parses a scanned or typed code.
     ///
-    /// Callers look the text up as `ItemCode::Internal` first, because an item number can look like anything.
-    /// This is for codes that are not found that way. In this order: GS1 element strings and Digital Links;
-    /// ISBN and ISSN with hyphens, ISBN-10, and codes with an add-on; by length, 8, 12, 13 and 14 digits are a
-    /// GTIN and must have a correct check digit; 4 and 5 digits in the IFPS ranges are a PLU code; everything
-    /// else is a code of the store's own. Of two layouts that match, the first wins.
+    /// Callers first look the text up as `ItemCode::Internal`, because an item number can have any format,
+    /// and call this function only if that fails. The formats are tried in this order:
+    ///
+    /// 1. GS1 element strings and Digital Links.
+    /// 2. ISBN and ISSN with hyphens, ISBN-10, and codes with an add-on.
+    /// 3. 8, 12, 13 or 14 digits: a GTIN, which must have a valid check digit.
+    /// 4. 4 or 5 digits in the IFPS ranges: a PLU code.
+    /// 5. Anything else: an internal code.
+    ///
+    /// If two layouts match, the first one wins.
     pub fn parse(text: &str, rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
         let text = text.trim();
         if is_too_long(text) {
             return Err(CodeError::TooLong);
         }
         if let Some(elements) = elements(text) {
-            return of_elements(&elements?, rules);
+            return from_elements(&elements?, rules);
         }
         let ean_8 = text.starts_with("]E4");
         let text = without_symbology(text);
@@ -140,7 +146,7 @@ impl ScannedCode {
     }
 }
 
-/// The price or weight in a store code, where one of the layouts matches.
+/// Extracts the price or weight from an in-store code, if one of the layouts matches.
 fn embedded(
     code: &ItemCode,
     text: &str,
@@ -149,9 +155,9 @@ fn embedded(
     let ItemCode::Gtin(gtin) = code else {
         return Ok(None);
     };
-    let mut place = [0; 20];
-    let digits = gtin.digits(&mut place);
-    // A 14-digit code with an indicator digit is a case, never a scale's label.
+    let mut buffer = [0; 20];
+    let digits = gtin.digits(&mut buffer);
+    // A 14-digit code with an indicator digit identifies a case and is never a scale label.
     let Some(thirteen) = digits.strip_prefix('0') else {
         return Ok(None);
     };
@@ -174,16 +180,18 @@ fn embedded(
     }
     let mut item = ScannedItem::plain(ItemCode::Embedded(parts.item));
     match layout.embeds {
-        Embeds::Price => item.price = Some(Money::from_minor(parts.value, rules.currency)),
-        Embeds::Weight => item.weight = Some(Quantity::grams(parts.value)),
-        Embeds::Count => item.count = Some(Quantity::each(parts.value)),
+        EmbeddedValueKind::Price => {
+            item.price = Some(Money::from_minor(parts.value, rules.currency))
+        }
+        EmbeddedValueKind::Weight => item.weight = Some(Quantity::grams(parts.value)),
+        EmbeddedValueKind::Count => item.count = Some(Quantity::each(parts.value)),
     }
     Ok(Some(item))
 }
 
-/// Books and magazines as people write them and as scanners send them: ISBN-10, ISBN and ISSN with
-/// hyphens, and EAN-13 or UPC-A with an add-on of two or five digits. Sources: ISBN Users' Manual,
-/// ISO 3297, GS1 General Specifications, section 5.2.3.
+/// Parses book and magazine codes, whether typed or scanned: ISBN-10, ISBN and ISSN with hyphens, and EAN-13
+/// or UPC-A with a two- or five-digit add-on. Sources: ISBN Users' Manual, ISO 3297, GS1 General
+/// Specifications, section 5.2.3.
 fn book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> {
     let gtin = |gtin| Ok(Some(ScannedItem::plain(ItemCode::Gtin(gtin))));
     let hyphens = text.contains(['-', ' ']);
@@ -203,7 +211,7 @@ fn book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> {
     let printed = ["977", "978", "979"].iter().any(|p| joined.starts_with(p));
     match joined.len() {
         13 if hyphens && printed => gtin(Gtin::parse(&joined)?),
-        // Only books and magazines carry add-ons, and only they are that long with digits alone.
+        // Only books and magazines have add-ons, and no other all-digit code is this long.
         15 | 18 if printed => with_add_on(&joined, 13),
         17 => with_add_on(&joined, 12),
         _ => Ok(None),
@@ -217,7 +225,7 @@ fn with_add_on(digits: &str, length: usize) -> Result<Option<ScannedItem>, CodeE
     Ok(Some(item))
 }
 
-/// The GTIN of an ISBN-10 whose check character holds.
+/// Converts an ISBN-10 to a GTIN, if its check character is valid.
 pub(crate) fn isbn_10(joined: &str) -> Option<Gtin> {
     let bytes = joined.as_bytes();
     let (digits, check) = match bytes {
@@ -236,7 +244,7 @@ pub(crate) fn isbn_10(joined: &str) -> Option<Gtin> {
         .then(|| prefixed("978", &joined[..9]))?
 }
 
-/// The GTIN of an ISSN written as `0317-8471`, variant 00.
+/// Converts an ISSN such as `0317-8471` to a GTIN with variant 00.
 fn issn(text: &str) -> Option<Gtin> {
     let (front, back) = text.split_once('-')?;
     if front.len() != 4 || back.len() != 4 {
@@ -265,7 +273,8 @@ fn value<'a>(elements: &'a [Element], ai: &str) -> Option<&'a str> {
     Some(found.value.as_str())
 }
 
-/// The element of a measure or an amount, whose last digit says how many decimals it has.
+/// Finds a measure or amount element. Also returns its number of decimals, which is the last digit of the
+/// identifier.
 fn scaled<'a>(elements: &'a [Element], prefix: &str) -> Option<(&'a Element, u32)> {
     let found = elements
         .iter()
@@ -274,14 +283,14 @@ fn scaled<'a>(elements: &'a [Element], prefix: &str) -> Option<(&'a Element, u32
     Some((found, decimals))
 }
 
-fn wrong(ai: &str, reason: &str) -> CodeError {
-    CodeError::WrongElement {
+fn invalid(ai: &str, reason: &str) -> CodeError {
+    CodeError::InvalidElement {
         ai: ai.to_owned(),
         reason: reason.to_owned(),
     }
 }
 
-fn of_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
+fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCode, CodeError> {
     if let Some(text) = value(elements, "8110") {
         return Ok(ScannedCode::Coupon(Box::new(coupon_8110(text, rules)?)));
     }
@@ -290,29 +299,32 @@ fn of_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCod
         ("255", coupon_255),
     ] {
         if let Some(text) = value(elements, ai) {
-            let coupon = read(text).ok_or_else(|| wrong(ai, "it is no coupon"))?;
+            let coupon = read(text).ok_or_else(|| invalid(ai, "it is not a coupon"))?;
             return Ok(ScannedCode::Coupon(Box::new(coupon)));
         }
     }
-    let gtin = value(elements, "01").ok_or_else(|| wrong("01", "the code names no item"))?;
+    let gtin =
+        value(elements, "01").ok_or_else(|| invalid("01", "the code does not identify an item"))?;
     let mut item = ScannedItem::plain(ItemCode::Gtin(Gtin::parse(gtin)?));
     item.weight = weight(elements)?;
     item.price = amount_payable(elements, rules.currency)?;
     if let Some(count) = value(elements, "30") {
-        let count: i64 = count.parse().map_err(|_| wrong("30", "it is no number"))?;
+        let count: i64 = count
+            .parse()
+            .map_err(|_| invalid("30", "it is not a number"))?;
         item.count = Some(Quantity::each(count)).filter(|_| (1..=99_999).contains(&count));
         if item.count.is_none() {
-            return Err(wrong("30", "a count is from 1 to 99999"));
+            return Err(invalid("30", "the count must be from 1 to 99999"));
         }
     }
     let day = |ai: &str| -> Result<Option<String>, CodeError> {
         let Some(text) = value(elements, ai) else {
             return Ok(None);
         };
-        let found = date(text, rules.this_year).map_err(|()| wrong(ai, "it is no date"))?;
+        let found = date(text, rules.this_year).map_err(|()| invalid(ai, "it is not a date"))?;
         Ok(Some(found))
     };
-    item.marks = Marks {
+    item.marks = UnitDetails {
         lot: value(elements, "10").map(str::to_owned),
         serial: value(elements, "21").map(str::to_owned),
         best_before: day("15")?,
@@ -322,14 +334,14 @@ fn of_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedCod
     Ok(item.into())
 }
 
-/// Net weight in kilograms, AI 310n, or pounds, AI 320n; or else metres, AI 311n, or litres, AI 315n. It is
-/// rounded half up to the thousandth.
+/// Reads the net weight in kilograms (AI 310n) or pounds (AI 320n), or else the length in meters (AI 311n) or
+/// the volume in liters (AI 315n). Rounds half up to three decimals.
 fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
     let mut units = [
         ("310", Unit::Kilogram),
         ("320", Unit::Pound),
-        ("311", Unit::Metre),
-        ("315", Unit::Litre),
+        ("311", Unit::Meter),
+        ("315", Unit::Liter),
     ]
     .into_iter();
     let found = units.find_map(|(ai, unit)| Some((scaled(elements, ai)?, unit)));
@@ -337,30 +349,32 @@ fn weight(elements: &[Element]) -> Result<Option<Quantity>, CodeError> {
         return Ok(None);
     };
     let number = found.value.parse();
-    let number = number.map_err(|_| wrong(&found.ai, "no number"))?;
+    let number = number.map_err(|_| invalid(&found.ai, "it is not a number"))?;
     if decimals > 5 {
-        return Err(wrong(&found.ai, "it is not known"));
+        return Err(invalid(&found.ai, "unknown identifier"));
     }
-    match Quantity::of_digits(number, decimals, unit) {
+    match Quantity::from_digits(number, decimals, unit) {
         Some(weight) => Ok(Some(weight)),
-        None => Err(wrong(&found.ai, "it is no weight that can be sold")),
+        None => Err(invalid(&found.ai, "the weight is out of range")),
     }
 }
 
-/// The amount payable, AI 392n in the store's currency, AI 393n with the currency's number.
+/// Reads the amount payable: AI 392n in the store's currency, or AI 393n with a numeric currency code.
 fn amount_payable(elements: &[Element], currency: Currency) -> Result<Option<Money>, CodeError> {
     let plain = scaled(elements, "392").map(|(e, decimals)| (e, decimals, e.value.as_str()));
     let with_currency = scaled(elements, "393").map(|(e, decimals)| (e, decimals, &e.value[3..]));
     if let Some((element, ..)) = with_currency
         && Currency::from_numeric(&element.value[..3]) != Some(currency)
     {
-        return Err(wrong(&element.ai, "it is not in the store's currency"));
+        return Err(invalid(&element.ai, "it is not in the store's currency"));
     }
     let Some((element, decimals, digits)) = plain.or(with_currency) else {
         return Ok(None);
     };
     let ai = &element.ai;
-    let number: i64 = digits.parse().map_err(|_| wrong(ai, "it is no number"))?;
+    let number: i64 = digits
+        .parse()
+        .map_err(|_| invalid(ai, "it is not a number"))?;
     let minor_digits = currency.minor_digits();
     let minor = if decimals <= minor_digits {
         number.checked_mul(10_i64.pow(minor_digits - decimals))
@@ -372,18 +386,18 @@ fn amount_payable(elements: &[Element], currency: Currency) -> Result<Option<Mon
         Some(minor) if (1..=1_000_000_000_000).contains(&minor) => {
             Ok(Some(Money::from_minor(minor, currency)))
         }
-        _ => Err(wrong(ai, "it is no amount that can be paid")),
+        _ => Err(invalid(ai, "it is not a payable amount")),
     }
 }
 
-/// Takes `length` digits off the front.
+/// Consumes the first `length` digits of `text`.
 fn take<'a>(text: &mut &'a str, length: usize) -> Option<&'a str> {
     let (head, rest) = text.split_at_checked(length)?;
     *text = rest;
     Some(head)
 }
 
-/// Takes a digit that says how long the next field is, less `base`, and that field.
+/// Consumes a variable-length field. Its length is `base` plus the digit that precedes it.
 fn take_sized<'a>(
     text: &mut &'a str,
     base: usize,
@@ -393,7 +407,7 @@ fn take_sized<'a>(
     digits.contains(&size).then(|| take(text, size + base))?
 }
 
-/// A paperless or serialised coupon. Source: GS1 General Specifications, section 3.9.15.
+/// Parses a paperless or serialized coupon. Source: GS1 General Specifications, section 3.9.15.
 fn coupon_8112(text: &str) -> Option<CouponCode> {
     let mut rest = text;
     if !matches!(take(&mut rest, 1)?, "0" | "1") {
@@ -409,11 +423,11 @@ fn coupon_8112(text: &str) -> Option<CouponCode> {
         value: None,
         starts: None,
         expires: None,
-        asks: None,
+        requirements: None,
     })
 }
 
-/// A Global Coupon Number, its check digit proved by [`gs1::elements`].
+/// Parses a Global Coupon Number. [`gs1::elements`] has already verified its check digit.
 fn coupon_255(text: &str) -> Option<CouponCode> {
     let (number, serial) = text.split_at_checked(13)?;
     Some(CouponCode {
@@ -423,7 +437,7 @@ fn coupon_255(text: &str) -> Option<CouponCode> {
         value: None,
         starts: None,
         expires: None,
-        asks: None,
+        requirements: None,
     })
 }
 
@@ -431,7 +445,7 @@ fn coupon_255(text: &str) -> Option<CouponCode> {
 mod tests {
     use super::*;
 
-    fn shown(text: &str, layouts: &[EmbeddedLayout]) -> String {
+    fn render(text: &str, layouts: &[EmbeddedLayout]) -> String {
         let rules = CodeRules {
             layouts,
             currency: Currency::USD,
@@ -464,9 +478,13 @@ mod tests {
     }
 
     #[test]
-    fn scanned_codes_are_understood() {
+    fn parses_scanned_codes() {
         let check = |text: &str, expected: &str| {
-            assert_eq!(shown(text, &EmbeddedLayout::defaults()), expected, "{text}");
+            assert_eq!(
+                render(text, &EmbeddedLayout::defaults()),
+                expected,
+                "{text}"
+            );
         };
         check("4011", "p:4011");
         check("94011", "p:94011");
@@ -476,10 +494,10 @@ mod tests {
         check(" HAM-2 ", "i:HAM-2");
         check("036000291452", "g:00036000291452");
         check("]E0036000291452", "g:00036000291452");
-        // An EAN-8 that would also be a UPC-E.
+        // An EAN-8 that is also a valid UPC-E.
         check("]E401234565", "g:00000001234565");
         check("01234565", "g:00012345000065");
-        // The same scale's label as UPC-A and as EAN-13.
+        // The same scale label as UPC-A and as EAN-13.
         check("212345006788", "e:12345 at 6.78");
         check("0212345006788", "e:12345 at 6.78");
         check("2112345006789", "e:12345 at 6.78");
@@ -497,8 +515,8 @@ mod tests {
     }
 
     #[test]
-    fn books_and_magazines_are_understood() {
-        let check = |text: &str, expected: &str| assert_eq!(shown(text, &[]), expected, "{text}");
+    fn parses_book_and_magazine_codes() {
+        let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
         check("0-306-40615-2", "g:09780306406157");
         check("0306406152", "g:09780306406157");
         check("080442957X", "g:09780804429573");
@@ -519,7 +537,7 @@ mod tests {
 
     #[test]
     fn element_strings_become_items() {
-        let check = |text: &str, expected: &str| assert_eq!(shown(text, &[]), expected, "{text}");
+        let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
         check(
             "]d2010952123454321317261130\u{1d}10L7\u{1d}21S-1",
             "g:09521234543213 lot L7 serial S-1 expires 2026-11-30",
@@ -547,30 +565,27 @@ mod tests {
             "g:09521234543213 at 5.99",
         );
         check("(01)09521234543213(30)12", "g:09521234543213 times 12");
-        let wrong = |text: &str, part: &str| {
-            let got = shown(text, &[]);
+        let invalid = |text: &str, part: &str| {
+            let got = render(text, &[]);
             assert!(got.contains(part), "{text}: {got}");
         };
-        wrong(
+        invalid(
             "(01)09521234543213(3932)9780599",
             "not in the store's currency",
         );
-        wrong(
-            "(01)09521234543213(3923)05999",
-            "no amount that can be paid",
-        );
-        wrong(
+        invalid("(01)09521234543213(3923)05999", "not a payable amount");
+        invalid(
             "(01)09521234543213(3103)000000",
-            "no weight that can be sold",
+            "the weight is out of range",
         );
-        wrong("(01)09521234543213(3106)000001", "it is not known");
-        wrong("(01)09521234543213(30)0", "from 1 to 99999");
-        wrong("(10)L7", "names no item");
+        invalid("(01)09521234543213(3106)000001", "unknown identifier");
+        invalid("(01)09521234543213(30)0", "from 1 to 99999");
+        invalid("(10)L7", "does not identify an item");
     }
 
     #[test]
-    fn coupons_are_understood() {
-        let check = |text: &str, expected: &str| assert_eq!(shown(text, &[]), expected, "{text}");
+    fn parses_coupons() {
+        let check = |text: &str, expected: &str| assert_eq!(render(text, &[]), expected, "{text}");
         // Company 0614141, offer 123456, 0.75 off two, until 2026-12-31, serial 1234567.
         check(
             "(8110)106141411234562751201233261231511234567",
@@ -586,16 +601,16 @@ mod tests {
         );
         check(
             "(8110)99",
-            r#"WrongElement { ai: "8110", reason: "the length of the company prefix must be one of 0123456" }"#,
+            r#"InvalidElement { ai: "8110", reason: "the length of the company prefix must be one of 0123456" }"#,
         );
         check(
             "(8112)9",
-            r#"WrongElement { ai: "8112", reason: "it is no coupon" }"#,
+            r#"InvalidElement { ai: "8112", reason: "it is not a coupon" }"#,
         );
     }
 
     #[test]
-    fn a_stores_own_layouts_are_followed() {
+    fn uses_custom_embedded_layouts() {
         let layout =
             |prefix: &str, item_digits, value_digits, embeds, value_check| EmbeddedLayout {
                 prefix: prefix.to_owned(),
@@ -605,10 +620,10 @@ mod tests {
                 value_check,
             };
         let check = |layout: EmbeddedLayout, text: &str, expected: &str| {
-            assert_eq!(shown(text, &[layout]), expected, "{text}");
+            assert_eq!(render(text, &[layout]), expected, "{text}");
         };
-        // Four digits of price behind their check digit.
-        let priced = layout("21", 5, 4, Embeds::Price, true);
+        // A four-digit price preceded by its check digit.
+        let priced = layout("21", 5, 4, EmbeddedValueKind::Price, true);
         check(priced.clone(), "2112345928753", "e:12345 at 28.75");
         check(
             priced,
@@ -616,18 +631,18 @@ mod tests {
             r#"WrongValueDigit { text: "2112345828756", found: 8, expected: 9 }"#,
         );
         check(
-            layout("25", 6, 4, Embeds::Count, false),
+            layout("25", 6, 4, EmbeddedValueKind::Count, false),
             "2512345600121",
             "e:123456 times 12",
         );
         // A layout that does not fill the code matches nothing.
         check(
-            layout("21", 5, 4, Embeds::Price, false),
+            layout("21", 5, 4, EmbeddedValueKind::Price, false),
             "2112345006789",
             "g:02112345006789",
         );
         check(
-            layout("21", 5, 3, Embeds::Price, true),
+            layout("21", 5, 3, EmbeddedValueKind::Price, true),
             "2112345006789",
             "g:02112345006789",
         );

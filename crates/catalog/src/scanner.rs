@@ -1,12 +1,13 @@
-//! Undoes what badly configured scanners do to codes: they type for another keyboard layout, pad numbers with
-//! zeros, or cut off the first or last digit.
+//! Repairs codes from misconfigured scanners, which may use the wrong keyboard layout, pad numbers with
+//! zeros, or drop the first or last digit.
 //!
-//! Everything here is a guess. A caller tries the code as it came first, and accepts a guess only if it names
+//! All results are guesses. A caller tries the original code first, and accepts a guess only if it matches
 //! exactly one item.
 
 use crate::{Gtin, gs1};
 
-/// What arrives when a scanner types for a US keyboard, and what it meant, key by key.
+/// For each keyboard layout, the characters that arrive from a scanner set to the US layout, and the
+/// corresponding intended characters.
 const LAYOUTS: [(&str, &str); 9] = [
     // French and Belgian AZERTY.
     (
@@ -36,7 +37,7 @@ const LAYOUTS: [(&str, &str); 9] = [
     ),
 ];
 
-/// With fewer digits, a text is more likely a word than a code.
+/// Text with fewer digits than this is more likely a word than a code.
 const DIGITS_MIN: usize = 4;
 
 fn in_each_layout(text: &str) -> impl Iterator<Item = String> {
@@ -48,8 +49,8 @@ fn in_each_layout(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// What a scanner may have meant if it is set to another keyboard layout.
-pub fn retyped_codes(text: &str) -> Vec<String> {
+/// Returns the codes that a scanner may have intended if it is set to the wrong keyboard layout.
+pub fn keyboard_layout_candidates(text: &str) -> Vec<String> {
     if gs1::is_too_long(text) {
         return Vec::new();
     }
@@ -58,8 +59,8 @@ pub fn retyped_codes(text: &str) -> Vec<String> {
     in_each_layout(text).filter(is_code).collect()
 }
 
-/// The codes that a number may have been before it was padded or cut.
-pub fn completed_codes(text: &str) -> Vec<String> {
+/// Returns the codes that a number may have been before it was padded or truncated.
+pub fn truncation_candidates(text: &str) -> Vec<String> {
     let text = gs1::without_symbology(text);
     let is_number = (6..=20).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
     let Some(number) = text.parse::<u64>().ok().filter(|_| is_number) else {
@@ -70,7 +71,7 @@ pub fn completed_codes(text: &str) -> Vec<String> {
         format!("{number:013}{}", Gtin::check_digit(number)),
     ];
     match text.len() {
-        // UPC-E, whose check digit is that of its long form.
+        // UPC-E, whose check digit is computed from its expanded form.
         6 | 7 => {
             codes.push(format!("{number:08}"));
             codes.extend((0..10).map(|check| format!("{number:07}{check}")));
@@ -81,7 +82,8 @@ pub fn completed_codes(text: &str) -> Vec<String> {
     codes
 }
 
-/// Every lot that a GS1 code may name, whatever happened to its separators and letters.
+/// Returns every lot number that a GS1 code might contain, allowing for lost separators and a wrong keyboard
+/// layout.
 pub fn possible_lots(text: &str) -> Vec<String> {
     let mut lots = gs1::lots(text);
     let retyped: Vec<String> = lots.iter().flat_map(|lot| in_each_layout(lot)).collect();
@@ -92,7 +94,7 @@ pub fn possible_lots(text: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn every_key_has_a_meaning() {
+    fn layout_tables_have_matching_lengths() {
         for (arrived, meant) in super::LAYOUTS {
             assert_eq!(arrived.chars().count(), meant.chars().count(), "{arrived}");
         }

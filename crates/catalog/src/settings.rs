@@ -1,7 +1,7 @@
-//! The store's settings. Every field has a sane default: a new store needs none.
+//! The store's settings. Every field has a sensible default, so a new store needs no configuration.
 //!
-//! A field with its default value is not written, so a release meets a setting that it does not know only if
-//! the store has set it.
+//! A field that has its default value is not serialized. An older release therefore encounters an unknown
+//! setting only if the store has actually set it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,204 +11,209 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::mail::MailServer;
-use crate::{CutOffPolicy, EmbeddedLayout, Language, Role, RoleLimits, SalesBan, TenderRule};
+use crate::{EmbeddedLayout, Language, OfflinePolicy, Role, RoleLimits, SalesBan, TenderRule};
 
-/// The settings of a store. What is left out has its default: `false`, 0 or empty, unless another one is named.
+/// The settings of a store. An omitted setting takes its default, which is `false`, 0 or empty unless stated
+/// otherwise.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Settings {
-    /// If empty, the name that the store was created with.
+    /// The store's name. If empty, the name that the store was created with is used.
     pub store_name: String,
-    /// Lines printed under the store's name on a receipt.
+    /// The lines printed below the store's name on receipts.
     pub address: Vec<String>,
-    /// An ISO 4217 code. It is fixed once something has a price.
+    /// The store's currency, as an ISO 4217 code. It cannot be changed once anything has a price.
     pub currency: Currency,
-    /// The IANA time zone of business days and promotion times.
+    /// The IANA time zone for business days and promotion schedules.
     pub time_zone: String,
-    /// Printed at the end of every receipt.
+    /// The text printed at the end of every receipt.
     pub receipt_footer: String,
-    /// Printed above the store's name on receipts: a PNG file in Base64, or the name of one beside the file of
-    /// settings; empty for none.
+    /// The logo printed above the store's name on receipts: either a Base64-encoded PNG image, or the name of
+    /// a PNG file next to the settings file. Leave it empty for no logo.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub receipt_logo: String,
-    /// The text of a QR code at the end of receipts, such as a link, in which `{receipt}` stands for what
-    /// the receipt's barcode says, its number and the store's mark; empty for none.
+    /// The contents of a QR code printed at the end of receipts, such as a link. `{receipt}` is replaced with
+    /// the contents of the receipt's barcode, which identifies the receipt and the store. Leave it empty for
+    /// no QR code.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub receipt_qr: String,
-    /// The server for receipts by e-mail.
+    /// The mail server for sending receipts by email.
     #[serde(skip_serializing_if = "MailServer::is_default")]
     pub mail: Box<MailServer>,
-    /// The language of papers and answers, with its numbers and dates.
+    /// The language of printed documents and messages. It also determines number and date formats.
     #[serde(skip_serializing_if = "Language::is_default")]
     #[schemars(!skip_serializing_if)]
     pub language: Language,
-    /// Whether receipts are printed only on request. Slips and reports are always printed.
+    /// Whether receipts are printed only on request. Card slips, tickets and reports are always printed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub receipts_on_request: bool,
-    /// After how many seconds papers that a lane's printer does not print are sent to another lane's; 0 for
-    /// never.
+    /// The number of seconds after which a stalled print job is redirected to another lane's printer. 0
+    /// disables redirection.
     #[serde(skip_serializing_if = "is_zero")]
-    pub papers_elsewhere_after_s: u32,
-    /// How price- and weight-embedded store codes are laid out.
+    pub print_redirect_after_s: u32,
+    /// The layouts of in-store barcodes with an embedded price or weight.
     pub embedded_codes: Vec<EmbeddedLayout>,
-    /// Who may do what, where it differs from the default.
+    /// The minimum role for each action. Only actions that differ from the default need to be listed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(schema_with = "permissions")]
     pub permissions: BTreeMap<Permission, Role>,
-    /// How much each role may do at once, where there are limits.
+    /// The maximum amounts that each role may handle in a single operation.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub role_limits: BTreeMap<Role, RoleLimits>,
-    /// The hour, 0 to 23, at which a business day begins if nobody opens one.
+    /// The hour, from 0 to 23, at which a business day starts automatically if nobody opens one.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 23))]
     pub day_starts_at_hour: u8,
-    /// Whether only the cashier to whom the drawer is assigned may handle its cash.
+    /// Whether only the cashier assigned to a drawer may handle its cash.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub drawer_per_cashier: bool,
-    /// The smallest step of an amount of cash, in minor units, such as 5 where there are no
-    /// smaller coins; 0 for none. Only what is paid in cash is rounded.
-    #[serde(skip_serializing_if = "is_no_step")]
+    /// The increment that cash payments are rounded to, in minor units. For example, use 5 if there are no
+    /// smaller coins. 0 disables rounding. Other tenders are never rounded.
+    #[serde(skip_serializing_if = "is_rounding_disabled")]
     #[schemars(range(min = 0))]
     pub cash_rounding_minor: i64,
-    /// Foreign cash that is accepted; change is given in the store's own.
+    /// The foreign currencies accepted as cash. Change is given in the store's currency.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub foreign_cash: Vec<ForeignRate>,
-    /// Head office's number of the store, by which promotions name it.
+    /// The store's number at head office. Promotions use it to refer to the store.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub store_number: String,
-    /// Groups of stores to which this one belongs, such as `north`.
+    /// The store groups that this store belongs to, such as `north`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub store_groups: BTreeSet<String>,
     /// The numbers of the self-checkout lanes.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub self_checkout_lanes: BTreeSet<u32>,
-    /// Where tax is rounded.
+    /// Whether tax is rounded per line or per receipt.
     #[serde(skip_serializing_if = "TaxRounding::is_by_line")]
     #[schemars(!skip_serializing_if)]
     pub tax_rounding: TaxRounding,
-    /// Whether a deposit is taxed like what it is charged with.
+    /// Whether a deposit is taxed at the same rate as the item that it is charged with.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposits_taxed: bool,
-    /// Whether a manufacturer's coupon lowers the amount that sales tax is added to, as a store's own does.
+    /// Whether a manufacturer coupon reduces the taxable amount, as a store coupon does.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub manufacturer_coupons_reduce_tax: bool,
-    /// What happens with goods that are past their best-before date.
+    /// The action to take when an item is past its best-before date.
     #[serde(skip_serializing_if = "PastBestBefore::is_default")]
     #[schemars(!skip_serializing_if)]
     pub past_best_before: PastBestBefore,
-    /// Whether a reason is needed to change how much a line sells.
+    /// Whether the cashier must give a reason when changing a line's quantity.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub quantity_reasons: bool,
-    /// Whether customers with an exemption certificate are also spared the tax that prices include.
+    /// Whether customers with an exemption certificate are also exempt from taxes that are included in
+    /// prices.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub exempt_from_included: bool,
-    /// Whether a card may be charged with a tip.
+    /// Whether a tip may be added to a card payment.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub tips: bool,
-    /// The rules for each kind of tender that has any.
+    /// Restrictions for each kind of tender.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("propertyNames" = { "enum": TenderRule::KINDS }))]
     pub tenders: BTreeMap<String, TenderRule>,
-    /// What cards may pay while the acquirer cannot be reached.
+    /// The limits on card payments while the acquirer is unreachable.
     #[serde(skip_serializing_if = "OfflineCards::is_default")]
     pub offline_cards: OfflineCards,
-    /// What a lane may spend while it cannot ask the others.
-    #[serde(skip_serializing_if = "CutOffPolicy::is_default")]
-    pub cut_off: Box<CutOffPolicy>,
-    /// Which version stands when head office publishes what the store has changed. By default the newest price and
-    /// customer, and head office's of everything else.
+    /// The rules for spending limited resources, such as gift card balances, while a lane cannot reach the
+    /// other lanes.
+    #[serde(skip_serializing_if = "OfflinePolicy::is_default")]
+    pub offline: Box<OfflinePolicy>,
+    /// Which version wins when head office publishes a record that the store has also changed. By default,
+    /// the newest version wins for prices and customers, and head office wins for everything else.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub conflicts: BTreeMap<crate::RecordKind, crate::ConflictRule>,
-    /// What loyalty points are worth.
-    #[serde(skip_serializing_if = "PointsWorth::is_default")]
-    pub points: PointsWorth,
-    /// The most that one customer may owe on account, in minor units; none for no limit.
+    /// The redemption value of loyalty points.
+    #[serde(skip_serializing_if = "PointsValue::is_default")]
+    pub points: PointsValue,
+    /// The maximum amount that a customer may owe on account, in minor units. Omit it for no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub account_limit_minor: Option<i64>,
-    /// What is refunded when only part of a line comes back with a receipt.
-    #[serde(skip_serializing_if = "PartReturns::is_default")]
+    /// The method for computing the refund when only some units of a line are returned with a receipt.
+    #[serde(skip_serializing_if = "PartialReturns::is_default")]
     #[schemars(!skip_serializing_if)]
-    pub part_returns: PartReturns,
-    /// The limits of returns without a receipt.
+    pub partial_returns: PartialReturns,
+    /// The limits on returns without a receipt.
     #[serde(skip_serializing_if = "UnreceiptedReturns::is_default")]
     pub unreceipted_returns: Box<UnreceiptedReturns>,
-    /// Hours and days in which some goods may not be sold.
+    /// The days and hours during which certain items cannot be sold.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_sold: Vec<SalesBan>,
 }
 
-/// What is refunded for some pieces of a line whose pieces cost differently because of promotions. All of them
-/// together give back what was paid for the line. A sale keeps the setting that it began with.
+/// The method for computing a partial refund when promotions gave the units of a line different prices.
+/// Returning all units always refunds exactly what was paid for the line. A sale uses the setting that was in
+/// effect when it started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum PartReturns {
-    /// The pieces that carry a discount count as returned first, each for what it cost.
+pub enum PartialReturns {
+    /// Discounted units are treated as returned first. Each is refunded at the price paid for it.
     #[default]
     Prorated,
-    /// The most expensive pieces count as returned first, so the customer keeps a discount as long as they keep
-    /// a piece that has it.
+    /// The most expensive units are treated as returned first, so the customer keeps a discount as long as
+    /// they keep a discounted unit.
     KeepBenefit,
 }
 
-impl PartReturns {
+impl PartialReturns {
     fn is_default(&self) -> bool {
-        *self == PartReturns::Prorated
+        *self == PartialReturns::Prorated
     }
 }
 
-/// The limits of refunds without a receipt. The permission `return-unreceipted` says who may give them.
+/// The limits on refunds without a receipt. The `return-unreceipted` permission controls who may issue them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct UnreceiptedReturns {
-    /// The most for one return, in minor units; 0 if nothing is taken back without a receipt.
-    /// By default 50 dollars, or a similar round amount in the store's currency.
+    /// The maximum refund per return, in minor units. 0 disables returns without a receipt. Defaults to 50
+    /// dollars, or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub return_max_minor: Option<i64>,
-    /// The most to one customer, or on one document, on a business day, in minor units.
-    /// By default 100 dollars, or a similar round amount in the store's currency.
+    /// The maximum refund per customer or ID document per business day, in minor units. Defaults to 100
+    /// dollars, or a similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub day_max_minor: Option<i64>,
     /// The tenders that the refund may use: `cash`, `store-credit` or `account`.
     #[schemars(extend("items" = { "enum": UnreceiptedReturns::TENDERS }))]
     pub tenders: BTreeSet<String>,
-    /// The most that is given back in cash for one return, in minor units.
-    /// By default 50 dollars, or a similar round amount in the store's currency.
+    /// The maximum cash refund per return, in minor units. Defaults to 50 dollars, or a similar round amount
+    /// in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub cash_max_minor: Option<i64>,
 }
 
 impl UnreceiptedReturns {
-    /// The tenders that can refund money if no card paid.
+    /// The tenders that a refund can use when there is no card payment to refund.
     pub const TENDERS: [&str; 3] = ["cash", "store-credit", "account"];
 
     fn is_default(&self) -> bool {
         *self == UnreceiptedReturns::default()
     }
 
-    /// `cash_max_minor`, or its default in a currency.
+    /// Returns `cash_max_minor`, or its default for `currency`.
     pub fn cash_max(&self, currency: Currency) -> i64 {
         self.cash_max_minor
-            .unwrap_or_else(|| currency.like_dollars(50))
+            .unwrap_or_else(|| currency.roughly_dollars(50))
     }
 
-    /// `day_max_minor`, or its default in a currency.
+    /// Returns `day_max_minor`, or its default for `currency`.
     pub fn day_max(&self, currency: Currency) -> i64 {
         self.day_max_minor
-            .unwrap_or_else(|| currency.like_dollars(100))
+            .unwrap_or_else(|| currency.roughly_dollars(100))
     }
 
-    /// `return_max_minor`, or its default in a currency.
+    /// Returns `return_max_minor`, or its default for `currency`.
     pub fn return_max(&self, currency: Currency) -> i64 {
         self.return_max_minor
-            .unwrap_or_else(|| currency.like_dollars(50))
+            .unwrap_or_else(|| currency.roughly_dollars(50))
     }
 
-    /// Whether the limits are valid and each tender can refund money.
-    pub fn is_sound(&self) -> bool {
+    /// Returns whether the limits are valid and every tender supports refunds.
+    pub fn is_valid(&self) -> bool {
         let limits = [
             self.return_max_minor,
             self.day_max_minor,
@@ -231,21 +236,21 @@ impl Default for UnreceiptedReturns {
     }
 }
 
-/// How much a lane accepts by card while the acquirer cannot be reached. Nobody knows then whether the card
-/// will pay, and the store bears the loss. The limits are for one lane, and count what has not been charged
-/// yet.
+/// The limits on card payments that a lane accepts while the acquirer is unreachable. Such a payment may be
+/// declined later, in which case the store bears the loss. The limits count the payments that have not been
+/// charged yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct OfflineCards {
-    /// The most of one payment, in minor units, by the card's brand as the terminal names it; other brands are not
-    /// taken.
+    /// The maximum amount per payment, in minor units, for each card brand as the terminal names it. Brands
+    /// that are not listed are refused.
     #[schemars(extend("additionalProperties" = { "type": "integer", "minimum": 0 }))]
     pub brands: BTreeMap<String, i64>,
-    /// The most payments that wait to be charged, at each lane.
+    /// The maximum number of payments waiting to be charged, per lane.
     #[schemars(range(max = OfflineCards::PAYMENTS_MAX))]
     pub payments_max: u32,
-    /// The most for all of them together in the whole store, in minor units.
-    /// By default 500 dollars, or a similar round amount in the store's currency.
+    /// The maximum total of all waiting payments in the store, in minor units. Defaults to 500 dollars, or a
+    /// similar round amount in the store's currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub sum_max_minor: Option<i64>,
@@ -256,18 +261,22 @@ impl OfflineCards {
         *self == OfflineCards::default()
     }
 
-    /// The most payments that a lane may hold until they are charged.
+    /// The upper bound for `payments_max`.
     pub const PAYMENTS_MAX: u32 = 1_000;
 
-    /// `sum_max_minor`, or its default in a currency.
+    /// Returns `sum_max_minor`, or its default for `currency`.
     pub fn sum_max(&self, currency: Currency) -> i64 {
         self.sum_max_minor
-            .unwrap_or_else(|| currency.like_dollars(500))
+            .unwrap_or_else(|| currency.roughly_dollars(500))
     }
 
-    /// Whether the limits are valid and no brand has two.
-    pub fn is_sound(&self) -> bool {
-        let plain: BTreeSet<String> = self.brands.keys().map(|name| plain_brand(name)).collect();
+    /// Returns whether the limits are valid and no brand is listed twice.
+    pub fn is_valid(&self) -> bool {
+        let plain: BTreeSet<String> = self
+            .brands
+            .keys()
+            .map(|name| normalize_brand(name))
+            .collect();
         let limits = self.brands.values().chain(&self.sum_max_minor);
         plain.len() == self.brands.len()
             && !plain.contains("")
@@ -275,18 +284,18 @@ impl OfflineCards {
             && limits.into_iter().all(|limit| *limit >= 0)
     }
 
-    /// The most for one payment with a card of this brand, as the terminal names it, in minor units; 0 if the
-    /// brand is not accepted.
+    /// Returns the floor limit for a card brand, as the terminal names it: the maximum amount per payment, in
+    /// minor units. Returns 0 if the brand is not accepted.
     pub fn floor_minor(&self, brand: &str) -> i64 {
-        let brand = plain_brand(brand);
+        let brand = normalize_brand(brand);
         let mut known = self.brands.iter();
-        let floor = known.find(|(name, _)| plain_brand(name) == brand);
+        let floor = known.find(|(name, _)| normalize_brand(name) == brand);
         floor.map_or(0, |(_, floor)| *floor)
     }
 }
 
 impl Default for OfflineCards {
-    /// None. A store that names brands takes ten payments at a lane.
+    /// Accepts no brands. If a store lists brands, each lane may hold ten payments.
     fn default() -> OfflineCards {
         OfflineCards {
             brands: BTreeMap::new(),
@@ -296,55 +305,56 @@ impl Default for OfflineCards {
     }
 }
 
-/// A brand's name, normalised across terminals: `American Express` is `AMERICAN_EXPRESS`.
-pub fn plain_brand(name: &str) -> String {
+/// Normalizes a card brand across terminals, so that `American Express` and `AMERICAN_EXPRESS` compare equal.
+pub fn normalize_brand(name: &str) -> String {
     let letters = name.chars().filter(char::is_ascii_alphanumeric);
     letters.map(|letter| letter.to_ascii_lowercase()).collect()
 }
 
-/// What loyalty points pay.
+/// The redemption value of loyalty points.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct PointsWorth {
-    /// Points are spent in steps of this many.
-    #[schemars(range(min = 1, max = PointsWorth::STEP_MAX))]
+pub struct PointsValue {
+    /// Points are redeemed in multiples of this number.
+    #[schemars(range(min = 1, max = PointsValue::STEP_MAX))]
     pub step: u32,
-    /// What one step is worth, in minor units; 0 where points pay nothing.
+    /// The value of one step, in minor units. 0 disables paying with points.
     #[schemars(range(min = 0))]
-    pub worth_minor: i64,
+    pub value_minor: i64,
 }
 
-impl PointsWorth {
+impl PointsValue {
     fn is_default(&self) -> bool {
-        *self == PointsWorth::default()
+        *self == PointsValue::default()
     }
 
-    /// The largest step.
+    /// The upper bound for `step`.
     pub const STEP_MAX: u32 = 1_000_000;
 
-    /// Whether the step and its worth are valid.
-    pub fn is_sound(&self) -> bool {
-        (1..=Self::STEP_MAX).contains(&self.step) && self.worth_minor >= 0
+    /// Returns whether the step and its value are valid.
+    pub fn is_valid(&self) -> bool {
+        (1..=Self::STEP_MAX).contains(&self.step) && self.value_minor >= 0
     }
 }
 
-impl Default for PointsWorth {
-    fn default() -> PointsWorth {
-        PointsWorth {
+impl Default for PointsValue {
+    fn default() -> PointsValue {
+        PointsValue {
             step: 100,
-            worth_minor: 0,
+            value_minor: 0,
         }
     }
 }
 
-/// What happens with goods past their best-before date. Goods that expired are never sold.
+/// The action to take when an item is past its best-before date. Items past their expiration date are never
+/// sold.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PastBestBefore {
-    /// They are sold, with a note on the line.
+    /// Sell the item, and show a warning on the line.
     #[default]
     Warn,
-    /// They are not sold.
+    /// Refuse to sell the item.
     Refuse,
 }
 
@@ -354,14 +364,14 @@ impl PastBestBefore {
     }
 }
 
-/// Where tax is rounded to the smallest unit of the currency, half up.
+/// The level at which tax is rounded, half up, to the currency's minor unit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum TaxRounding {
-    /// On each line.
+    /// Round on each line.
     #[default]
     Line,
-    /// Once per authority and rate over all lines of a receipt; the result is divided over those lines.
+    /// Round once per authority and rate for the whole receipt, and allocate the result to the lines.
     Invoice,
 }
 
@@ -371,23 +381,23 @@ impl TaxRounding {
     }
 }
 
-/// What cash of another currency is worth.
+/// The exchange rate for cash in a foreign currency.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ForeignRate {
-    /// An ISO 4217 code.
+    /// The foreign currency, as an ISO 4217 code.
     pub currency: Currency,
-    /// What one of it is worth in the store's currency, such as `1.0845`.
+    /// The value of one unit of the foreign currency in the store's currency, such as `1.0845`.
     #[schemars(extend("pattern" = "^[0-9]+([.][0-9]{1,8})?$"))]
     pub rate: String,
 }
 
 impl ForeignRate {
-    /// The most decimals of a rate.
+    /// The maximum number of decimals in a rate.
     const DECIMALS_MAX: usize = 8;
 
-    /// What an amount of it is worth, rounded down; `None` if the rate is not a number above zero or the amount
-    /// is out of range.
+    /// Converts a foreign amount, rounding down. Returns `None` if the rate is not a positive number or the
+    /// result is out of range.
     pub fn convert(&self, given: Money, into: Currency) -> Option<Money> {
         let (whole, part) = self.rate.split_once('.').unwrap_or((&self.rate, ""));
         let digits = format!("{whole}{part}");
@@ -406,7 +416,7 @@ impl ForeignRate {
     }
 }
 
-fn is_no_step(step: &i64) -> bool {
+fn is_rounding_disabled(step: &i64) -> bool {
     *step <= 1
 }
 
@@ -427,7 +437,7 @@ impl Default for Settings {
             mail: Box::default(),
             language: Language::default(),
             receipts_on_request: false,
-            papers_elsewhere_after_s: 0,
+            print_redirect_after_s: 0,
             embedded_codes: EmbeddedLayout::defaults(),
             permissions: BTreeMap::new(),
             role_limits: BTreeMap::new(),
@@ -447,18 +457,18 @@ impl Default for Settings {
             tips: false,
             tenders: BTreeMap::new(),
             offline_cards: OfflineCards::default(),
-            cut_off: Box::default(),
+            offline: Box::default(),
             conflicts: BTreeMap::new(),
-            points: PointsWorth::default(),
+            points: PointsValue::default(),
             account_limit_minor: None,
-            part_returns: PartReturns::Prorated,
+            partial_returns: PartialReturns::Prorated,
             unreceipted_returns: Box::default(),
             not_sold: Vec::new(),
         }
     }
 }
 
-/// Every action, with the role that it needs by default.
+/// Builds the schema for `permissions`, which lists every action with its default role.
 fn permissions(generator: &mut SchemaGenerator) -> Schema {
     let role = generator.subschema_for::<Role>();
     let actions = Permission::json_schema(generator);
@@ -477,100 +487,100 @@ fn permissions(generator: &mut SchemaGenerator) -> Schema {
 }
 
 impl Settings {
-    /// The JSON Schema of a file of settings, for editors and for programs that write one.
+    /// Returns the JSON Schema of a settings file, for editors and for programs that generate one.
     pub fn schema() -> Value {
         schema_for!(Settings).to_value()
     }
 
-    /// The role that an action needs in this store.
+    /// Returns the minimum role for an action in this store.
     pub fn role_for(&self, action: Permission) -> Role {
         let set = self.permissions.get(&action).copied();
         set.unwrap_or_else(|| action.default_role())
     }
 }
 
-/// What may need a role.
+/// An action that can be restricted to a role.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum Permission {
-    /// Changing how much a line sells.
+    /// Change the quantity of a line.
     ChangeQuantity,
-    /// Overriding the price of a line.
+    /// Override the price of a line.
     OverridePrice,
-    /// Overriding the tax of a line.
+    /// Override the tax of a line.
     OverrideTax,
-    /// Voiding a line.
+    /// Void a line.
     VoidLine,
-    /// Voiding an open sale.
+    /// Void an open sale.
     VoidSale,
-    /// Suspending a sale.
+    /// Suspend a sale.
     Suspend,
-    /// Resuming a suspended sale.
+    /// Resume a suspended sale.
     Resume,
-    /// Opening a business day at a lane.
+    /// Open a business day at a lane.
     OpenDay,
-    /// Closing the business day of a lane.
+    /// Close a lane's business day.
     CloseDay,
-    /// Closing the business day of the whole store.
+    /// Close the business day for the whole store.
     CloseStore,
-    /// Setting a lane's date back, or changing it when the lane has not asked.
+    /// Set a lane's date back, or change it when the lane has not prompted for it.
     SetClock,
-    /// Opening a drawer with a float.
+    /// Open a drawer with a starting float.
     OpenDrawer,
-    /// Assigning a drawer to a cashier.
+    /// Assign a drawer to a cashier.
     AssignDrawer,
-    /// Opening the drawer without a sale.
+    /// Open the drawer without a sale.
     NoSale,
-    /// Moving money from the drawer to the safe.
-    Drop,
-    /// Paying money into the drawer.
+    /// Move cash from the drawer to the safe.
+    CashDrop,
+    /// Pay money into the drawer.
     PayIn,
-    /// Paying money out of the drawer.
+    /// Pay money out of the drawer.
     PayOut,
-    /// Counting the drawer and closing it.
+    /// Count and close the drawer.
     CountDrawer,
-    /// Reading an X report.
+    /// View an X report.
     ReportX,
-    /// Making a Z report, and reading one.
+    /// Create or view a Z report.
     ReportZ,
-    /// Returns with a receipt.
+    /// Accept a return with a receipt.
     Return,
-    /// Returns without a receipt.
+    /// Accept a return without a receipt.
     ReturnUnreceipted,
-    /// Refunding deposits for empties.
-    ReturnEmpties,
-    /// Refunding money in another way than it was paid.
-    RefundOtherwise,
-    /// Voiding a whole receipt.
+    /// Refund deposits for returned bottles.
+    BottleReturn,
+    /// Refund to a different tender than the original payment.
+    OverrideRefundMethod,
+    /// Void an entire receipt.
     VoidReceipt,
-    /// Accepting a cheque.
-    TakeCheque,
-    /// Taking goods into stock.
+    /// Accept a check.
+    AcceptCheck,
+    /// Receive items into stock.
     ReceiveStock,
-    /// Counting stock.
+    /// Count stock.
     CountStock,
-    /// Correcting stock.
+    /// Adjust stock.
     AdjustStock,
-    /// Transfers to and from other stores.
+    /// Transfer stock to or from another store.
     TransferStock,
-    /// Adding customers, and changing their names and contact details.
+    /// Add customers, and edit their names and contact details.
     EditCustomer,
-    /// Changing what affects a customer's prices, such as the tier.
-    GrantCustomer,
-    /// Merging two customers who are the same person.
+    /// Edit customer fields that affect prices, such as the tier.
+    EditCustomerTerms,
+    /// Merge two customer records that belong to the same person.
     MergeCustomers,
-    /// Erasing a customer's data.
+    /// Erase a customer's data.
     EraseCustomer,
-    /// Starting and ending training mode.
-    Train,
-    /// Going on without a card payment whose outcome is unknown.
-    LeaveCard,
-    /// Taking over the open sale of another lane.
+    /// Start and end training mode.
+    Training,
+    /// Continue without a card payment whose outcome is unknown.
+    DeferCard,
+    /// Take over another lane's open sale.
     TakeOver,
-    /// Spending something scarce while the other lanes cannot be asked.
-    TakeRisk,
+    /// Spend a limited resource while the other lanes are unreachable.
+    AcceptRisk,
 }
 
 impl Permission {
@@ -585,8 +595,8 @@ impl Permission {
             | Permission::TakeOver
             | Permission::OpenDrawer
             | Permission::EditCustomer
-            | Permission::ReturnEmpties
-            | Permission::Drop
+            | Permission::BottleReturn
+            | Permission::CashDrop
             | Permission::CountDrawer => Role::Cashier,
             Permission::OverridePrice
             | Permission::OverrideTax
@@ -598,21 +608,21 @@ impl Permission {
             | Permission::ReportX
             | Permission::Return
             | Permission::VoidReceipt
-            | Permission::TakeCheque
+            | Permission::AcceptCheck
             | Permission::ReceiveStock
             | Permission::CountStock
             | Permission::TransferStock
             | Permission::MergeCustomers
-            | Permission::Train
-            | Permission::LeaveCard => Role::Supervisor,
+            | Permission::Training
+            | Permission::DeferCard => Role::Supervisor,
             Permission::CloseDay
             | Permission::CloseStore
             | Permission::SetClock
-            | Permission::TakeRisk
+            | Permission::AcceptRisk
             | Permission::ReportZ
             | Permission::ReturnUnreceipted
-            | Permission::RefundOtherwise
-            | Permission::GrantCustomer
+            | Permission::OverrideRefundMethod
+            | Permission::EditCustomerTerms
             | Permission::EraseCustomer
             | Permission::AdjustStock => Role::Manager,
         }
@@ -624,7 +634,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn foreign_cash_is_worth_its_rate() {
+    fn converts_foreign_cash_at_its_rate() {
         let check = |rate: &str, from: &str, minor: i64, into: &str, expected: Option<i64>| {
             let rate = ForeignRate {
                 currency: from.parse().unwrap(),
@@ -652,10 +662,10 @@ mod tests {
     }
 
     #[test]
-    fn limits_of_returns_are_checked() {
+    fn validates_unreceipted_return_limits() {
         let check = |text: &str, expected: bool| {
             let settings: Settings = toml::from_str(text).unwrap();
-            assert_eq!(settings.unreceipted_returns.is_sound(), expected, "{text}");
+            assert_eq!(settings.unreceipted_returns.is_valid(), expected, "{text}");
         };
         check("", true);
         check("[unreceipted_returns]\ncash_max_minor = 0", true);
@@ -670,10 +680,10 @@ mod tests {
     }
 
     #[test]
-    fn what_points_are_worth_is_checked() {
-        let check = |step, worth_minor, expected: bool| {
-            let points = PointsWorth { step, worth_minor };
-            assert_eq!(points.is_sound(), expected, "{points:?}");
+    fn validates_the_value_of_points() {
+        let check = |step, value_minor, expected: bool| {
+            let points = PointsValue { step, value_minor };
+            assert_eq!(points.is_valid(), expected, "{points:?}");
         };
         check(100, 0, true);
         check(1, 1, true);
@@ -683,11 +693,11 @@ mod tests {
     }
 
     #[test]
-    fn cards_are_taken_offline_by_brand_alone() {
+    fn accepts_only_listed_card_brands_offline() {
         let offline = |text: &str| toml::from_str::<Settings>(text).unwrap().offline_cards;
         let check = |text: &str, brand: &str, expected: i64| {
             let offline = offline(text);
-            assert!(offline.is_sound(), "{text}");
+            assert!(offline.is_valid(), "{text}");
             assert_eq!(offline.floor_minor(brand), expected, "{text} {brand}");
         };
         check("", "VISA", 0);
@@ -696,7 +706,7 @@ mod tests {
         check(some, "AMERICAN EXPRESS", 2000);
         check(some, "Maestro", 0);
         check(some, "", 0);
-        let check = |text: &str| assert!(!offline(text).is_sound(), "{text}");
+        let check = |text: &str| assert!(!offline(text).is_valid(), "{text}");
         check("[offline_cards]\nbrands = { visa = 1, VISA = 2 }");
         check("[offline_cards]\nbrands = { visa = -1 }");
         check("[offline_cards]\nbrands = { \"\" = 1 }");
@@ -705,7 +715,7 @@ mod tests {
     }
 
     #[test]
-    fn every_action_needs_a_role() {
+    fn permissions_override_the_default_role() {
         let mut settings = Settings::default();
         assert_eq!(
             settings.role_for(Permission::OverridePrice),

@@ -1,5 +1,5 @@
-//! The bodies of the fuzz targets, driven by texts that are nearly right. `cargo +nightly fuzz run
-//! scan` (`import`) in this crate's folder drives them for as long as one likes.
+//! Runs the fuzz target bodies on nearly valid input. For open-ended fuzzing, run `cargo +nightly fuzz run
+//! scan` (or `import`) in this crate's directory.
 
 #[path = "fuzz/bodies.rs"]
 mod bodies;

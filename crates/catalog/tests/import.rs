@@ -1,41 +1,44 @@
-//! Importing: what files give, and what is said about what is wrong in them.
+//! Tests the records that imports produce and the errors that they report.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, Read};
 use std::path::PathBuf;
 
-use catalog::{Import, ImportKind, ImportProblem, MapPin, Record, Selling, TaxPart, TaxThreshold};
+use catalog::{
+    Import, ImportKind, ImportProblem, PinHasher, Record, SellingOptions, TaxPart, TaxThreshold,
+};
 use money::Currency;
 use proptest::prelude::*;
 
-fn map_pin() -> MapPin {
+fn pin_hasher() -> PinHasher {
     Box::new(|pin| format!("$hash${}", pin.len()))
 }
 
 fn import<R: Read>(file: R, kind: Option<ImportKind>) -> Import<R> {
-    Import::new(file, kind, Currency::USD, map_pin())
+    Import::new(file, kind, Currency::USD, pin_hasher())
 }
 
-fn selling(how: &Selling) -> String {
-    let linked: Vec<&str> = how.linked.iter().map(|id| id.0.as_str()).collect();
-    let parts = how.kit.iter();
+fn selling(options: &SellingOptions) -> String {
+    let linked: Vec<&str> = options.linked.iter().map(|id| id.0.as_str()).collect();
+    let parts = options.kit.iter();
     let parts: Vec<String> = parts.map(|p| format!("{} {}", p.item, p.milli)).collect();
-    let choices = how.choices.iter().map(|choice| {
+    let choices = options.choices.iter().map(|choice| {
         let of = choice.of.iter().map(|id| format!(" {id}"));
         format!(" {} of{}", choice.pieces, of.collect::<String>())
     });
-    let known = how.attributes.iter();
+    let known = options.attributes.iter();
     let known = known.map(|(name, is)| format!(" {name}={is}"));
     let known: String = choices.chain(known).collect();
     format!(
         "{} {} {} {linked:?} {parts:?} {}{}{known}{}",
-        how.open_price,
-        how.ask_serial,
-        how.not_returnable,
-        how.tare_grams,
-        how.floor
+        options.open_price,
+        options.ask_serial,
+        options.not_returnable,
+        options.tare_grams,
+        options
+            .floor
             .map_or(String::new(), |floor| format!(" floor {floor}")),
-        match (how.fee, how.is_deposit) {
+        match (options.fee, options.is_deposit) {
             (true, true) => " fee deposit",
             (true, false) => " fee",
             (false, _) => "",
@@ -58,9 +61,9 @@ fn part(part: &TaxPart) -> String {
     format!(", {} {}{threshold}{holidays}", part.name, part.rate)
 }
 
-/// One line per record or problem, short enough to read in a test.
-fn shown(answer: Result<Record, ImportProblem>) -> String {
-    match answer {
+/// Formats a record or problem as one short line.
+fn render(result: Result<Record, ImportProblem>) -> String {
+    match result {
         Err(problem) => problem.to_string(),
         Ok(Record::Item(item)) => {
             let codes: Vec<String> = item.codes.iter().map(|code| code.key()).collect();
@@ -74,7 +77,7 @@ fn shown(answer: Result<Record, ImportProblem>) -> String {
                 ("deposit", item.deposit.map(|deposit| deposit.to_string())),
                 (
                     "sold so:",
-                    (!item.selling.is_plain()).then(|| selling(&item.selling)),
+                    (!item.selling.is_default()).then(|| selling(&item.selling)),
                 ),
                 ("codes", Some(codes.join(" ")).filter(|c| !c.is_empty())),
             ] {
@@ -130,12 +133,12 @@ fn shown(answer: Result<Record, ImportProblem>) -> String {
 }
 
 fn check(file: impl AsRef<[u8]>, expected: &[&str]) {
-    let got: Vec<String> = import(file.as_ref(), None).map(shown).collect();
+    let got: Vec<String> = import(file.as_ref(), None).map(render).collect();
     assert_eq!(got, expected, "{}", String::from_utf8_lossy(file.as_ref()));
 }
 
 #[test]
-fn items_are_read_with_all_they_have() {
+fn imports_all_item_fields() {
     check(
         "item_id,gtin,plu,codes,description,department,brand,price,price_per_kg,sold_by,tax,age_min,deposit\n\
          1001,4006381333931,,,Pilsner,Beer & Cider,Old Mill,1.99,,,standard,21,0.10\n\
@@ -157,7 +160,7 @@ fn items_are_read_with_all_they_have() {
 }
 
 #[test]
-fn items_of_another_system_get_a_description() {
+fn generates_descriptions_for_items_from_another_system() {
     check(
         "\u{feff}product_id;Department;product_type;brand;package_size;manufacturer_id;regular price\r\n\
          25671;DRUG GM;ICE - CRUSHED/CUBED;National;22 LB;2;3.49\r\n\
@@ -171,9 +174,9 @@ fn items_of_another_system_get_a_description() {
     );
 }
 
-/// Whoever mends a row should have to do it once.
+/// A user should be able to fix a row in one pass.
 #[test]
-fn everything_that_is_wrong_with_a_row_is_named() {
+fn reports_every_error_in_a_row() {
     check(
         "item_id,gtin,plu,department,description,price,deposit,age_min,tax\n\
          ,4E+12,12,,,one,-1,200,x\n\
@@ -183,8 +186,9 @@ fn everything_that_is_wrong_with_a_row_is_named() {
             "line 2, department: it is empty",
             "line 2, age_min '200': write whole years from 1 to 99, or nothing",
             "line 2, gtin '4E+12': a spreadsheet has rounded this number: format the column as text and export it again",
-            "line 2, plu '12': PLU codes run from 3000 to 4999, with an 8 or a 9 in front for some: write other short codes into the column codes",
-            "line 2, price 'one': write an amount such as 12.34, as USD has it",
+            "line 2, plu '12': PLU codes range from 3000 to 4999, optionally prefixed with \
+             8 or 9: put other short codes in the codes column",
+            "line 2, price 'one': write an amount in USD, such as 12.34",
             "line 2, deposit '-1': it is below zero",
             "department x 'X'",
             "item 2 'X 2' in x, 1.00 per Each, tax x",
@@ -217,12 +221,12 @@ fn everything_that_is_wrong_with_a_row_is_named() {
 }
 
 #[test]
-fn a_wrong_row_is_named_and_the_others_are_kept() {
+fn reports_an_invalid_row_and_keeps_the_others() {
     let header =
         "sku,gtin,plu,codes,description,department,price,price_per_kg,sold_by,age_min,deposit";
     let check = |row: &str, expected: &str| {
         let file = format!("{header}\n1,,,,A,x,1,,,,\n{row}\n9,,,,Z,x,1,,,,\n");
-        let got: Vec<String> = import(file.as_bytes(), None).map(shown).collect();
+        let got: Vec<String> = import(file.as_bytes(), None).map(render).collect();
         assert_eq!(got.len(), 5, "{row}: {got:?}");
         assert_eq!(got[3], expected, "{row}");
         assert!(got[4].starts_with("item 9"), "{row}: {got:?}");
@@ -230,7 +234,7 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     check(",,,,B,x,1,,,,", "line 3, sku: it is empty");
     check(
         "1,,,,B,x,1,,,,",
-        "line 3, sku '1': line 2 has it already: change one of the two",
+        "line 3, sku '1': duplicate of line 2: change one of the two",
     );
     check("2,,,,B,,1,,,,", "line 3, department: it is empty");
     check(
@@ -245,7 +249,7 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     check("2,,,,B,x,-1,,,,", "line 3, price '-1': it is below zero");
     check(
         "2,,,,B,x,1.999,,,,",
-        "line 3, price '1.999': write an amount such as 12.34, as USD has it",
+        "line 3, price '1.999': write an amount in USD, such as 12.34",
     );
     check(
         "2,,,,B,x,1,2,,,",
@@ -253,7 +257,8 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     );
     check(
         "2,,,,B,x,1,,bushel,,",
-        "line 3, sold_by 'bushel': write each, kg, lb, m, l or h, and the price of one of them",
+        "line 3, sold_by 'bushel': write each, kg, lb, m, l or h, and give the price per \
+         that unit",
     );
     check(
         "2,,,,B,x,,1,each,,",
@@ -265,27 +270,30 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
     );
     check(
         "2,,,,B,x,1,,,,x",
-        "line 3, deposit 'x': write an amount such as 12.34, as USD has it",
+        "line 3, deposit 'x': write an amount in USD, such as 12.34",
     );
     check(
         "2,,,,B,x,1,,kg,,0.1",
-        "line 3, deposit '0.1': what is sold by weight has no deposit per piece",
+        "line 3, deposit '0.1': an item sold by weight cannot have a deposit",
     );
     check(
         "2,,123,,B,x,1,,,,",
-        "line 3, plu '123': PLU codes run from 3000 to 4999, with an 8 or a 9 in front for some: write other short codes into the column codes",
+        "line 3, plu '123': PLU codes range from 3000 to 4999, optionally prefixed with 8 \
+         or 9: put other short codes in the codes column",
     );
     check(
         "2,,,a b,B,x,1,,,,",
-        "line 3, codes 'a b': write codes like 4006381333931, 4011, HAM-2 or e:12345, several divided by ;",
+        "line 3, codes 'a b': write codes like 4006381333931, 4011, HAM-2 or e:12345, \
+         separated by ;",
     );
     check(
         "2,,,i:1,B,x,1,,,,",
-        "line 3, codes 'i:1': line 2 has it already: change one of the two",
+        "line 3, codes 'i:1': duplicate of line 2: change one of the two",
     );
     check(
         "2,,,,B,x,1,,,,,y",
-        "line 3: the row has 12 cells and the header 11: is a comma missing, or not in quotes?",
+        "line 3: the row has 12 cells but the header has 11: is a comma missing, or not in \
+         quotes?",
     );
     check(
         "2,,,,\"B,x,1,,,,",
@@ -294,7 +302,7 @@ fn a_wrong_row_is_named_and_the_others_are_kept() {
 }
 
 #[test]
-fn a_refused_row_does_not_count_as_seen() {
+fn a_rejected_row_does_not_cause_duplicates() {
     check(
         "item_id,gtin,description,department,price\n\
          1,4006381333931,A,x,1\n2,4006381333931,B,x,1\n2,,B again,x,1\n",
@@ -302,14 +310,14 @@ fn a_refused_row_does_not_count_as_seen() {
             "tax none 'No tax' 0% false",
             "department x 'X'",
             "item 1 'A' in x, 1.00 per Each, tax none, codes g:04006381333931",
-            "line 3, gtin '4006381333931': line 2 has it already: change one of the two",
+            "line 3, gtin '4006381333931': duplicate of line 2: change one of the two",
             "item 2 'B again' in x, 1.00 per Each, tax none",
         ],
     );
 }
 
 #[test]
-fn how_an_item_is_sold_is_read() {
+fn imports_selling_options() {
     check(
         "item_id,department,description,price,open_price,ask_serial,not_returnable,linked,kit,tare\n\
          1,x,Gift,0,yes,,,,,\n\
@@ -325,7 +333,7 @@ fn how_an_item_is_sold_is_read() {
             "item 3 'Water' in x, 0.90 per Each, tax none, sold so: false false false [\"bottle\", \"bag\"] [] 0",
             "item 4 'Hamper' in x, 25.00 per Each, tax none, sold so: false false false [] [\"milk 2000\", \"nuts 500\", \"card 1000\"] 20",
             "line 6, open_price 'perhaps': write yes or no",
-            "line 6, linked '4E+12': write item numbers divided by ;",
+            "line 6, linked '4E+12': write item numbers separated by ;",
             "line 6, kit 'milk x lots': write parts like: 4711 x 2; 4712 x 0.5",
             "line 6, tare 'much': write whole grams",
         ],
@@ -333,7 +341,7 @@ fn how_an_item_is_sold_is_read() {
 }
 
 #[test]
-fn what_is_chosen_into_a_kit_is_read() {
+fn imports_kit_choices() {
     check(
         "item_id,department,description,price,choose\n\
          1,x,Six,9,6 of 2 3; 1 of 4\n\
@@ -343,14 +351,14 @@ fn what_is_chosen_into_a_kit_is_read() {
             "tax none 'No tax' 0% false",
             "department x 'X'",
             "item 1 'Six' in x, 9.00 per Each, tax none, sold so: false false false [] [] 0 6 of 2 3 1 of 4",
-            "line 3, choose '6 of 2 3; 1 of 2': 2 is there twice",
+            "line 3, choose '6 of 2 3; 1 of 2': 2 appears twice",
             "line 4, choose '0 of 2 3': write choices like: 6 of 4801 4802 4803; 1 of 4901 4902",
         ],
     );
 }
 
 #[test]
-fn what_promotions_know_an_item_by_is_read() {
+fn imports_attributes_fees_and_deposits() {
     check(
         "item_id,department,description,price,attributes,fee,is_deposit,sold_by\n\
          1,x,Tea,4,organic=yes size=xl,,,\n\
@@ -365,13 +373,14 @@ fn what_promotions_know_an_item_by_is_read() {
             "item 2 'Delivery' in x, 5.00 per Each, tax none, sold so: false false false [] [] 0 fee",
             "line 4, attributes 'organic': write at most 20 words like organic=yes size=xl, each name once",
             "item 4 'Crate' in x, 3.10 per Each, tax none, sold so: false false false [] [] 0 fee deposit",
-            "line 6, is_deposit 'yes': a deposit is sold by the piece, and has none itself",
+            "line 6, is_deposit 'yes': a deposit must be sold by the piece and cannot have \
+             a deposit itself",
         ],
     );
 }
 
 #[test]
-fn the_floor_of_a_price_is_read() {
+fn imports_price_floors() {
     check(
         "item_id,department,description,price,floor\n\
          1,x,Lamp,50,45.00\n\
@@ -384,22 +393,23 @@ fn the_floor_of_a_price_is_read() {
             "department x 'X'",
             "item 1 'Lamp' in x, 50.00 per Each, tax none, sold so: false false false [] [] 0 floor 45.00",
             "item 2 'Mug' in x, 5.00 per Each, tax none, sold so: false false false [] [] 0 floor 5.00",
-            "line 4, floor '51': write an amount such as 2.49, over zero and at most the price",
-            "line 5, floor '0': write an amount such as 2.49, over zero and at most the price",
-            "line 6, floor 'much': write an amount such as 2.49, over zero and at most the price",
+            "line 4, floor '51': write an amount such as 2.49, above zero and at most the price",
+            "line 5, floor '0': write an amount such as 2.49, above zero and at most the price",
+            "line 6, floor 'much': write an amount such as 2.49, above zero and at most the \
+             price",
         ],
     );
 }
 
 #[test]
-fn people_taxes_and_departments_are_read() {
+fn imports_people_taxes_and_departments() {
     check(
         "employee_id,name,role,pin\n101,Ada Reed,Manager,48213\n102,Ben,boss,1111\n103,Cy,cashier,12a4\n101,Di,cashier,7777\n",
         &[
             "employee 101 Ada Reed Manager $hash$5",
             "line 3, role 'boss': write cashier, supervisor or manager",
             "line 4, pin: a PIN has 4 to 8 digits and nothing else",
-            "line 5, employee_id: line 2 has it already: change one of the two",
+            "line 5, employee_id: duplicate of line 2: change one of the two",
         ],
     );
     check(
@@ -426,7 +436,7 @@ fn people_taxes_and_departments_are_read() {
             "tax standard 'Sales tax' 8.25% false",
             "tax vat 'Vat' 20% true",
             "line 4, rate 'lots': write a percentage from 0 to 100, such as 8.25",
-            "line 5, tax_id 'none': 'none' is the tax of items without one: its rate is 0",
+            "line 5, tax_id 'none': 'none' is reserved for untaxed items: its rate must be 0",
         ],
     );
     check(
@@ -470,8 +480,8 @@ fn people_taxes_and_departments_are_read() {
 }
 
 #[test]
-fn a_pin_never_shows() {
-    // Every way of putting 48213 where it does not belong.
+fn errors_never_contain_a_pin() {
+    // Every way in which the PIN 48213 could end up in the wrong place.
     for row in [
         "101,Ann,48213,cashier",
         "48213,Ann,boss,x",
@@ -488,18 +498,18 @@ fn a_pin_never_shows() {
             .collect();
         assert!(!problems.is_empty(), "{row}");
         for problem in problems {
-            let said = format!("{problem:?} {problem}");
-            assert!(!said.contains("482"), "{row}: {said}");
+            let message = format!("{problem:?} {problem}");
+            assert!(!message.contains("482"), "{row}: {message}");
         }
     }
 }
 
 #[test]
-fn a_header_that_cannot_be_used_says_what_could() {
+fn an_invalid_header_lists_the_valid_fields() {
     let check = |file: &[u8], kind, parts: &[&str]| {
-        let answers: Vec<_> = import(file, kind).collect();
-        let [Err(problem)] = answers.as_slice() else {
-            panic!("{answers:?}");
+        let results: Vec<_> = import(file, kind).collect();
+        let [Err(problem)] = results.as_slice() else {
+            panic!("{results:?}");
         };
         for part in parts {
             assert!(problem.message.contains(part), "{part}: {problem}");
@@ -515,12 +525,12 @@ fn a_header_that_cannot_be_used_says_what_could() {
     check(
         b"tax_id,rate,rate\nx,1,2\n",
         Some(ImportKind::Taxes),
-        &["the column rate is there twice", "for taxes: tax_id"],
+        &["the column rate appears twice", "for taxes: tax_id"],
     );
 }
 
 #[test]
-fn the_caller_sees_kind_and_columns_left_out() {
+fn reports_the_file_kind_and_ignored_columns() {
     let file = b"product_id,department,shelf,product_type,regular_price,age_mn\n";
     let import = import(&file[..], None);
     assert_eq!(import.kind(), Some(ImportKind::Items));
@@ -528,31 +538,32 @@ fn the_caller_sees_kind_and_columns_left_out() {
 }
 
 proptest! {
-    /// Whatever the bytes are, the import ends, and a good row after a line break is found.
+    /// For any bytes, the import terminates and still finds a valid row after a line break.
     #[test]
-    fn no_bytes_stop_an_import(damage in "[a1,;\"'\\\\\r\n\u{0}é]{0,80}", bytes in any::<[u8; 4]>()) {
+    fn arbitrary_bytes_do_not_stop_an_import(damage in "[a1,;\"'\\\\\r\n\u{0}é]{0,80}", bytes in any::<[u8; 4]>()) {
         let mut file = b"item_id,description,department,price\n".to_vec();
         file.extend_from_slice(damage.as_bytes());
         file.extend_from_slice(&bytes);
-        // More lines than a row may span, in case the damage left a quote open.
+        // Add more lines than a row may span, in case the damage left a quote open.
         file.extend_from_slice(&b"\n".repeat(20));
         file.extend_from_slice(b"good-1,Good,x,1\n");
         let last = import(file.as_slice(), None).last();
-        let last = last.map(shown).unwrap_or_default();
+        let last = last.map(render).unwrap_or_default();
         prop_assert!(last.starts_with("item good-1"), "{last}");
     }
 }
 
-/// A real catalog of 68,222 items, where there is one to try.
+/// Imports a real catalog of 68,222 items, if one is available.
 #[test]
 fn a_large_catalog_imports_without_a_problem() {
-    let Some(folder) = std::env::var_os("LANEMESH_DATA").map(PathBuf::from) else {
+    let Some(dir) = std::env::var_os("LANEMESH_DATA").map(PathBuf::from) else {
         println!(
-            "left out: set LANEMESH_DATA to a folder with catalog.csv.gz (product_id, department, product_type, regular_price, ...)"
+            "skipped: set LANEMESH_DATA to a directory with catalog.csv.gz (product_id, \
+             department, product_type, regular_price, ...)"
         );
         return;
     };
-    let file = std::fs::File::open(folder.join("catalog.csv.gz")).unwrap();
+    let file = std::fs::File::open(dir.join("catalog.csv.gz")).unwrap();
     let unpacked = flate2::read::GzDecoder::new(BufReader::new(file));
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
     for record in import(unpacked, None) {
@@ -572,7 +583,7 @@ fn a_large_catalog_imports_without_a_problem() {
 }
 
 #[test]
-fn recalls_are_read() {
+fn imports_recalls() {
     check(
         "item_id,recalled_lots,reason\n1,L7;L8,glass\n2,*,salmonella\n3,,lifted\n1,L9,again\n",
         &[
@@ -584,11 +595,11 @@ fn recalls_are_read() {
     );
 }
 
-/// Cases I1, I5, I6, I14, I15, I19, I20, I21 and I22 of the field, and their siblings.
+/// Covers the real-world cases I1, I5, I6, I14, I15, I19, I20, I21 and I22, and similar ones.
 #[test]
-fn files_are_read_as_spreadsheets_write_them() {
+fn imports_files_exported_by_spreadsheets() {
     let check = |file: &[u8], expected: &str| {
-        let last = import(file, None).last().map(shown).unwrap_or_default();
+        let last = import(file, None).last().map(render).unwrap_or_default();
         assert!(
             last.contains(expected),
             "{}: {last}",
@@ -614,8 +625,16 @@ fn files_are_read_as_spreadsheets_write_them() {
         .flat_map(u16::to_le_bytes);
     check(&Vec::from_iter(wide), "'牛奶' in other, 2.00");
     check(b"tax_id,rate\nvat,19", "19% false");
-    let euros = Import::new(&b"tax_id,rate\nvat,19"[..], None, Currency::EUR, map_pin());
-    assert_eq!(Vec::from_iter(euros.map(shown)), ["tax vat 'Vat' 19% true"]);
+    let euros = Import::new(
+        &b"tax_id,rate\nvat,19"[..],
+        None,
+        Currency::EUR,
+        pin_hasher(),
+    );
+    assert_eq!(
+        Vec::from_iter(euros.map(render)),
+        ["tax vat 'Vat' 19% true"]
+    );
     check(
         b"Type,SKU,Name,Regular price,Parent,Attribute 1 value(s)\nvariable,cap,Cap,,,\"S, M\"\nvariation,s,Cap,5,cap,S",
         "item s 'Cap, S'",

@@ -1,4 +1,4 @@
-//! The sample store imports without a problem, and what it says one can scan is there.
+//! Checks that the sample store imports cleanly and contains every code that it suggests scanning.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -10,11 +10,11 @@ use catalog::{
 use money::{Currency, Unit};
 
 fn file(name: &str) -> String {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../demo/sample");
-    std::fs::read_to_string(folder.join(name)).unwrap()
+    let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../demo/sample");
+    std::fs::read_to_string(dir.join(name)).unwrap()
 }
 
-/// Every record of a file; a problem fails the test with its line and column.
+/// Returns every record in a file. Any problem fails the test with its line and column.
 fn records(name: &str) -> Vec<Record> {
     let map_pin = Box::new(|pin: &str| format!("{} digits", pin.len()));
     let text = file(name);
@@ -32,9 +32,10 @@ fn items() -> Vec<Item> {
 }
 
 #[test]
-fn items_are_many_and_of_every_kind() {
+fn has_many_items_of_every_kind() {
     let items = items();
-    let count = |what: &dyn Fn(&Item) -> bool| items.iter().filter(|item| what(item)).count();
+    let count =
+        |predicate: &dyn Fn(&Item) -> bool| items.iter().filter(|item| predicate(item)).count();
     let has_code = |item: &Item, is: fn(&ItemCode) -> bool| item.codes.iter().any(is);
     assert!(items.len() >= 2000, "{}", items.len());
     assert!(count(&|item| has_code(item, |code| matches!(code, ItemCode::Plu(_)))) >= 60);
@@ -51,7 +52,7 @@ fn items_are_many_and_of_every_kind() {
 }
 
 #[test]
-fn gtins_are_the_stores_own_and_never_an_embedded_code() {
+fn gtins_use_in_store_prefixes_and_match_no_embedded_layout() {
     let mut gtins = 0;
     for item in items() {
         for code in &item.codes {
@@ -71,7 +72,7 @@ fn gtins_are_the_stores_own_and_never_an_embedded_code() {
     assert!(gtins >= 1800, "{gtins}");
 }
 
-/// The code by which a scan finds its item.
+/// Returns the item code that a scan resolves to.
 fn scanned(text: &str, layouts: &[EmbeddedLayout]) -> ItemCode {
     let rules = CodeRules {
         layouts,
@@ -85,7 +86,7 @@ fn scanned(text: &str, layouts: &[EmbeddedLayout]) -> ItemCode {
 }
 
 #[test]
-fn departments_and_taxes_fit_the_items() {
+fn departments_and_taxes_match_the_items() {
     let mut departments = BTreeMap::new();
     for record in records("departments.csv") {
         let Record::Department(department) = record else {
@@ -107,7 +108,7 @@ fn departments_and_taxes_fit_the_items() {
     let mut used = BTreeSet::new();
     for record in records("items.csv") {
         match record {
-            // The items' file gives departments the very same names.
+            // The item file must use exactly the same department names.
             Record::Department(named) => assert_eq!(departments[&named.id], named),
             Record::Item(item) => {
                 used.insert(item.tax.0.clone());
@@ -149,7 +150,7 @@ fn people_have_roles_and_tiers() {
     }
     let expected = [(Tier::Basic, 129), (Tier::Silver, 50), (Tier::Gold, 26)];
     assert_eq!(tiers, BTreeMap::from(expected));
-    let has = |what: &dyn Fn(&CustomerDetail) -> bool| known.iter().any(what);
+    let has = |predicate: &dyn Fn(&CustomerDetail) -> bool| known.iter().any(predicate);
     assert!(has(&|detail| detail.on_account) && has(&|detail| detail.employee));
     assert!(
         has(&|detail| !detail.contracts.is_empty()) && has(&|detail| !detail.groups.is_empty())
@@ -160,11 +161,11 @@ fn people_have_roles_and_tiers() {
             .filter_map(|detail| detail.exemption_on(day))
             .count()
     });
-    assert_eq!((before, after), (2, 1), "one certificate has ended");
+    assert_eq!((before, after), (2, 1), "one certificate has expired");
 }
 
 #[test]
-fn settings_are_read() {
+fn settings_parse() {
     let settings: Settings = toml::from_str(&file("settings.toml")).unwrap();
     assert_eq!(settings.currency, Currency::USD);
     assert_eq!(settings.time_zone, "America/New_York");
@@ -173,7 +174,7 @@ fn settings_are_read() {
 }
 
 #[test]
-fn what_to_scan_is_there() {
+fn every_suggested_scan_finds_its_item() {
     let items = items();
     let mut by_code: BTreeMap<ItemCode, &ItemId> = BTreeMap::new();
     for item in &items {

@@ -1,4 +1,4 @@
-//! The reference of a store's settings says all of them, with their defaults.
+//! Checks that the settings reference lists every setting with its default.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ fn block() -> &'static str {
     rest.split_once("```").unwrap().0
 }
 
-/// The names that are allowed where `text` has one that is not.
-fn names_beside(text: &str) -> BTreeSet<String> {
+/// Returns the valid names listed in the error for `text`, which must contain an unknown name.
+fn expected_names(text: &str) -> BTreeSet<String> {
     let error = toml::from_str::<Settings>(text).unwrap_err();
     let (_, names) = error.message().split_once("expected one of").unwrap();
     let names = names.split('`').skip(1).step_by(2);
@@ -22,10 +22,10 @@ fn names_beside(text: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn it_has_the_defaults() {
-    let mut said: Settings = toml::from_str(block()).unwrap();
-    let roles = std::mem::take(&mut said.permissions);
-    assert_eq!(said, Settings::default());
+fn reference_shows_the_defaults() {
+    let mut documented: Settings = toml::from_str(block()).unwrap();
+    let roles = std::mem::take(&mut documented.permissions);
+    assert_eq!(documented, Settings::default());
     let defaults = roles
         .keys()
         .map(|action: &Permission| (*action, action.default_role()));
@@ -33,28 +33,29 @@ fn it_has_the_defaults() {
 }
 
 #[test]
-fn it_has_all_of_them() {
-    let said: toml::Table = toml::from_str(block()).unwrap();
-    for name in names_beside("nothing_like_it = 1") {
-        let left_out = [
+fn reference_lists_every_setting() {
+    let documented: toml::Table = toml::from_str(block()).unwrap();
+    for name in expected_names("nothing_like_it = 1") {
+        let commented_out = [
             format!("# [[{name}]]"),
             format!("# [{name}."),
             format!("# [{name}]"),
             format!("\n# {name} = "),
         ];
         assert!(
-            said.contains_key(&name) || left_out.iter().any(|text| block().contains(text)),
+            documented.contains_key(&name)
+                || commented_out.iter().any(|text| block().contains(text)),
             "{name}"
         );
     }
-    let roles = said["permissions"].as_table().unwrap();
+    let roles = documented["permissions"].as_table().unwrap();
     let roles: BTreeSet<String> = roles.keys().cloned().collect();
-    let actions = names_beside("permissions = { nothing-like-it = \"cashier\" }");
+    let actions = expected_names("permissions = { nothing-like-it = \"cashier\" }");
     assert_eq!(roles, actions);
 }
 
-/// What is wrong with settings by their schema.
-fn wrong(text: &str) -> Option<String> {
+/// Validates settings against their schema and returns the error, if any.
+fn schema_error(text: &str) -> Option<String> {
     let mut compiler = Compiler::new();
     let schema = Settings::schema();
     compiler.add_resource("settings.json", schema).unwrap();
@@ -66,17 +67,17 @@ fn wrong(text: &str) -> Option<String> {
 }
 
 #[test]
-fn its_schema_allows_what_is_read() {
-    assert_eq!(wrong(block()), None);
+fn schema_accepts_valid_settings_and_rejects_invalid_ones() {
+    assert_eq!(schema_error(block()), None);
     let examples = r#"
         foreign_cash = [{ currency = "EUR", rate = "1.0845" }]
-        tenders = { card = { least_minor = 500 }, account = { whole = true } }
+        tenders = { card = { min_minor = 500 }, account = { whole = true } }
         role_limits = { supervisor = { return_minor = 10000 } }
         offline_cards = { brands = { VISA = 2000 } }
         account_limit_minor = 50000
         conflicts = { prices = "ask", employees = "store" }
     "#;
-    assert_eq!(wrong(examples), None);
+    assert_eq!(schema_error(examples), None);
     for refused in [
         "nothing_like_it = 1",
         "day_starts_at_hour = 24",
@@ -85,17 +86,17 @@ fn its_schema_allows_what_is_read() {
         "foreign_cash = [{ currency = 'EUR', rate = '1,08' }]",
         "tenders = { shells = { whole = true } }",
         "permissions = { nothing-like-it = 'cashier' }",
-        "permissions = { drop = 'owner' }",
+        "permissions = { cash-drop = 'owner' }",
         "role_limits = { owner = {} }",
         "unreceipted_returns = { tenders = ['card'] }",
         "points = { step = 0 }",
     ] {
-        assert!(wrong(refused).is_some(), "{refused}");
+        assert!(schema_error(refused).is_some(), "{refused}");
     }
 }
 
 #[test]
-fn its_schema_names_the_defaults() {
+fn schema_includes_the_defaults() {
     let schema = Settings::schema();
     let properties = &schema["properties"];
     assert_eq!(properties["language"]["default"], "en");

@@ -19,8 +19,8 @@ DEPARTMENTS = [
     "Pantry", "Snacks & Sweets", "Drinks", "Beer, Wine & Spirits", "Household", "Health & Beauty",
 ]
 
-# What each authority takes. The state leaves clothes under 110.00 apiece alone, and the city has a week
-# without its tax before school begins.
+# The tax categories and each jurisdiction's rate. The state exempts clothing under 110.00 per item, and the
+# city has a one-week tax holiday before school starts.
 TAXES = [
     ("none", "No tax", "0", ""),
     ("reduced", "Reduced sales tax", "2.00", "Harrow County 2"),
@@ -30,7 +30,7 @@ TAXES = [
      " Harrow Falls 1.25 holiday 2027-08-23 2027-08-29 up-to 100"),
 ]
 
-# What a brand asks for, against the prices below. Corner Pantry is the store's own.
+# Each brand's multiplier for the prices below. Corner Pantry is the store brand.
 BRANDS = {
     "Corner Pantry": 0.85, "Ambervale": 1.00, "Bellweather": 1.00, "Brightsill": 1.00,
     "Casa Maravel": 1.00, "Cloverlea": 1.00, "Fernhollow": 1.10, "Juniper Row": 1.15,
@@ -39,7 +39,7 @@ BRANDS = {
     "Tamberley": 1.10, "Thistledown": 1.15, "Tidewrack": 1.05, "Windrow": 1.00,
 }
 
-# The brands of what the store packs itself in its bakery and at its deli counter.
+# The brands of items that the store packs itself in its bakery and deli.
 HERE = ("Lune", "Corner Pantry")
 
 # PLU code, description, price, sold by. Source of the codes: IFPS.
@@ -144,7 +144,8 @@ PLU = """
 4901 Parsley, Italian, bunch 1.29 each
 """
 
-# Scale code, department, description, price per kilogram: weighed, and labelled with the price.
+# Scale code, department, description and price per kilogram of items that are weighed and labeled with their
+# price.
 SCALE = """
 20101 Deli & Cheese|Roast turkey breast, sliced|11.99
 20102 Deli & Cheese|Honey ham, sliced|10.49
@@ -177,9 +178,9 @@ SCALE = """
 20215 Meat & Seafood|Italian sausage, fresh|5.99
 """
 
-# One product line a line: its name | brands | kinds | sizes with prices | how it is taxed and so on.
-# Every brand, kind and size of it is an item. A pattern after = says how kind and name make the
-# description, where it is not the kind and then the name.
+# One product line per row: name | brands | kinds | sizes with prices | tax and other attributes. Each
+# combination of brand, kind and size is an item. The description is the kind followed by the name, unless a
+# pattern after = gives another format.
 LINES = {
     "Produce": """
 Salad Mix = {}|Fernhollow, Corner Pantry|Spring Mix, Caesar Kit, Arugula, Baby Spinach, Garden Salad|5 oz 3.49, 10 oz 5.29
@@ -419,11 +420,11 @@ EMPLOYEES = [
     ("304", "Rafael Brightwater", "cashier", "6093"),
 ]
 
-# Goods of which some lots were recalled.
+# The item with recalled lots.
 RECALLED = "Casa Maravel Garlic Hummus, 10 oz"
-# Goods of which the first few are cheaper, and then taxed by fewer authorities.
+# The item whose first few units are discounted, which also exempts them from some taxes.
 RAIN_COAT = "Waxed Rain Coat"
-# Goods whose stock is kept by lot.
+# The item whose stock is tracked by lot.
 FORMULA = "Infant Formula, 12 oz"
 
 FIRST_NAMES = """Ada Amir Beatrix Bram Celia Cosmo Delphine Dmitri Elodie Emeka Farah Felix Greta
@@ -589,7 +590,7 @@ def make_items():
     return items
 
 
-# Customers of whom more is known than a name, after all others.
+# Customers with extra details, listed after all the others.
 KNOWN = [
     dict(name="Harrow Falls Diner", phone="(917) 555-0141", email="kitchen@diner.example",
          on_account="yes", contracts="diner", consent="email", note="Wants every receipt on paper.",
@@ -879,29 +880,29 @@ receipt_qr = "https://lantern-street.example/receipts/{{receipt}}"
 tax_rounding = "invoice"
 tips = true
 past_best_before = "warn"
-part_returns = "prorated"
+partial_returns = "prorated"
 account_limit_minor = 50000
 
-# 100 points pay 1.00.
+# 100 points are worth 1.00.
 [points]
 step = 100
-worth_minor = 100
+value_minor = 100
 
 [tenders.card]
-least_minor = 100
+min_minor = 100
 
-[tenders.cheque]
-most_minor = 20000
+[tenders.check]
+max_minor = 20000
 
 [tenders.points]
-most_minor = 5000
+max_minor = 5000
 
-# Without the acquirer, a card is taken for up to 50.00.
+# When the acquirer is unreachable, cards are accepted for up to 50.00.
 [offline_cards.brands]
 VISA = 5000
 Mastercard = 5000
 
-# More than that out of the drawer, or back for goods, a manager approves.
+# Larger pay-outs and refunds need a manager's approval.
 [role_limits.supervisor]
 pay_out_minor = 10000
 return_minor = 20000

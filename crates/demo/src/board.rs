@@ -1,18 +1,18 @@
-//! The live board: what it shows, and how that looks in 80 columns. Pure: a state in, lines out.
+//! The live status board and its 80-column layout. Rendering is pure: it turns a state into lines of text.
 
 use std::fmt::Write;
 use std::time::Duration;
 
 use api::Mode;
 
-/// Columns of the board.
+/// The width of the board in columns.
 pub const WIDTH: usize = 80;
 
-/// How a lane stands, as the board says it.
+/// A lane's state as shown on the board.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LaneState {
     Up(Mode),
-    /// The process runs, its API does not answer yet.
+    /// The process is running, but its API is not responding yet.
     Starting,
     Down {
         back_in: Duration,
@@ -26,11 +26,11 @@ pub struct LaneRow {
     pub pid: Option<u32>,
     pub state: LaneState,
     pub leader: bool,
-    /// A robot works here.
+    /// Whether a robot works at this lane.
     pub robot: bool,
     pub applied: Option<u64>,
-    /// Sales that are on this lane alone.
-    pub unshared: u64,
+    /// The number of sales that exist only on this lane.
+    pub unreplicated: u64,
     pub receipts: u64,
     pub sales_per_minute: u64,
 }
@@ -39,10 +39,10 @@ pub struct LaneRow {
 pub struct HqRow {
     pub pid: Option<u32>,
     pub up: bool,
-    /// Entries of the store that head office does not have yet.
+    /// The number of the store's entries that head office does not have yet.
     pub lag: Option<u64>,
     pub receipts: u64,
-    /// What head office has counted, with its currency.
+    /// Head office's gross sales, formatted with the currency.
     pub gross: Option<String>,
 }
 
@@ -53,48 +53,54 @@ pub struct Board {
     pub elapsed: Duration,
     pub lanes: Vec<LaneRow>,
     pub hq: HqRow,
-    /// What is left for the robots, in words.
+    /// A description of the robots' remaining work.
     pub work: Option<String>,
-    /// What happened, with the seconds since the start; newest last.
+    /// Recent events with their times in seconds since the start, newest last.
     pub notes: Vec<(u64, String)>,
 }
 
-/// Whether states are coloured.
+/// Whether to use ANSI colors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Paint {
+pub enum BoardColors {
     Plain,
-    Colour,
+    Ansi,
 }
 
-/// The block that is drawn again and again, each line at most [`WIDTH`] columns.
-pub fn block(board: &Board, paint: Paint) -> Vec<String> {
+/// Renders the full board. Each line is at most [`WIDTH`] columns wide.
+pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
     let rule = "─".repeat(WIDTH);
     let mut lines = vec![
-        spread(&board.store, &clock(board.elapsed.as_secs())),
+        justify(&board.store, &format_elapsed(board.elapsed.as_secs())),
         rule.clone(),
         format!(
             "{:<10} {:>7}  {:<22} {:>10} {:>8} {:>8} {:>7}",
-            "", "pid", "state", "applied", "unshared", "receipts", "per min"
+            "", "pid", "state", "applied", "pending", "receipts", "per min"
         ),
     ];
-    lines.extend(board.lanes.iter().map(|lane| lane_line(lane, paint)));
-    lines.push(hq_line(&board.hq, paint));
+    lines.extend(board.lanes.iter().map(|lane| lane_line(lane, colors)));
+    lines.push(hq_line(&board.hq, colors));
     lines.push(rule);
     let receipts: u64 = board.lanes.iter().map(|lane| lane.receipts).sum();
     let pace: u64 = board.lanes.iter().map(|lane| lane.sales_per_minute).sum();
-    let mut sum = format!("{} receipts, {} a minute", grouped(receipts), grouped(pace));
+    let mut sum = format!(
+        "{} receipts, {} per minute",
+        grouped(receipts),
+        grouped(pace)
+    );
     if let Some(work) = &board.work {
         let _ = write!(sum, "; {work}");
     }
-    lines.push(spread(&sum, "* leader, Ctrl-C stops"));
+    lines.push(justify(&sum, "* leader, Ctrl-C stops"));
     let notes = board.notes.iter();
-    lines.extend(notes.map(|(at, text)| cut(&format!("{}  {text}", clock(*at)), WIDTH)));
+    lines.extend(
+        notes.map(|(at, text)| truncate(&format!("{}  {text}", format_elapsed(*at)), WIDTH)),
+    );
     lines
 }
 
-/// One line for where nothing can be drawn over.
+/// Renders the board as a single line, for output that is not a terminal.
 pub fn line(board: &Board) -> String {
-    let mut text = clock(board.elapsed.as_secs());
+    let mut text = format_elapsed(board.elapsed.as_secs());
     for lane in &board.lanes {
         let mark = if lane.leader { "*" } else { "" };
         let _ = write!(
@@ -104,8 +110,8 @@ pub fn line(board: &Board) -> String {
             state_text(&lane.state),
             lane.receipts
         );
-        if lane.unshared > 0 {
-            let _ = write!(text, ", {} unshared", lane.unshared);
+        if lane.unreplicated > 0 {
+            let _ = write!(text, ", {} pending", lane.unreplicated);
         }
     }
     let hq = match (board.hq.up, board.hq.lag) {
@@ -122,32 +128,32 @@ pub fn line(board: &Board) -> String {
     text
 }
 
-fn lane_line(lane: &LaneRow, paint: Paint) -> String {
+fn lane_line(lane: &LaneRow, colors: BoardColors) -> String {
     let mark = if lane.leader { " *" } else { "" };
     let works = lane.robot && matches!(lane.state, LaneState::Up(_));
     let robot = if works { " robot" } else { "" };
     let state = format!(
         "{:<22}",
-        cut(&format!("{}{mark}{robot}", state_text(&lane.state)), 22)
+        truncate(&format!("{}{mark}{robot}", state_text(&lane.state)), 22)
     );
     format!(
         "{:<10} {:>7}  {} {:>10} {:>8} {:>8} {:>7}",
-        cut(&lane.name, 10),
+        truncate(&lane.name, 10),
         lane.pid.map_or("–".to_owned(), |pid| pid.to_string()),
-        painted(&state, lane_colour(&lane.state), paint),
+        colorize(&state, lane_color(&lane.state), colors),
         lane.applied.map_or("–".to_owned(), grouped),
-        grouped(lane.unshared),
+        grouped(lane.unreplicated),
         grouped(lane.receipts),
         grouped(lane.sales_per_minute),
     )
 }
 
-fn hq_line(hq: &HqRow, paint: Paint) -> String {
-    let (state, colour) = match (hq.up, hq.lag) {
+fn hq_line(hq: &HqRow, colors: BoardColors) -> String {
+    let (state, color) = match (hq.up, hq.lag) {
         (false, None) => ("down".to_owned(), RED),
         (false, Some(lag)) => (format!("down, {} behind", grouped(lag)), RED),
         (true, None) => ("up".to_owned(), YELLOW),
-        (true, Some(0)) => ("has everything".to_owned(), GREEN),
+        (true, Some(0)) => ("up to date".to_owned(), GREEN),
         (true, Some(lag)) => (format!("{} entries behind", grouped(lag)), YELLOW),
     };
     let state = format!("{state:<22}");
@@ -155,20 +161,20 @@ fn hq_line(hq: &HqRow, paint: Paint) -> String {
         "{:<10} {:>7}  {} {:>19} {:>8}",
         "HQ",
         hq.pid.map_or("–".to_owned(), |pid| pid.to_string()),
-        painted(&state, colour, paint),
-        cut(hq.gross.as_deref().unwrap_or_default(), 19),
+        colorize(&state, color, colors),
+        truncate(hq.gross.as_deref().unwrap_or_default(), 19),
         grouped(hq.receipts),
     )
 }
 
 fn state_text(state: &LaneState) -> String {
     match state {
-        LaneState::Up(Mode::Together) => "together".to_owned(),
+        LaneState::Up(Mode::Connected) => "connected".to_owned(),
         LaneState::Up(Mode::Partial { reachable, lanes }) => {
             format!("partial {reachable} of {lanes}")
         }
-        LaneState::Up(Mode::Alone { .. }) => "alone".to_owned(),
-        LaneState::Up(Mode::Stop { .. }) => "STOP".to_owned(),
+        LaneState::Up(Mode::Offline { .. }) => "offline".to_owned(),
+        LaneState::Up(Mode::Stopped { .. }) => "STOP".to_owned(),
         LaneState::Starting => "starting".to_owned(),
         LaneState::Down { back_in } => format!("down, back in {} s", back_in.as_secs()),
         LaneState::GivenUp => "down".to_owned(),
@@ -179,29 +185,29 @@ const GREEN: u8 = 32;
 const RED: u8 = 31;
 const YELLOW: u8 = 33;
 
-fn lane_colour(state: &LaneState) -> u8 {
+fn lane_color(state: &LaneState) -> u8 {
     match state {
-        LaneState::Up(Mode::Together) => GREEN,
-        LaneState::Up(Mode::Partial { .. } | Mode::Alone { .. }) | LaneState::Starting => YELLOW,
-        LaneState::Up(Mode::Stop { .. }) | LaneState::Down { .. } | LaneState::GivenUp => RED,
+        LaneState::Up(Mode::Connected) => GREEN,
+        LaneState::Up(Mode::Partial { .. } | Mode::Offline { .. }) | LaneState::Starting => YELLOW,
+        LaneState::Up(Mode::Stopped { .. }) | LaneState::Down { .. } | LaneState::GivenUp => RED,
     }
 }
 
-fn painted(text: &str, colour: u8, paint: Paint) -> String {
-    match paint {
-        Paint::Plain => text.to_owned(),
-        Paint::Colour => format!("\x1b[{colour}m{text}\x1b[0m"),
+fn colorize(text: &str, color: u8, colors: BoardColors) -> String {
+    match colors {
+        BoardColors::Plain => text.to_owned(),
+        BoardColors::Ansi => format!("\x1b[{color}m{text}\x1b[0m"),
     }
 }
 
-/// Two texts at the two ends of a line; the left one gives way.
-fn spread(left: &str, right: &str) -> String {
+/// Aligns two strings to the left and right ends of a line, truncating the left one if necessary.
+fn justify(left: &str, right: &str) -> String {
     let room = WIDTH.saturating_sub(right.chars().count() + 1);
-    format!("{:<room$} {right}", cut(left, room))
+    format!("{:<room$} {right}", truncate(left, room))
 }
 
-/// At most `columns` characters of a text.
-fn cut(text: &str, columns: usize) -> String {
+/// Truncates text to at most `columns` characters.
+fn truncate(text: &str, columns: usize) -> String {
     match text.chars().count() > columns {
         false => text.to_owned(),
         true => text
@@ -212,8 +218,8 @@ fn cut(text: &str, columns: usize) -> String {
     }
 }
 
-/// Seconds as `m:ss` or `h:mm:ss`.
-fn clock(seconds: u64) -> String {
+/// Formats seconds as `m:ss` or `h:mm:ss`.
+fn format_elapsed(seconds: u64) -> String {
     let (hours, minutes, seconds) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
     match hours {
         0 => format!("{minutes}:{seconds:02}"),
@@ -221,7 +227,7 @@ fn clock(seconds: u64) -> String {
     }
 }
 
-/// A number with commas between its thousands.
+/// Formats a number with thousands separators.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
@@ -234,7 +240,7 @@ pub fn grouped(number: u64) -> String {
     text
 }
 
-/// An amount with commas between the thousands before its point.
+/// Adds thousands separators to a decimal amount.
 pub fn grouped_amount(amount: &str) -> String {
     let (whole, rest) = match amount.find('.') {
         Some(point) => amount.split_at(point),
@@ -242,7 +248,7 @@ pub fn grouped_amount(amount: &str) -> String {
     };
     match whole.parse() {
         Ok(whole) => format!("{}{rest}", grouped(whole)),
-        // Negative, and then rare enough to be read without commas.
+        // Negative amounts are rare enough to leave without separators.
         Err(_) => amount.to_owned(),
     }
 }
@@ -259,15 +265,15 @@ mod tests {
             leader: number == 1,
             robot: number == 2,
             applied: Some(1_234_567),
-            unshared: 0,
+            unreplicated: 0,
             receipts: 1023,
             sales_per_minute: 12,
         }
     }
 
     fn board() -> Board {
-        let alone = Mode::Alone {
-            unshared: 3,
+        let alone = Mode::Offline {
+            unreplicated: 3,
             since: None,
         };
         let partial = Mode::Partial {
@@ -279,9 +285,9 @@ mod tests {
             store: "Lantern Street Market".to_owned(),
             elapsed: Duration::from_secs(3725),
             lanes: vec![
-                lane(1, LaneState::Up(Mode::Together)),
+                lane(1, LaneState::Up(Mode::Connected)),
                 LaneRow {
-                    unshared: 3,
+                    unreplicated: 3,
                     ..lane(2, LaneState::Up(alone))
                 },
                 LaneRow {
@@ -307,7 +313,7 @@ mod tests {
             notes: vec![
                 (
                     59,
-                    "Lane 3 was killed (signal 9); it is started again in 10 s.".to_owned(),
+                    "Lane 3 was killed (signal 9); restarting in 10 s.".to_owned(),
                 ),
                 (3720, "x".repeat(200)),
             ],
@@ -315,34 +321,34 @@ mod tests {
     }
 
     #[test]
-    fn the_board_as_it_is_drawn() {
+    fn renders_the_board() {
         let expected = "\
 Lantern Street Market                                                    1:02:05
 ────────────────────────────────────────────────────────────────────────────────
-               pid  state                     applied unshared receipts per min
-Lane 1       41001  together *              1,234,567        0    1,023      12
-Lane 2       41002  alone robot             1,234,567        3    1,023      12
+               pid  state                     applied  pending receipts per min
+Lane 1       41001  connected *             1,234,567        0    1,023      12
+Lane 2       41002  offline robot           1,234,567        3    1,023      12
 Lane 3           –  down, back in 7 s               –        0    1,023      12
 Lane 4       41004  partial 2 of 5          1,234,567        0    1,023      12
 Lane 5       41005  starting                        –        0    1,023      12
 HQ           40999  1,500 entries behind         98,765.43 USD    3,066
 ────────────────────────────────────────────────────────────────────────────────
-5,115 receipts, 60 a minute; 3,041 baskets to go          * leader, Ctrl-C stops
-0:59  Lane 3 was killed (signal 9); it is started again in 10 s.
+5,115 receipts, 60 per minute; 3,041 baskets to go        * leader, Ctrl-C stops
+0:59  Lane 3 was killed (signal 9); restarting in 10 s.
 1:02:00  xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx…";
-        assert_eq!(block(&board(), Paint::Plain).join("\n"), expected);
+        assert_eq!(render(&board(), BoardColors::Plain).join("\n"), expected);
     }
 
     #[test]
-    fn head_office_in_every_state() {
+    fn renders_every_head_office_state() {
         let check = |up: bool, lag: Option<u64>, expected: &str| {
             let mut board = board();
             (board.hq.up, board.hq.lag) = (up, lag);
-            let lines = block(&board, Paint::Plain);
+            let lines = render(&board, BoardColors::Plain);
             let hq = lines.iter().find(|line| line.starts_with("HQ")).unwrap();
             assert!(hq.contains(&format!("  {expected}  ")), "{hq}");
         };
-        check(true, Some(0), "has everything");
+        check(true, Some(0), "up to date");
         check(true, Some(12), "12 entries behind");
         check(true, None, "up");
         check(false, Some(12), "down, 12 behind");
@@ -351,29 +357,29 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
 
     #[test]
     fn no_line_is_wider_than_a_terminal() {
-        for line in block(&board(), Paint::Plain) {
+        for line in render(&board(), BoardColors::Plain) {
             assert!(line.chars().count() <= WIDTH, "{line}");
         }
     }
 
     #[test]
-    fn colour_changes_nothing_but_the_colour() {
-        let mut text = block(&board(), Paint::Colour).join("\n");
+    fn color_does_not_change_the_layout() {
+        let mut text = render(&board(), BoardColors::Ansi).join("\n");
         for code in ["\x1b[31m", "\x1b[32m", "\x1b[33m", "\x1b[0m"] {
             text = text.replace(code, "");
         }
-        assert_eq!(text, block(&board(), Paint::Plain).join("\n"));
+        assert_eq!(text, render(&board(), BoardColors::Plain).join("\n"));
     }
 
     #[test]
-    fn the_line_for_a_file() {
+    fn renders_a_single_status_line() {
         let mut board = board();
         board.lanes.truncate(3);
         assert_eq!(
             line(&board),
-            "1:02:05 | Lane 1* together, 1023 receipts | Lane 2 alone, 1023 receipts, 3 unshared \
-             | Lane 3 down, back in 7 s, 1023 receipts | HQ 1500 behind | 36 sales/min \
-             | 3,041 baskets to go"
+            "1:02:05 | Lane 1* connected, 1023 receipts | Lane 2 offline, 1023 receipts, 3 \
+             pending | Lane 3 down, back in 7 s, 1023 receipts | HQ 1500 behind | 36 \
+             sales/min | 3,041 baskets to go"
         );
     }
 

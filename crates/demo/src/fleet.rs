@@ -1,4 +1,4 @@
-//! All processes of the demo: head office and the lanes. What has died is started again.
+//! Supervises the demo's processes, head office and the lanes, and restarts any that die.
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
@@ -7,42 +7,42 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::folder::DemoFolder;
-use super::process::ProcessPlan;
+use super::demo_dir::DemoDir;
+use super::process::RestartableProcess;
 use super::terminal::DemoTerminal;
 use crate::processes::ProcessExit;
 
-/// How long a dead process stays dead, so that a person sees what the others do meanwhile.
+/// The delay before a restart, which lets the user watch how the other lanes cope.
 const RESTART_AFTER: Duration = Duration::from_secs(10);
-/// Starts that fail one after the other before the demo gives up on a process.
+/// The number of consecutive failures after which the demo stops restarting a process.
 const FAILURES_MAX: u32 = 3;
-/// How long a process may take to close in good order.
-const CLOSE_LIMIT: Duration = Duration::from_secs(10);
-/// Notes kept for the board.
+/// How long a process may take to shut down cleanly.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The number of recent events shown on the board.
 const NOTES_MAX: usize = 3;
 
-/// A process and what became of it.
+/// A supervised process and its restart state.
 pub struct FleetMember {
-    pub process: ProcessPlan,
-    /// Empty for head office.
-    pub folder: PathBuf,
-    /// Lane number by folder; 0 for head office.
+    pub process: RestartableProcess,
+    /// The lane's data directory. Empty for head office.
+    pub dir: PathBuf,
+    /// The lane number in the directory name, or 0 for head office.
     pub number: u32,
-    /// Its card terminal, which outlives the lane's process as a real one does.
+    /// The lane's card terminal. Like a real one, it keeps running when the lane restarts.
     _terminal: Option<DemoTerminal>,
-    /// Its checkout window, while that is open or about to open.
-    window: Option<ProcessPlan>,
+    /// The lane's checkout window, if it is open or about to open.
+    window: Option<RestartableProcess>,
     died: Option<Instant>,
     failures: u32,
 }
 
-/// Where a process stands.
+/// The state of a supervised process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessState {
     Running {
         pid: u32,
     },
-    /// Started again in so long.
+    /// The process will be restarted after `back_in`.
     Down {
         back_in: Duration,
     },
@@ -52,8 +52,8 @@ pub enum ProcessState {
 impl FleetMember {
     fn new(title: String, args: Vec<OsString>, log: PathBuf) -> FleetMember {
         FleetMember {
-            process: ProcessPlan::new(title, args, log),
-            folder: PathBuf::new(),
+            process: RestartableProcess::new(title, args, log),
+            dir: PathBuf::new(),
             number: 0,
             _terminal: None,
             window: None,
@@ -62,7 +62,7 @@ impl FleetMember {
         }
     }
 
-    pub fn standing(&self) -> ProcessState {
+    pub fn state(&self) -> ProcessState {
         match (self.process.pid(), self.died) {
             (Some(pid), _) => ProcessState::Running { pid },
             (None, Some(died)) if self.failures < FAILURES_MAX => ProcessState::Down {
@@ -72,8 +72,8 @@ impl FleetMember {
         }
     }
 
-    /// Whether no window is open or about to open.
-    pub fn is_unseen(&self) -> bool {
+    /// Returns whether the lane has no window, either open or about to open.
+    pub fn is_headless(&self) -> bool {
         self.window.is_none()
     }
 
@@ -87,24 +87,25 @@ impl FleetMember {
         self.process.start()
     }
 
-    /// Notices an end, and starts what has been dead for long enough; answers what to tell.
-    fn tend(&mut self) -> Option<String> {
-        if let Some((lived, end)) = self.process.look() {
-            return Some(self.ended(lived, end));
+    /// Detects an exit and restarts the process once its delay has passed. Returns a message for the user if
+    /// anything happened.
+    fn supervise(&mut self) -> Option<String> {
+        if let Some((lived, end)) = self.process.poll_exit() {
+            return Some(self.handle_exit(lived, end));
         }
-        match self.standing() {
+        match self.state() {
             ProcessState::Down { back_in } if back_in.is_zero() => {
                 let title = self.process.title.clone();
                 Some(match self.start() {
-                    Ok(()) => format!("{title} is started again."),
-                    Err(error) => self.failed(&format!("{error:#}")),
+                    Ok(()) => format!("{title} is restarting."),
+                    Err(error) => self.handle_failure(&format!("{error:#}")),
                 })
             }
             _ => None,
         }
     }
 
-    fn ended(&mut self, lived: Duration, end: ProcessExit) -> String {
+    fn handle_exit(&mut self, lived: Duration, end: ProcessExit) -> String {
         let title = self.process.title.clone();
         let wait = RESTART_AFTER.as_secs();
         if lived >= RESTART_AFTER {
@@ -112,39 +113,39 @@ impl FleetMember {
         }
         self.died = Some(Instant::now());
         match end {
-            ProcessExit::Closed => format!("{title} was closed; it is started again in {wait} s."),
+            ProcessExit::Closed => format!("{title} was closed; restarting in {wait} s."),
             ProcessExit::Killed(signal) => {
-                format!("{title} was killed (signal {signal}); it is started again in {wait} s.")
+                format!("{title} was killed (signal {signal}); restarting in {wait} s.")
             }
             ProcessExit::Failed(_) => {
-                let words = self.process.last_words();
-                self.failed(&words)
+                let last_error = self.process.last_error();
+                self.handle_failure(&last_error)
             }
         }
     }
 
-    fn failed(&mut self, why: &str) -> String {
+    fn handle_failure(&mut self, why: &str) -> String {
         self.failures += 1;
         self.died = Some(Instant::now());
         let title = &self.process.title;
         match self.failures < FAILURES_MAX {
-            true => format!("{title} ended: {why}"),
-            false => format!("{title} does not run: {why}"),
+            true => format!("{title} exited: {why}"),
+            false => format!("{title} keeps failing and will not be restarted: {why}"),
         }
     }
 
-    /// Notices the end of the window, and opens one that was killed again.
-    fn tend_window(&mut self) -> Option<String> {
+    /// Detects that the window has exited, and reopens it if it was killed.
+    fn supervise_window(&mut self) -> Option<String> {
         let window = self.window.as_mut()?;
         let title = &self.process.title;
-        let note = match window.look()?.1 {
+        let note = match window.poll_exit()?.1 {
             ProcessExit::Killed(_) if window.start().is_ok() => {
-                return Some("The window was killed and is opening again.".to_owned());
+                return Some("The window was killed and is reopening.".to_owned());
             }
-            ProcessExit::Closed => format!("The window was closed. {title} goes on without one."),
+            ProcessExit::Closed => format!("The window was closed. {title} continues without it."),
             _ => format!(
-                "{title} goes on without its window: {}",
-                window.last_words()
+                "{title} continues without its window: {}",
+                window.last_error()
             ),
         };
         self.window = None;
@@ -152,19 +153,19 @@ impl FleetMember {
     }
 }
 
-/// The processes, head office first.
+/// All of the demo's processes.
 pub struct Fleet {
     pub hq: FleetMember,
-    /// By number, from 1.
+    /// The lanes in order, starting with lane 1.
     pub lanes: Vec<FleetMember>,
-    /// What happened last, with the seconds since the demo began; newest last.
+    /// Recent events with their times in seconds since the demo started, newest last.
     notes: VecDeque<(u64, String)>,
     began: Instant,
 }
 
 impl Fleet {
-    /// A fleet of which nothing is started yet. `window` is for lane 1.
-    pub fn new(folder: &DemoFolder, lanes: u32, window: bool) -> Fleet {
+    /// Creates a fleet without starting any process. If `window` is set, lane 1 gets a checkout window.
+    pub fn new(folder: &DemoDir, lanes: u32, window: bool) -> Fleet {
         let lanes = (1..=lanes).map(|number| {
             let dir = folder.lane(number);
             let terminal = DemoTerminal::start(number);
@@ -172,7 +173,7 @@ impl Fleet {
             args.extend(terminal.iter().flat_map(DemoTerminal::args));
             let log = folder.logs().join(format!("lane-{number}.log"));
             FleetMember {
-                folder: dir,
+                dir: dir,
                 number,
                 _terminal: terminal,
                 window: (window && number == 1).then(|| {
@@ -181,7 +182,7 @@ impl Fleet {
                         folder.lane(number).into(),
                         UNTIL_STDIN_CLOSES.into(),
                     ];
-                    ProcessPlan::new(
+                    RestartableProcess::new(
                         "The window".to_owned(),
                         args,
                         folder.logs().join("window.log"),
@@ -198,8 +199,8 @@ impl Fleet {
         }
     }
 
-    /// Head office on the folder's port.
-    pub fn head_office(folder: &DemoFolder) -> FleetMember {
+    /// Creates the head office member, using the port saved in the demo directory.
+    pub fn head_office(folder: &DemoDir) -> FleetMember {
         let args = vec![
             "hq".into(),
             folder.hq().into(),
@@ -215,17 +216,17 @@ impl Fleet {
         std::iter::once(&mut self.hq).chain(&mut self.lanes)
     }
 
-    /// Looks after every process once; answers what happened, which the board has, too.
-    pub fn tend(&mut self) -> Vec<String> {
-        let news: Vec<String> = self
+    /// Checks every process once. Returns any new events and also adds them to the board.
+    pub fn supervise(&mut self) -> Vec<String> {
+        let events: Vec<String> = self
             .members()
-            .flat_map(|member| [member.tend(), member.tend_window()])
+            .flat_map(|member| [member.supervise(), member.supervise_window()])
             .flatten()
             .collect();
-        for note in &news {
+        for note in &events {
             self.note(note.clone());
         }
-        news
+        events
     }
 
     pub fn note(&mut self, text: String) {
@@ -244,16 +245,16 @@ impl Fleet {
         self.began.elapsed()
     }
 
-    /// Closes everything in good order: the lanes together, so that they share each other's last
-    /// entries, then head office.
+    /// Shuts everything down cleanly. The lanes close together so that they can replicate their last entries,
+    /// and head office closes last.
     pub async fn close(&mut self) {
         self.members().for_each(|member| member.window = None);
         let lanes = self.lanes.iter_mut();
-        futures::future::join_all(lanes.map(|lane| lane.process.close(CLOSE_LIMIT))).await;
-        self.hq.process.close(CLOSE_LIMIT).await;
+        futures::future::join_all(lanes.map(|lane| lane.process.close(CLOSE_TIMEOUT))).await;
+        self.hq.process.close(CLOSE_TIMEOUT).await;
     }
 
-    /// Ends everything at once.
+    /// Kills all processes immediately.
     pub fn kill(&mut self) {
         for member in self.members() {
             member.window = None;
@@ -262,5 +263,5 @@ impl Fleet {
     }
 }
 
-/// The flag with which a child ends when the demo does.
+/// The flag that makes a child process exit when the demo does.
 const UNTIL_STDIN_CLOSES: &str = "--until-stdin-closes";

@@ -1,6 +1,7 @@
-//! One of the demo's processes: a lane or head office, which may run, have ended, or run again.
+//! A restartable demo process: a lane or head office.
 //!
-//! Its own process group keeps the terminal's Ctrl-C from it: the demo decides who closes when.
+//! Each runs in its own process group so that it does not receive the terminal's Ctrl-C, which lets the demo
+//! control the shutdown order.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -9,22 +10,22 @@ use std::time::Duration;
 
 use crate::processes::{self, ProcessExit, read_from};
 
-/// Bytes looked at for the last words of a process.
-const LAST_WORDS_BYTES: u64 = 16 * 1024;
+/// The number of bytes at the end of the log that are searched for a process's last error.
+const LOG_TAIL_BYTES: u64 = 16 * 1024;
 
-/// A process that is to run.
-pub struct ProcessPlan {
-    /// As a person calls it: `Lane 2`, `Head office`.
+/// A process that can be started and restarted with the same arguments.
+pub struct RestartableProcess {
+    /// The display name, such as `Lane 2` or `Head office`.
     pub title: String,
     args: Vec<OsString>,
     log: PathBuf,
     running: Option<processes::Process>,
 }
 
-impl ProcessPlan {
-    /// A process that is not started yet. Its output is appended to `log`.
-    pub fn new(title: String, args: Vec<OsString>, log: PathBuf) -> ProcessPlan {
-        ProcessPlan {
+impl RestartableProcess {
+    /// Creates a process without starting it. Its output is appended to `log`.
+    pub fn new(title: String, args: Vec<OsString>, log: PathBuf) -> RestartableProcess {
+        RestartableProcess {
             title,
             args,
             log,
@@ -48,54 +49,53 @@ impl ProcessPlan {
         &self.log
     }
 
-    /// Whether it has ended since the last look, after how long, and how.
-    pub fn look(&mut self) -> Option<(Duration, ProcessExit)> {
+    /// Returns the process's run time and exit status if it has exited since the last call.
+    pub fn poll_exit(&mut self) -> Option<(Duration, ProcessExit)> {
         let running = self.running.as_mut()?;
-        let end = running.end()?;
+        let end = running.exit_status()?;
         let lived = running.age();
         self.running = None;
         Some((lived, end))
     }
 
-    /// Asks it to close and waits; a process that does not within `limit` is killed, which loses
-    /// nothing but its farewell.
+    /// Asks the process to exit and waits for it. After `limit` it is killed, which only skips its clean
+    /// shutdown and loses no data.
     pub async fn close(&mut self, limit: Duration) {
         if let Some(mut running) = self.running.take() {
             running.close(limit).await;
         }
     }
 
-    /// Ends it at once.
+    /// Kills the process immediately.
     pub fn kill(&mut self) {
         self.running = None;
     }
 
-    /// Its last words, for a person who asks why it ended.
-    pub fn last_words(&self) -> String {
+    /// Returns the log line that best explains why the process exited.
+    pub fn last_error(&self) -> String {
         let length = std::fs::metadata(&self.log).map_or(0, |meta| meta.len());
-        last_words(&read_from(
-            &self.log,
-            length.saturating_sub(LAST_WORDS_BYTES),
-        ))
+        last_error(&read_from(&self.log, length.saturating_sub(LOG_TAIL_BYTES)))
     }
 }
 
-/// The error that a process ended with, or whatever it printed last.
-fn last_words(printed: &str) -> String {
+/// Extracts the error that a process exited with, falling back to its last line of output.
+fn last_error(printed: &str) -> String {
     let filled = printed
         .lines()
         .map(str::trim)
         .filter(|line| !line.is_empty());
-    let said: Vec<&str> = filled.collect();
-    let error = said.iter().rev().find(|line| line.starts_with("error: "));
-    // What a panic says stands on the line after where it happened.
-    let panic = said.iter().rposition(|line| line.contains(" panicked at "));
-    let panic = panic.and_then(|place| said.get(place + 1));
-    let last = error.or(panic).or(said.last());
+    let lines: Vec<&str> = filled.collect();
+    let error = lines.iter().rev().find(|line| line.starts_with("error: "));
+    // A panic message is on the line after the panic's location.
+    let panic = lines
+        .iter()
+        .rposition(|line| line.contains(" panicked at "));
+    let panic = panic.and_then(|place| lines.get(place + 1));
+    let last = error.or(panic).or(lines.last());
     last.map_or("it printed nothing".to_owned(), |line| (*line).to_owned())
 }
 
-/// This program, to be run in a process group of its own.
+/// Returns a command that runs this executable in its own process group.
 pub fn program() -> anyhow::Result<Command> {
     let mut command = processes::program()?;
     #[cfg(unix)]
@@ -108,8 +108,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_last_words_are_those_that_say_why() {
-        let check = |printed: &str, expected: &str| assert_eq!(last_words(printed), expected);
+    fn last_error_finds_the_reason_for_the_exit() {
+        let check = |printed: &str, expected: &str| assert_eq!(last_error(printed), expected);
         check("", "it printed nothing");
         check("Lane 1 is running.\nClosed.\n\n", "Closed.");
         check("error: no port\nsee the log\n", "error: no port");

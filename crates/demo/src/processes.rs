@@ -1,8 +1,8 @@
-//! Child processes of this one, for the demo, the benchmarks and the tests: lanes and head offices.
+//! Runs lanes and head offices as child processes, for the demo, the benchmarks and the tests.
 //!
-//! A child's standard input stays open while this process lives: one that was started with
-//! `--until-stdin-closes` ends in good order when this process does, however that ends. A child is
-//! killed when its [`Process`] is dropped.
+//! A child's standard input stays open for as long as this process lives, so a child started with
+//! `--until-stdin-closes` shuts down cleanly however this process exits. A child is killed when its
+//! [`Process`] is dropped.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
@@ -14,19 +14,19 @@ use anyhow::{Context, bail};
 use api::API_FILE;
 use lane_http::LaneClient;
 
-/// How often a child is looked at that is waited for.
-const LOOK_EVERY: Duration = Duration::from_millis(5);
-/// How long a killed process may take to be gone, and how often that is looked at.
-const KILL_LIMIT: Duration = Duration::from_secs(5);
-const KILL_LOOK: Duration = Duration::from_millis(1);
+/// How often to poll a child while waiting for it.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// How long to wait for a killed process to exit.
+const KILL_TIMEOUT: Duration = Duration::from_secs(5);
+const KILL_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
-/// How a process came to its end.
+/// The way in which a process exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ProcessExit {
     Closed,
-    /// With this exit code.
+    /// The process exited with this nonzero code.
     Failed(i32),
-    /// By this signal.
+    /// The process was killed by this signal.
     Killed(i32),
 }
 
@@ -35,27 +35,27 @@ pub enum ProcessExit {
 pub struct Process {
     child: Child,
     since: Instant,
-    printed: PathBuf,
-    /// Where this process's part of the file begins.
-    printed_from: u64,
+    output_path: PathBuf,
+    /// The offset in the output file at which this process's output starts.
+    output_offset: u64,
 }
 
 impl Process {
-    /// Starts `command`. What it prints is appended to the file `printed`.
-    pub fn start(mut command: Command, printed: &Path) -> anyhow::Result<Process> {
-        let (output, printed_from) =
-            open(printed).with_context(|| format!("{} cannot be written", printed.display()))?;
+    /// Starts `command` and appends its output to the file `output_path`.
+    pub fn start(mut command: Command, output_path: &Path) -> anyhow::Result<Process> {
+        let (output, output_offset) =
+            open(output_path).with_context(|| format!("cannot write {}", output_path.display()))?;
         let child = command
             .stdin(Stdio::piped())
             .stdout(output.try_clone()?)
             .stderr(output)
             .spawn()
-            .with_context(|| format!("{:?} cannot be started", command.get_program()))?;
+            .with_context(|| format!("cannot start {:?}", command.get_program()))?;
         Ok(Process {
             child,
             since: Instant::now(),
-            printed: printed.to_owned(),
-            printed_from,
+            output_path: output_path.to_owned(),
+            output_offset,
         })
     }
 
@@ -63,48 +63,48 @@ impl Process {
         self.child.id()
     }
 
-    /// How long ago it was started.
+    /// Returns the time since the process started.
     pub fn age(&self) -> Duration {
         self.since.elapsed()
     }
 
-    /// How it ended, if it has.
-    pub fn end(&mut self) -> Option<ProcessExit> {
-        self.child.try_wait().ok().flatten().map(end_of)
+    /// Returns the exit status, or `None` if the process is still running.
+    pub fn exit_status(&mut self) -> Option<ProcessExit> {
+        self.child.try_wait().ok().flatten().map(exit_of)
     }
 
-    /// What it has printed, up to now.
-    pub fn said(&self) -> String {
-        read_from(&self.printed, self.printed_from)
+    /// Returns the process's output so far.
+    pub fn output(&self) -> String {
+        read_from(&self.output_path, self.output_offset)
     }
 
-    /// SIGKILL, as a power cut would; returns once it is gone. A process that the system cannot end
-    /// is the system's to report.
+    /// Sends SIGKILL, which simulates a power cut, and waits for the process to exit. Gives up silently if
+    /// the OS cannot end it.
     pub fn kill(&mut self) {
-        // What cannot be killed has ended already.
+        // This fails only if the process has already exited.
         let _ = self.child.kill();
-        let asked = Instant::now();
-        while self.end().is_none() && asked.elapsed() < KILL_LIMIT {
-            std::thread::sleep(KILL_LOOK);
+        let started = Instant::now();
+        while self.exit_status().is_none() && started.elapsed() < KILL_TIMEOUT {
+            std::thread::sleep(KILL_POLL_INTERVAL);
         }
     }
 
-    /// Ends its standard input and waits; a process that does not end within `limit` is killed.
+    /// Closes the process's standard input and waits for it to exit. Kills it after `limit`.
     pub async fn close(&mut self, limit: Duration) {
         drop(self.child.stdin.take());
-        let asked = Instant::now();
-        while self.end().is_none() {
-            if asked.elapsed() >= limit {
+        let started = Instant::now();
+        while self.exit_status().is_none() {
+            if started.elapsed() >= limit {
                 return self.kill();
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// The process ids of the windows that it has announced with `--json`, oldest first.
+    /// Returns the process ids of the windows that the process reported with `--json`, oldest first.
     pub fn windows(&self) -> Vec<u64> {
-        let said = self.said();
-        let lines = said
+        let output = self.output();
+        let lines = output
             .lines()
             .filter_map(|line| line.parse::<serde_json::Value>().ok());
         lines
@@ -113,8 +113,8 @@ impl Process {
             .collect()
     }
 
-    /// Its own process id and those of its children.
-    fn family(&self) -> Vec<u32> {
+    /// Returns the ids of this process and its children.
+    fn process_tree(&self) -> Vec<u32> {
         let pid = self.pid();
         let children =
             std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).unwrap_or_default();
@@ -125,11 +125,11 @@ impl Process {
             .collect()
     }
 
-    /// Resident memory in bytes, with that of its children.
+    /// Returns the resident memory of this process and its children, in bytes.
     pub fn resident_bytes(&self) -> Option<u64> {
-        match self.family()[..] {
+        match self.process_tree()[..] {
             [only] => resident_bytes_of(only),
-            // They run one program, whose pages are in memory once.
+            // The processes share one executable, so use PSS to count shared pages once.
             ref all => all
                 .iter()
                 .map(|pid| bytes_in(&format!("/proc/{pid}/smaps_rollup"), "Pss:"))
@@ -137,9 +137,9 @@ impl Process {
         }
     }
 
-    /// Processor time used so far, with that of its children.
+    /// Returns the CPU time used so far by this process and its children.
     pub fn cpu_time(&self) -> Option<Duration> {
-        self.family().into_iter().map(cpu_time_of).sum()
+        self.process_tree().into_iter().map(cpu_time_of).sum()
     }
 }
 
@@ -149,67 +149,70 @@ impl Drop for Process {
     }
 }
 
-/// This program, to be run once more.
+/// Returns a command that runs the current executable.
 pub fn program() -> anyhow::Result<Command> {
-    let program = std::env::current_exe().context("this program does not find itself")?;
+    let program = std::env::current_exe().context("cannot find the current executable")?;
     Ok(Command::new(program))
 }
 
-/// A lane process and the way to its API.
+/// A lane process and a client for its API.
 pub struct LaneProcess {
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     pub process: Process,
     pub client: LaneClient,
-    /// From the start of the process to its first answer.
+    /// The time from starting the process to its first API response.
     pub ready_after: Duration,
 }
 
 impl LaneProcess {
-    /// Runs `program lane FOLDER …` and waits until it answers; what it prints goes to `FOLDER.out`.
-    /// Fails once it has ended, or after `limit`.
+    /// Runs `program lane DIR …` and waits until its API responds. Output goes to `DIR.out`. Fails if the
+    /// process exits or does not respond within `limit`.
     pub async fn start(
         mut program: Command,
         folder: &Path,
         more: &[&str],
         limit: Duration,
     ) -> anyhow::Result<LaneProcess> {
-        // A lane that was killed leaves its address behind.
+        // A killed lane leaves a stale address file behind.
         let _ = std::fs::remove_file(folder.join(API_FILE));
         program.arg("lane").arg(folder).args(more);
         let mut process = Process::start(program, &folder.with_extension("out"))?;
         loop {
-            if let Ok(client) = LaneClient::of_folder(folder)
+            if let Ok(client) = LaneClient::from_dir(folder)
                 && client.status().await.is_ok()
             {
                 return Ok(LaneProcess {
-                    folder: folder.to_owned(),
+                    dir: folder.to_owned(),
                     ready_after: process.age(),
                     process,
                     client: client.authorized(crate::sample::manager()),
                 });
             }
-            if process.end().is_some() || process.age() > limit {
+            if process.exit_status().is_some() || process.age() > limit {
                 bail!(
                     "the lane in {} did not start: {}",
                     folder.display(),
-                    process.said()
+                    process.output()
                 );
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
 }
 
-fn open(printed: &Path) -> io::Result<(File, u64)> {
-    if let Some(folder) = printed.parent() {
+fn open(output_path: &Path) -> io::Result<(File, u64)> {
+    if let Some(folder) = output_path.parent() {
         std::fs::create_dir_all(folder)?;
     }
-    let file = OpenOptions::new().create(true).append(true).open(printed)?;
+    let file = OpenOptions::new()
+        .create(true)
+        .append(true)
+        .open(output_path)?;
     let length = file.metadata()?.len();
     Ok((file, length))
 }
 
-/// A file's text from a byte on; empty where it cannot be read.
+/// Returns a file's text starting at byte `from`, or an empty string if it cannot be read.
 pub fn read_from(path: &Path, from: u64) -> String {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|mut file| {
@@ -222,7 +225,7 @@ pub fn read_from(path: &Path, from: u64) -> String {
     }
 }
 
-fn end_of(status: ExitStatus) -> ProcessExit {
+fn exit_of(status: ExitStatus) -> ProcessExit {
     #[cfg(unix)]
     if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
         return ProcessExit::Killed(signal);
@@ -233,7 +236,7 @@ fn end_of(status: ExitStatus) -> ProcessExit {
     }
 }
 
-/// Resident memory of a process in bytes; `None` where the system does not say.
+/// Returns a process's resident memory in bytes, or `None` if the OS does not report it.
 pub fn resident_bytes_of(pid: u32) -> Option<u64> {
     bytes_in(&format!("/proc/{pid}/status"), "VmRSS:")
 }
@@ -245,12 +248,12 @@ fn bytes_in(file: &str, name: &str) -> Option<u64> {
     Some(kib * 1024)
 }
 
-/// Processor time that a process has used so far.
+/// Returns the CPU time that a process has used so far.
 pub fn cpu_time_of(pid: u32) -> Option<Duration> {
-    /// Clock ticks a second as Linux reports them to user space.
+    /// Clock ticks per second, as Linux reports them to user space.
     const TICKS: u64 = 100;
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The name in parentheses may hold anything; the rest is numbers.
+    // The command name in parentheses may contain any character, so parse only what follows it.
     let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
     let user: u64 = fields.get(11)?.parse().ok()?;
     let system: u64 = fields.get(12)?.parse().ok()?;

@@ -1,4 +1,4 @@
-//! What a demo came to: what the lanes, head office and the baskets' file say was sold.
+//! The demo's final report, which compares the sales totals of the lanes, head office and the baskets file.
 
 use std::collections::BTreeMap;
 
@@ -9,26 +9,26 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::board::{grouped, grouped_amount};
+use super::demo_dir::DemoDir;
 use super::fleet::Fleet;
-use super::folder::DemoFolder;
-use super::watch::{HqCount, Watch, client_of};
+use super::monitor::{DemoTotals, FleetMonitor, client_of};
 use crate::Summary;
-use crate::robots::{Begin, RobotReport};
+use crate::robots::{RobotReport, SalesBaseline};
 
-/// What was to be done, and how far it came.
+/// The work that the demo was given and how much of it was done.
 #[derive(Clone, Debug, Default)]
-pub struct Outlook {
-    /// What the baskets of the file come to; none without a file.
+pub struct DemoStats {
+    /// The total of the baskets file, or `None` if there is no file.
     pub expected: Option<Money>,
     pub baskets: usize,
     pub lines: usize,
-    /// A line that its pieces do not divide is scanned in two parts.
+    /// The number of scans. A line whose total is not divisible by its quantity takes two.
     pub scans: usize,
-    pub begin: Begin,
-    /// Baskets of the file that are not finished.
+    pub baseline: SalesBaseline,
+    /// The number of unfinished baskets in the file.
     pub left: Option<usize>,
     pub robots: RobotReport,
-    /// The demo was asked to stop.
+    /// Whether the demo was asked to stop.
     pub stopped: bool,
     pub seconds: f64,
 }
@@ -37,21 +37,21 @@ struct LaneOutcome {
     number: u32,
     lane: String,
     mode: String,
-    counted: HqCount,
+    counted: DemoTotals,
 }
 
-/// Everything that was counted at the end.
+/// The totals at the end of the demo.
 pub struct DemoResult {
     store: String,
     lanes: Vec<LaneOutcome>,
-    all_lanes: HqCount,
-    hq: HqCount,
+    all_lanes: DemoTotals,
+    hq: DemoTotals,
     settled: bool,
-    outlook: Outlook,
+    stats: DemoStats,
 }
 
-/// What every lane of the store has sold, as the first lane that answers has applied it.
-pub async fn lanes_counted(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, HqCount>> {
+/// Returns each lane's sales totals, as applied by the first lane that responds.
+pub async fn lane_totals(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, DemoTotals>> {
     #[derive(Deserialize)]
     struct Row {
         lane: LaneId,
@@ -66,23 +66,23 @@ pub async fn lanes_counted(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, HqC
             continue;
         };
         let rows: Vec<Row> = serde_json::from_value(totals)?;
-        let mut counted: BTreeMap<LaneId, HqCount> = BTreeMap::new();
+        let mut counted: BTreeMap<LaneId, DemoTotals> = BTreeMap::new();
         for row in rows {
             counted.entry(row.lane).or_default().add(&row.total);
         }
         return Ok(counted);
     }
-    bail!("no lane answers")
+    bail!("no lane is responding")
 }
 
 impl DemoResult {
-    /// Reads what the running fleet has counted.
+    /// Reads the totals from the running processes.
     pub async fn read(
         fleet: &Fleet,
-        watch: &Watch,
-        outlook: Outlook,
+        watch: &FleetMonitor,
+        stats: DemoStats,
     ) -> anyhow::Result<DemoResult> {
-        let totals = lanes_counted(fleet).await?;
+        let totals = lane_totals(fleet).await?;
         let mut lanes = Vec::with_capacity(fleet.lanes.len());
         let mut store = String::new();
         for (place, member) in fleet.lanes.iter().enumerate() {
@@ -104,51 +104,53 @@ impl DemoResult {
                 counted: totals.get(&view.lane).copied().unwrap_or_default(),
             });
         }
-        let mut all_lanes = HqCount::default();
-        totals.values().for_each(|counted| all_lanes.plus(counted));
+        let mut all_lanes = DemoTotals::default();
+        totals.values().for_each(|counted| all_lanes.merge(counted));
         Ok(DemoResult {
             store,
             lanes,
             all_lanes,
-            hq: watch.hq().counted().await.unwrap_or_default(),
+            hq: watch.hq().totals().await.unwrap_or_default(),
             settled: watch.is_settled(),
-            outlook,
+            stats,
         })
     }
 
-    /// A demo that was stopped before its store was up.
+    /// Returns the summary for a demo that was stopped during setup.
     pub fn stopped_early() -> Summary {
         Summary {
-            is_right: true,
-            text: "Stopped. The next run goes on with the set-up.".to_owned(),
+            totals_match: true,
+            text: "Stopped. The next run will finish the setup.".to_owned(),
             json: json!({ "ok": true, "stopped": true, "lanes": [] }),
         }
     }
 
-    /// What is wrong with the sums; nothing where they hold, or cannot be told yet.
-    fn wrong(&self) -> Vec<String> {
-        let mut wrong = Vec::new();
+    /// Describes each mismatch between the totals. Empty if they match or cannot be compared yet.
+    fn mismatches(&self) -> Vec<String> {
+        let mut mismatches = Vec::new();
         let (lanes, hq) = (self.all_lanes.gross_minor, self.hq.gross_minor);
         if self.settled && lanes != hq {
             let (lanes, hq) = (self.all_lanes.gross(), self.hq.gross());
-            wrong.push(format!("The lanes counted {lanes}, head office {hq}."));
+            mismatches.push(format!(
+                "The lanes counted {lanes}, but head office counted {hq}."
+            ));
         }
-        let Some(expected) = self.outlook.expected else {
-            return wrong;
+        let Some(expected) = self.stats.expected else {
+            return mismatches;
         };
-        match self.outlook.left {
+        match self.stats.left {
             Some(left) if left > 0 => {
-                if !self.outlook.stopped {
-                    wrong.push(format!("{left} baskets were not rung up."));
+                if !self.stats.stopped {
+                    mismatches.push(format!("{left} baskets were not rung up."));
                 }
-                return wrong;
+                return mismatches;
             }
             _ => {}
         }
         if !self.settled {
-            wrong.push("Not everything has reached head office yet.".to_owned());
+            mismatches.push("Not everything has reached head office yet.".to_owned());
         }
-        let begin = self.outlook.begin;
+        let begin = self.stats.baseline;
         let sold = [
             ("the lanes", lanes - begin.lanes_gross),
             ("head office", hq - begin.hq_gross),
@@ -156,23 +158,25 @@ impl DemoResult {
         for (who, minor) in sold {
             if minor != expected.minor() {
                 let sold = Money::from_minor(minor, expected.currency());
-                wrong.push(format!("By {who} it is {sold}, by the file {expected}."));
+                mismatches.push(format!(
+                    "The total at {who} is {sold}, but the file adds up to {expected}."
+                ));
             }
         }
-        wrong
+        mismatches
     }
 
-    pub fn summary(&self, folder: &DemoFolder) -> Summary {
-        let wrong = self.wrong();
+    pub fn summary(&self, folder: &DemoDir) -> Summary {
+        let mismatches = self.mismatches();
         Summary {
-            is_right: wrong.is_empty(),
-            text: self.text(folder, &wrong),
-            json: self.json(folder, &wrong),
+            totals_match: mismatches.is_empty(),
+            text: self.text(folder, &mismatches),
+            json: self.json(folder, &mismatches),
         }
     }
 
-    fn text(&self, folder: &DemoFolder, wrong: &[String]) -> String {
-        let outlook = &self.outlook;
+    fn text(&self, folder: &DemoDir, mismatches: &[String]) -> String {
+        let stats = &self.stats;
         let mut lines = Vec::new();
         for lane in &self.lanes {
             let title = format!("Lane {}", lane.number);
@@ -180,37 +184,37 @@ impl DemoResult {
         }
         lines.push(count_line("All lanes", &self.all_lanes));
         lines.push(count_line("Head office", &self.hq));
-        if let Some(expected) = outlook.expected {
-            let rung = outlook.baskets - outlook.left.unwrap_or(0);
+        if let Some(expected) = stats.expected {
+            let rung = stats.baskets - stats.left.unwrap_or(0);
             lines.push(format!(
                 "{:<12} {:>16}  {} lines in {} baskets, {} of them rung up in {} scans",
                 "The file",
                 grouped_amount(&expected.to_string()),
-                grouped(outlook.lines as u64),
-                grouped(outlook.baskets as u64),
+                grouped(stats.lines as u64),
+                grouped(stats.baskets as u64),
                 grouped(rung as u64),
-                grouped(outlook.scans as u64),
+                grouped(stats.scans as u64),
             ));
         }
-        if outlook.robots.baskets > 0 {
+        if stats.robots.baskets > 0 {
             lines.push(format!(
-                "Robots rang up {} baskets in {:.0} s; {} times a lane had to be asked again.",
-                grouped(outlook.robots.baskets),
-                outlook.seconds,
-                grouped(outlook.robots.retries),
+                "Robots rang up {} baskets in {:.0} s and retried {} requests.",
+                grouped(stats.robots.baskets),
+                stats.seconds,
+                grouped(stats.robots.retries),
             ));
         }
-        if let Some(mix) = mix_line(&outlook.robots.mix) {
+        if let Some(mix) = mix_line(&stats.robots.mix) {
             lines.push(mix);
         }
-        let problems = outlook.robots.problems.iter();
+        let problems = stats.robots.problems.iter();
         lines.extend(problems.map(|problem| format!("  note: {problem}")));
-        match (wrong.is_empty(), self.settled) {
-            (true, true) => lines.push("The sums are equal, to the cent.".to_owned()),
+        match (mismatches.is_empty(), self.settled) {
+            (true, true) => lines.push("The totals match to the cent.".to_owned()),
             (true, false) => {
-                lines.push("What is not shared yet is shared in the next run.".to_owned())
+                lines.push("Pending sales will be replicated in the next run.".to_owned())
             }
-            (false, _) => lines.extend_from_slice(wrong),
+            (false, _) => lines.extend_from_slice(mismatches),
         }
         lines.push(format!(
             "Check every entry: {}",
@@ -219,8 +223,8 @@ impl DemoResult {
         lines.join("\n")
     }
 
-    fn json(&self, folder: &DemoFolder, wrong: &[String]) -> Value {
-        let outlook = &self.outlook;
+    fn json(&self, folder: &DemoDir, mismatches: &[String]) -> Value {
+        let stats = &self.stats;
         let lanes = self.lanes.iter().map(|lane| {
             let mut value = counted_json(&lane.counted);
             value["folder"] = json!(folder.lane(lane.number));
@@ -232,41 +236,41 @@ impl DemoResult {
         let mut hq = counted_json(&self.hq);
         hq["folder"] = json!(folder.hq());
         let mut value = json!({
-            "ok": wrong.is_empty(),
-            "problems": wrong,
+            "ok": mismatches.is_empty(),
+            "problems": mismatches,
             "store": self.store,
             "lanes": lanes.collect::<Vec<_>>(),
             "all_lanes": counted_json(&self.all_lanes),
             "hq": hq,
             "settled": self.settled,
-            "baskets": outlook.robots.baskets,
+            "baskets": stats.robots.baskets,
             "robots": {
-                "baskets": outlook.robots.baskets,
-                "lines": outlook.robots.lines,
-                "gross_minor": outlook.robots.gross_minor,
-                "retries": outlook.robots.retries,
-                "mix": outlook.robots.mix,
-                "problem_count": outlook.robots.problem_count,
-                "problems": outlook.robots.problems,
+                "baskets": stats.robots.baskets,
+                "lines": stats.robots.lines,
+                "gross_minor": stats.robots.gross_minor,
+                "retries": stats.robots.retries,
+                "mix": stats.robots.mix,
+                "problem_count": stats.robots.problem_count,
+                "problems": stats.robots.problems,
             },
-            "stopped": outlook.stopped,
-            "seconds": outlook.seconds,
+            "stopped": stats.stopped,
+            "seconds": stats.seconds,
         });
-        if let Some(expected) = outlook.expected {
+        if let Some(expected) = stats.expected {
             value["file"] = json!({
-                "baskets": outlook.baskets,
-                "lines": outlook.lines,
+                "baskets": stats.baskets,
+                "lines": stats.lines,
                 "gross": expected.to_string(),
                 "gross_minor": expected.minor(),
-                "left": outlook.left,
-                "before": outlook.begin,
+                "left": stats.left,
+                "before": stats.baseline,
             });
         }
         value
     }
 }
 
-fn counted_json(counted: &HqCount) -> Value {
+fn counted_json(counted: &DemoTotals) -> Value {
     json!({
         "receipts": counted.receipts,
         "lines": counted.lines,
@@ -275,7 +279,7 @@ fn counted_json(counted: &HqCount) -> Value {
     })
 }
 
-fn count_line(title: &str, counted: &HqCount) -> String {
+fn count_line(title: &str, counted: &DemoTotals) -> String {
     let (receipts, lines) = (grouped(counted.receipts), grouped(counted.lines));
     format!(
         "{title:<12} {:>16}  {lines} lines in {receipts} receipts",
@@ -283,7 +287,7 @@ fn count_line(title: &str, counted: &HqCount) -> String {
     )
 }
 
-/// What the robots' day was mixed of.
+/// Formats the counts of tenders and other operations that the robots used.
 fn mix_line(mix: &BTreeMap<&'static str, u64>) -> Option<String> {
     let mix: Vec<String> = mix
         .iter()
@@ -292,8 +296,8 @@ fn mix_line(mix: &BTreeMap<&'static str, u64>) -> Option<String> {
     (!mix.is_empty()).then(|| format!("  {}", mix.join(", ")))
 }
 
-fn verify_command(folder: &DemoFolder, lanes: usize) -> String {
-    let dir = folder.shown().display();
+fn verify_command(folder: &DemoDir, lanes: usize) -> String {
+    let dir = folder.display_path().display();
     let lanes: Vec<String> = (1..=lanes).map(|n| format!("{dir}/lane-{n}")).collect();
     format!("lanemesh verify {} --hq {dir}/hq", lanes.join(" "))
 }

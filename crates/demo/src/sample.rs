@@ -1,7 +1,7 @@
-//! The sample store: the files that ship with the binary, and what of them a person is told.
+//! The sample store: the data files embedded in the binary, and the details about them that the demo shows.
 //!
-//! The files are data of the project's own making, in the formats that `lanemesh import` reads;
-//! nothing here knows more about them than their header.
+//! The files contain invented data in the formats that `lanemesh import` reads. This module depends only on
+//! their headers.
 
 use std::io::Read;
 
@@ -14,7 +14,7 @@ use serde::Deserialize;
 /// A file of the sample store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SampleFile {
-    /// What `import` is told that the file holds.
+    /// The kind of data in the file, as passed to `import`.
     pub kind: &'static str,
     pub text: &'static str,
 }
@@ -28,7 +28,7 @@ macro_rules! sample {
     };
 }
 
-/// The files, each after those that it refers to.
+/// The sample files, in dependency order.
 pub const FILES: [SampleFile; 8] = [
     sample!("settings", "settings.toml"),
     sample!("taxes", "taxes.csv"),
@@ -40,19 +40,19 @@ pub const FILES: [SampleFile; 8] = [
     sample!("promotions", "promotions.toml"),
 ];
 
-const WHAT_TO_SCAN: &str = include_str!("../sample/what-to-scan.csv");
-const WHAT_ELSE_TO_SCAN: &str = include_str!("../sample/what-else-to-scan.csv");
+const SUGGESTED_ITEMS: &str = include_str!("../sample/what-to-scan.csv");
+const SUGGESTED_CARDS: &str = include_str!("../sample/what-else-to-scan.csv");
 
 /// The currency of the sample store's prices.
 pub const CURRENCY: Currency = Currency::USD;
 
-/// The text of the sample file of a kind.
+/// Returns the text of the sample file of the given kind.
 pub fn text_of(kind: &str) -> &'static str {
     let file = FILES.iter().find(|file| file.kind == kind);
     file.map_or("", |file| file.text)
 }
 
-/// Someone who can sign in to the sample store, with the PIN that a real store never shows.
+/// An employee of the sample store, including the plain-text PIN that a real store would never reveal.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Person {
     #[serde(rename = "employee_id")]
@@ -62,12 +62,12 @@ pub struct Person {
     pub pin: String,
 }
 
-/// Everyone who can sign in, as the file has them.
+/// Returns all employees, in file order.
 pub fn people() -> Vec<Person> {
     rows(text_of("employees"))
 }
 
-/// The first manager, who imports and invites.
+/// Returns the credentials of the first manager, which are used for imports and invitations.
 pub fn manager() -> Authorization {
     let found = people()
         .into_iter()
@@ -77,21 +77,21 @@ pub fn manager() -> Authorization {
     })
 }
 
-/// Something worth scanning, and what it shows.
+/// A code to try scanning, and the feature that it demonstrates.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Suggestion {
     pub scan: String,
     pub shows: String,
 }
 
-/// What to scan to see what the lanes can do.
-pub fn what_to_scan() -> Vec<Suggestion> {
-    rows(WHAT_TO_SCAN)
+/// Returns item codes that demonstrate the lanes' features.
+pub fn suggested_items() -> Vec<Suggestion> {
+    rows(SUGGESTED_ITEMS)
 }
 
-/// What can be scanned besides goods: customers' cards and coupons.
-pub fn what_else_to_scan() -> Vec<Suggestion> {
-    rows(WHAT_ELSE_TO_SCAN)
+/// Returns customer cards and coupons to try scanning.
+pub fn suggested_cards() -> Vec<Suggestion> {
+    rows(SUGGESTED_CARDS)
 }
 
 /// The sample store's customers.
@@ -107,7 +107,7 @@ pub fn customers() -> Vec<Customer> {
     records.filter_map(customer).collect()
 }
 
-/// The items of a file that `import` would take, without the rows that it would leave out.
+/// Parses the items in a CSV file, skipping the rows that `import` would reject.
 pub fn items(csv: &[u8]) -> Vec<Item> {
     let item = |record| match record {
         Record::Item(item) => Some(item),
@@ -123,7 +123,7 @@ fn records(csv: &[u8], kind: catalog::ImportKind) -> impl Iterator<Item = Record
     Import::new(csv, Some(kind), CURRENCY, no_pins).filter_map(Result::ok)
 }
 
-/// The same for a file that may be gzip; what is damaged is left out.
+/// Like [`items`], but also accepts a gzip-compressed file. A damaged archive yields no items.
 pub fn items_of_file(bytes: &[u8]) -> Vec<Item> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     if !bytes.starts_with(&GZIP) {
@@ -136,7 +136,7 @@ pub fn items_of_file(bytes: &[u8]) -> Vec<Item> {
     }
 }
 
-/// Rows of a file that is part of this program; the tests read every one of them.
+/// Parses the rows of an embedded CSV file. Tests verify that no row is skipped.
 fn rows<T: for<'a> Deserialize<'a>>(csv: &str) -> Vec<T> {
     let mut reader = csv::Reader::from_reader(csv.as_bytes());
     reader.deserialize().filter_map(Result::ok).collect()
@@ -151,8 +151,8 @@ mod tests {
         let count = |csv: &str| csv::Reader::from_reader(csv.as_bytes()).records().count();
         assert_eq!(people().len(), count(text_of("employees")));
         assert_eq!(customers().len(), count(text_of("customers")));
-        assert_eq!(what_to_scan().len(), count(WHAT_TO_SCAN));
-        assert_eq!(what_else_to_scan().len(), count(WHAT_ELSE_TO_SCAN));
+        assert_eq!(suggested_items().len(), count(SUGGESTED_ITEMS));
+        assert_eq!(suggested_cards().len(), count(SUGGESTED_CARDS));
         assert_eq!(
             items(text_of("items").as_bytes()).len(),
             count(text_of("items"))
@@ -168,9 +168,9 @@ mod tests {
     }
 
     #[test]
-    fn what_else_to_scan_is_a_customer_or_a_coupon() {
+    fn suggested_cards_are_customers_or_coupons() {
         let customers = customers();
-        for suggestion in what_else_to_scan() {
+        for suggestion in suggested_cards() {
             let coupon = format!("coupon = \"{}\"", suggestion.scan);
             let is_coupon = text_of("promotions").contains(&coupon);
             assert!(
@@ -181,10 +181,10 @@ mod tests {
     }
 
     #[test]
-    fn what_to_scan_is_in_the_catalog() {
+    fn suggested_items_are_in_the_catalog() {
         let settings: catalog::Settings = toml::from_str(text_of("settings")).unwrap();
         let items = items(text_of("items").as_bytes());
-        for suggestion in what_to_scan() {
+        for suggestion in suggested_items() {
             let by_id = items.iter().any(|item| item.id.0 == suggestion.scan);
             let rules = catalog::CodeRules {
                 layouts: &settings.embedded_codes,

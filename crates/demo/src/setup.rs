@@ -1,7 +1,8 @@
-//! Sets the store up, step by step: head office, lanes, what they sell, more lanes.
+//! Sets up the demo store: starts head office and the existing lanes, imports the catalog, then joins more
+//! lanes.
 //!
-//! Every step looks whether it is done already, so a set-up that was interrupted is finished by the
-//! next run, and one that was finished costs nothing.
+//! Each step checks whether it is already done, so the next run finishes an interrupted setup and skips a
+//! completed one.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -17,96 +18,98 @@ use serde_json::Value;
 use storage::FileDisk;
 use tokio::time::Instant;
 
+use super::console::DemoConsole;
+use super::demo_dir::{self, DemoDir};
 use super::fleet::{Fleet, FleetMember};
-use super::folder::{self, DemoFolder};
+use super::monitor::{HqClient, client_of, hq_url};
 use super::process::program;
-use super::talk::Talk;
-use super::watch::{HqClient, client_of, hq_url};
 use crate::sample;
 
-/// How long a process may take until it answers.
-const START_LIMIT: Duration = Duration::from_secs(30);
-/// How long what an interrupted demo left running may take to close.
-const LEFTOVER_LIMIT: Duration = Duration::from_secs(15);
-/// How long a lane that looks for the others, or takes over what they have, may stand still.
-const TOGETHER_LIMIT: Duration = Duration::from_secs(60);
-/// How long one look for the store over multicast may take before its addresses are used.
-const MULTICAST_LIMIT_S: u64 = 8;
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// How long a process may take to start responding.
+const START_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long processes left over from an interrupted demo may take to exit.
+const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a lane may go without progress while it connects and catches up.
+const STALL_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long to search for the store over multicast before falling back to explicit addresses.
+const MULTICAST_TIMEOUT_S: u64 = 8;
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// What sample files a store needs that sells from a catalog of its own.
-const BESIDES_A_CATALOG: [&str; 4] = ["settings", "taxes", "employees", "customers"];
+/// The sample files that are still imported when the user supplies a catalog.
+const NON_CATALOG_FILES: [&str; 4] = ["settings", "taxes", "employees", "customers"];
 
 /// How the lanes found each other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FoundBy {
+pub enum DiscoveryMethod {
     Multicast,
-    /// Multicast does not work here.
+    /// By explicit addresses, because multicast is unavailable.
     Addresses,
-    /// All were members before, and know each other.
-    Earlier,
+    /// All lanes were already members and know each other's addresses.
+    AlreadyKnown,
 }
 
-/// What the set-up came to.
-pub struct SetUp {
+/// The result of the setup.
+pub struct SetupResult {
     pub hq: HqClient,
     pub lane_1: LaneView,
-    pub found_by: FoundBy,
+    pub discovery: DiscoveryMethod,
 }
 
-/// Brings the fleet up. `catalog` is imported instead of the sample store's items.
+/// Starts all processes and sets up the store. If `catalog` is given, it is imported instead of the sample
+/// items.
 pub async fn set_up(
-    folder: &mut DemoFolder,
+    folder: &mut DemoDir,
     fleet: &mut Fleet,
     catalog: Option<&Path>,
-    talk: &Talk,
-) -> anyhow::Result<SetUp> {
+    console: &DemoConsole,
+) -> anyhow::Result<SetupResult> {
     wait_for_leftovers(fleet).await?;
-    let hq = start_hq(folder, fleet, talk).await?;
+    let hq = start_hq(folder, fleet, console).await?;
     if !folder.has_lane(1) {
         create_store(folder).await?;
-        talk.say(&format!("Created the store '{}'.", store_name()));
+        console.print_line(&format!("Created the store '{}'.", store_name()));
     }
     for member in fleet.lanes.iter_mut().filter(|m| folder.has_lane(m.number)) {
         member.start()?;
     }
     for member in fleet.lanes.iter_mut().filter(|m| folder.has_lane(m.number)) {
-        answering(member).await?;
+        wait_until_ready(member).await?;
     }
     let client = client(&fleet.lanes[0])?;
-    import_all(folder, &client, catalog, talk).await?;
+    import_all(folder, &client, catalog, console).await?;
 
-    let mut found_by = FoundBy::Earlier;
+    let mut discovery = DiscoveryMethod::AlreadyKnown;
     for member in &mut fleet.lanes {
         if !folder.has_lane(member.number) {
-            join(member, &client, &mut found_by, talk).await?;
+            join(member, &client, &mut discovery, console).await?;
             member.start()?;
-            answering(member).await?;
+            wait_until_ready(member).await?;
         }
     }
-    together(fleet, talk).await?;
-    Ok(SetUp {
+    wait_until_connected(fleet, console).await?;
+    Ok(SetupResult {
         hq,
         lane_1: client.view().await?,
-        found_by,
+        discovery,
     })
 }
 
-/// The lanes of a demo that was killed close by themselves; one that somebody else runs does not.
+/// Waits for the lanes of a killed demo to exit by themselves. Fails if a lane keeps running, which means
+/// that someone else started it.
 async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
     for member in &fleet.lanes {
-        let Ok(client) = LaneClient::of_folder(&member.folder) else {
+        let Ok(client) = LaneClient::from_dir(&member.dir) else {
             continue;
         };
         let gone = async {
             while client.status().await.is_ok() {
-                tokio::time::sleep(LOOK_EVERY).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
         };
-        if tokio::time::timeout(LEFTOVER_LIMIT, gone).await.is_err() {
+        if tokio::time::timeout(LEFTOVER_TIMEOUT, gone).await.is_err() {
             bail!(
-                "a lane is running on {} already: close it first",
-                member.folder.display()
+                "a lane is already running on {}: close it first",
+                member.dir.display()
             );
         }
     }
@@ -114,43 +117,43 @@ async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
 }
 
 async fn start_hq(
-    folder: &mut DemoFolder,
+    folder: &mut DemoDir,
     fleet: &mut Fleet,
-    talk: &Talk,
+    console: &DemoConsole,
 ) -> anyhow::Result<HqClient> {
-    if !folder::is_free(folder.hq_port()) {
+    if !demo_dir::is_free(folder.hq_port()) {
         let taken = folder.hq_port();
         folder.change_hq_port()?;
         let port = folder.hq_port();
-        talk.say(&format!(
-            "Port {taken} is taken; head office moves to port {port}."
+        console.print_line(&format!(
+            "Port {taken} is in use; moving head office to port {port}."
         ));
         fleet.hq = Fleet::head_office(folder);
-        tell_lanes(folder)?;
+        update_hq_url(folder)?;
     }
     fleet.hq.start()?;
     let up = async {
         loop {
-            if fleet.hq.process.look().is_some() {
+            if fleet.hq.process.poll_exit().is_some() {
                 bail!(
                     "head office did not start: {}",
-                    fleet.hq.process.last_words()
+                    fleet.hq.process.last_error()
                 );
             }
-            if let Ok(client) = HqClient::of_folder(folder)
-                && client.counted().await.is_ok()
+            if let Ok(client) = HqClient::for_dir(folder)
+                && client.totals().await.is_ok()
             {
                 return Ok(client);
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let started = tokio::time::timeout(START_LIMIT, up).await;
-    started.context("head office does not answer")?
+    let started = tokio::time::timeout(START_TIMEOUT, up).await;
+    started.context("head office is not responding")?
 }
 
-/// Writes head office's new address into lanes that are not running.
-fn tell_lanes(folder: &DemoFolder) -> anyhow::Result<()> {
+/// Saves head office's new address in each lane's data directory. The lanes must not be running.
+fn update_hq_url(folder: &DemoDir) -> anyhow::Result<()> {
     for number in 1..=folder.lanes() {
         let disk: SharedDisk = Arc::new(FileDisk::new(folder.lane(number))?);
         let mut identity = Identity::read(&disk)?;
@@ -166,53 +169,57 @@ fn store_name() -> String {
 }
 
 /// Runs `lanemesh store create`.
-async fn create_store(folder: &DemoFolder) -> anyhow::Result<()> {
+async fn create_store(folder: &DemoDir) -> anyhow::Result<()> {
     let mut command = tokio::process::Command::from(program()?);
     command
         .args(["store", "create", "--json", "--name", &store_name()])
         .args(["--hq", &hq_url(folder), "--hq-token-file"])
         .arg(folder.hq().join(hq::TOKEN_FILE))
         .arg(folder.lane(1));
-    match finish(command).await? {
+    match run_json_command(command).await? {
         Ok(()) => Ok(()),
         Err(why) => bail!("the store could not be created: {why}"),
     }
 }
 
-/// Runs a command of this program that was told `--json`; the inner error is its own.
-async fn finish(mut command: tokio::process::Command) -> anyhow::Result<Result<(), String>> {
+/// Runs a subcommand that was given `--json`. The inner result holds the error that the subcommand reported.
+async fn run_json_command(
+    mut command: tokio::process::Command,
+) -> anyhow::Result<Result<(), String>> {
     command.stdin(Stdio::null()).kill_on_drop(true);
     let output = command.output().await?;
     if output.status.success() {
         return Ok(Ok(()));
     }
-    let said: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    let why = said["error"].as_str().unwrap_or("it ended without a word");
+    let response: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
+    let why = response["error"]
+        .as_str()
+        .unwrap_or("it exited without an error message");
     Ok(Err(why.to_owned()))
 }
 
-/// Waits until the lane's API answers.
-async fn answering(member: &mut FleetMember) -> anyhow::Result<()> {
+/// Waits until the lane's API responds.
+async fn wait_until_ready(member: &mut FleetMember) -> anyhow::Result<()> {
     let up = async {
         loop {
-            if member.process.look().is_some() {
-                let (title, words) = (&member.process.title, member.process.last_words());
-                bail!("{title} did not start: {words}");
+            if member.process.poll_exit().is_some() {
+                let (title, last_error) = (&member.process.title, member.process.last_error());
+                bail!("{title} did not start: {last_error}");
             }
             if let Ok(client) = client(member)
                 && client.status().await.is_ok()
             {
                 return Ok(());
             }
-            tokio::time::sleep(LOOK_EVERY).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
     };
-    let started = tokio::time::timeout(START_LIMIT, up).await;
+    let started = tokio::time::timeout(START_TIMEOUT, up).await;
     let log = member.process.log().display().to_string();
-    started.with_context(|| format!("{} does not answer; see {log}", member.folder.display()))?
+    started.with_context(|| format!("{} is not responding; see {log}", member.dir.display()))?
 }
 
-/// A client for the process that runs on the lane now.
+/// Returns a client for the lane's current process.
 fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
     let client = member.process.pid().and_then(|pid| client_of(member, pid));
     let client = client.map(|client| client.authorized(sample::manager()));
@@ -220,30 +227,30 @@ fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
 }
 
 async fn import_all(
-    folder: &mut DemoFolder,
+    folder: &mut DemoDir,
     client: &LaneClient,
     catalog: Option<&Path>,
-    talk: &Talk,
+    console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let own = catalog.is_some() || folder.has_own_catalog();
+    let own = catalog.is_some() || folder.has_custom_catalog();
     for file in sample::FILES {
-        let wanted = !own || BESIDES_A_CATALOG.contains(&file.kind);
+        let wanted = !own || NON_CATALOG_FILES.contains(&file.kind);
         if wanted && !folder.is_imported(file.kind) {
             let bytes = file.text.as_bytes().to_vec();
-            let what = format!("{} of the sample store", file.kind);
-            import(client, Some(file.kind), bytes, &what, talk).await?;
-            folder.note_imported(file.kind)?;
+            let label = format!("sample {}", file.kind);
+            import(client, Some(file.kind), bytes, &label, console).await?;
+            folder.mark_imported(file.kind)?;
         }
     }
     if let Some(path) = catalog {
         let bytes = std::fs::read(path)
-            .with_context(|| format!("the catalog {} cannot be read", path.display()))?;
+            .with_context(|| format!("cannot read the catalog {}", path.display()))?;
         let noted = format!("items:{}", blake3::hash(&bytes).to_hex());
         if !folder.is_imported(&noted) {
-            folder.keep_catalog(&bytes)?;
-            let what = format!("items of {}", path.display());
-            import(client, Some("items"), bytes, &what, talk).await?;
-            folder.note_imported(&noted)?;
+            folder.save_catalog(&bytes)?;
+            let label = format!("items from {}", path.display());
+            import(client, Some("items"), bytes, &label, console).await?;
+            folder.mark_imported(&noted)?;
         }
     }
     Ok(())
@@ -253,63 +260,64 @@ async fn import(
     client: &LaneClient,
     kind: Option<&str>,
     bytes: Vec<u8>,
-    what: &str,
-    talk: &Talk,
+    label: &str,
+    console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let mut progress = |done: u64| talk.progress(&format!("Importing {what}: {done} …"));
+    let mut progress = |done: u64| console.progress(&format!("Importing {label}: {done} …"));
     progress(0);
     let report = client.import(kind, bytes, &mut progress).await;
-    talk.progress_ends();
-    let report = report.with_context(|| format!("{what} could not be imported"))?;
-    // Promotions and settings take effect as one file.
-    talk.say(&match report["imported"].as_u64() {
-        Some(1) => format!("Imported the {what}."),
-        _ => format!("Imported {} {what}.", report["imported"]),
+    console.clear_progress();
+    let report = report.with_context(|| format!("cannot import {label}"))?;
+    // Promotions and settings count as a single record per file.
+    console.print_line(&match report["imported"].as_u64() {
+        Some(1) => format!("Imported the {label}."),
+        _ => format!("Imported {} {label}.", report["imported"]),
     });
-    let left_out = report["rows_left_out"].as_u64().unwrap_or(0);
+    let left_out = report["rows_skipped"].as_u64().unwrap_or(0);
     if left_out > 0 {
         let first = report["problems"][0]["message"]
             .as_str()
             .unwrap_or_default();
         let row = &report["problems"][0]["row"];
-        talk.say(&format!(
-            "  {left_out} rows were left out; the first, line {row}: {first}"
+        console.print_line(&format!(
+            "  Skipped {left_out} rows; the first is line {row}: {first}"
         ));
     }
     Ok(())
 }
 
-/// Lets a new lane join: over multicast, and where that is blocked by the addresses of lane 1.
+/// Joins a new lane over multicast, falling back to lane 1's addresses if multicast is blocked.
 async fn join(
     member: &FleetMember,
     client: &LaneClient,
-    found_by: &mut FoundBy,
-    talk: &Talk,
+    discovery: &mut DiscoveryMethod,
+    console: &DemoConsole,
 ) -> anyhow::Result<()> {
     let title = &member.process.title;
-    talk.progress(&format!("{title} joins …"));
+    console.progress(&format!("{title} is joining …"));
     let invitation = client.invite().await?;
-    let multicast = *found_by != FoundBy::Addresses && client.status().await?.warnings.is_empty();
-    if multicast && ask_to_join(member, &invitation, &[]).await?.is_ok() {
-        *found_by = FoundBy::Multicast;
-        talk.progress_ends();
-        talk.say(&format!("{title} found the store over mDNS and joined."));
+    let multicast =
+        *discovery != DiscoveryMethod::Addresses && client.status().await?.warnings.is_empty();
+    if multicast && run_join(member, &invitation, &[]).await?.is_ok() {
+        *discovery = DiscoveryMethod::Multicast;
+        console.clear_progress();
+        console.print_line(&format!("{title} found the store over mDNS and joined."));
         return Ok(());
     }
-    *found_by = FoundBy::Addresses;
-    let joined = ask_to_join(member, &invitation, &invitation.addresses).await?;
-    talk.progress_ends();
+    *discovery = DiscoveryMethod::Addresses;
+    let joined = run_join(member, &invitation, &invitation.addresses).await?;
+    console.clear_progress();
     match joined {
         Ok(()) => {
-            talk.say(&format!("{title} joined by the address of Lane 1."));
+            console.print_line(&format!("{title} joined using Lane 1's address."));
             Ok(())
         }
         Err(why) => bail!("{title} could not join: {why}"),
     }
 }
 
-/// Runs `lanemesh join`; the inner error is its own.
-async fn ask_to_join(
+/// Runs `lanemesh join`. The inner result holds the error that the command reported.
+async fn run_join(
     member: &FleetMember,
     invitation: &Invitation,
     peers: &[String],
@@ -318,48 +326,54 @@ async fn ask_to_join(
     command
         .args(["join", "--json", "--code", invitation.code.as_str()])
         .args(["--lane-name", member.process.title.as_str()])
-        .args(["--wait", MULTICAST_LIMIT_S.to_string().as_str()])
+        .args(["--wait", MULTICAST_TIMEOUT_S.to_string().as_str()])
         .args(peers.iter().flat_map(|peer| ["--peer", peer.as_str()]))
-        .arg(&member.folder);
-    finish(command).await
+        .arg(&member.dir);
+    run_json_command(command).await
 }
 
-/// Waits until the lanes agree and each has applied what the first has: until then a lane lacks items.
-/// A slow machine may take as long as it needs; where nothing moves any more, the user is told.
-async fn together(fleet: &Fleet, talk: &Talk) -> anyhow::Result<()> {
+/// Waits until all lanes are connected and have caught up with the first, since a lane lacks items until
+/// then. It waits as long as they make progress, and tells the user if they stall.
+async fn wait_until_connected(fleet: &Fleet, console: &DemoConsole) -> anyhow::Result<()> {
     let first = client(&fleet.lanes[0])?.status().await?;
     for member in &fleet.lanes {
-        if !caught_up(member, first.committed_index, talk).await? {
-            talk.progress_ends();
-            talk.say("The lanes have not all found each other yet; they sell and go on looking.");
+        if !wait_until_caught_up(member, first.committed_index, console).await? {
+            console.clear_progress();
+            console.print_line(
+                "Not all lanes have found each other yet. They can sell while they keep trying.",
+            );
             return Ok(());
         }
     }
-    talk.progress_ends();
+    console.clear_progress();
     Ok(())
 }
 
-/// Waits until a lane is with its siblings and has applied the store's log up to `target`, for as
-/// long as it gets on; whether it is.
-async fn caught_up(member: &FleetMember, target: u64, talk: &Talk) -> anyhow::Result<bool> {
+/// Waits until a lane is connected and has applied the log up to `target`. Returns false if the lane stops
+/// making progress.
+async fn wait_until_caught_up(
+    member: &FleetMember,
+    target: u64,
+    console: &DemoConsole,
+) -> anyhow::Result<bool> {
     let client = client(member)?;
     let mut moved = (None, Instant::now());
     loop {
         let status = client.status().await?;
-        if status.mode == Mode::Together && status.applied_index >= target {
+        if status.mode == Mode::Connected && status.applied_index >= target {
             return Ok(true);
         }
         let now = (status.mode.clone(), status.applied_index);
         if moved.0.as_ref() != Some(&now) {
             moved = (Some(now), Instant::now());
-        } else if moved.1.elapsed() >= TOGETHER_LIMIT {
+        } else if moved.1.elapsed() >= STALL_TIMEOUT {
             return Ok(false);
         }
         let title = &member.process.title;
-        talk.progress(&match status.mode {
-            Mode::Together => format!("{title} takes over what the store has …"),
-            _ => format!("{title} looks for the others …"),
+        console.progress(&match status.mode {
+            Mode::Connected => format!("{title} is catching up …"),
+            _ => format!("{title} is looking for the other lanes …"),
         });
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }

@@ -1,10 +1,11 @@
-//! The card terminals of the demo's lanes: they charge no card, and live as long as the demo.
+//! Simulated card terminals for the demo's lanes. They charge no real cards and run for as long as the demo
+//! does.
 
 use std::ffi::OsString;
 
-use devices::nexo::{Behaviour, Simulator};
+use devices::nexo::{PaymentBehavior, Simulator};
 
-/// One in so many cards is declined.
+/// One in this many cards is declined.
 pub const DECLINED_ONE_IN: u64 = 8;
 
 /// The terminal of one lane.
@@ -14,17 +15,17 @@ pub struct DemoTerminal {
 }
 
 impl DemoTerminal {
-    /// A terminal on any free port; none where this machine has none to give.
+    /// Starts a terminal on a free port. Returns `None` if no port is available.
     pub fn start(lane: u32) -> Option<DemoTerminal> {
         let script = |before: u64| match (before + 1).is_multiple_of(DECLINED_ONE_IN) {
-            true => Behaviour::Decline,
-            false => Behaviour::Approve,
+            true => PaymentBehavior::Decline,
+            false => PaymentBehavior::Approve,
         };
         let simulator = Simulator::start(0, Box::new(script)).ok()?;
         Some(DemoTerminal { simulator, lane })
     }
 
-    /// With what its lane is started.
+    /// Returns the command-line arguments that connect a lane to this terminal.
     pub fn args(&self) -> [OsString; 2] {
         let at = format!("POI-{}@{}", self.lane, self.simulator.address());
         ["--terminal".into(), at.into()]

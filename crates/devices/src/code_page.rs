@@ -1,28 +1,28 @@
-//! Windows-1252, the code page receipts are printed in.
+//! Windows-1252, the code page that receipts are printed in.
 //!
-//! One character becomes exactly one byte, so that columns stay where the layout put them. Where the page lacks a
-//! character, its row is drawn as a picture; only where no font has it either, the nearest plain letter or a
-//! question mark is printed. Source of the table: the WHATWG Encoding Standard, index windows-1252.
+//! Each character becomes exactly one byte, so columns stay aligned. A row with a character that is not in
+//! the code page is printed as an image. If no font has the character either, the closest ASCII letter or a
+//! question mark is printed instead. The table is from the WHATWG Encoding Standard, index windows-1252.
 
-/// Printed for characters that the page lacks.
+/// The byte printed for characters that cannot be represented.
 const REPLACEMENT: u8 = b'?';
 
-/// 0x80 to 0x9F, where Windows-1252 differs from Latin-1. `\0` marks what is not assigned.
+/// The characters 0x80 to 0x9F, where Windows-1252 differs from Latin-1. `\0` marks unassigned bytes.
 const HIGH: [char; 32] = [
     '€', '\0', '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', '\0', 'Ž', '\0', '\0', '‘',
     '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\0', 'ž', 'Ÿ',
 ];
 
-/// Signs that look the same as one of the page.
-const ALIKE: &[(&str, u8)] = &[
+/// Characters that look identical to one in the code page.
+const LOOKALIKES: &[(&str, u8)] = &[
     ("‐‑‒−", b'-'),
     ("\u{2002}\u{2003}\u{2009}\u{202f}", b' '),
     ("′", b'\''),
     ("″", b'"'),
 ];
 
-/// The plain letters of those of related alphabets.
-const NEAREST: &[(&str, u8)] = &[
+/// ASCII substitutes for accented Latin letters that are not in the code page.
+const ASCII_SUBSTITUTES: &[(&str, u8)] = &[
     ("ąāă", b'a'),
     ("ĄĀĂ", b'A'),
     ("ćčĉċ", b'c'),
@@ -59,31 +59,32 @@ const NEAREST: &[(&str, u8)] = &[
     ("ŹŻ", b'Z'),
 ];
 
-/// The character that a byte prints.
-pub(crate) fn character(byte: u8) -> char {
+/// Returns the character that a byte prints as.
+pub(crate) fn decode_byte(byte: u8) -> char {
     let high = byte.checked_sub(0x80).map(usize::from);
     let high = high.and_then(|at| HIGH.get(at)).copied();
     high.unwrap_or(char::from(byte))
 }
 
-/// The byte that is printed for a character; none if the page lacks it.
-pub(crate) fn byte(c: char) -> Option<u8> {
+/// Returns the byte for a character, or `None` if it is not in the code page.
+pub(crate) fn encode_char(c: char) -> Option<u8> {
     if let Ok(code) = u8::try_from(u32::from(c))
         && (matches!(code, 0x20..=0x7E) || code >= 0xA0)
     {
         return Some(code);
     }
     let high = (0x80..).zip(HIGH).find(|(_, high)| *high == c && c != '\0');
-    high.map(|(code, _)| code).or_else(|| among(ALIKE, c))
+    high.map(|(code, _)| code)
+        .or_else(|| look_up(LOOKALIKES, c))
 }
 
-/// The character printed in place of one that neither the page nor any font has.
-pub(crate) fn nearest(c: char) -> char {
-    char::from(among(NEAREST, c).unwrap_or(REPLACEMENT))
+/// Returns the substitute for a character that is in neither the code page nor any font.
+pub(crate) fn ascii_substitute(c: char) -> char {
+    char::from(look_up(ASCII_SUBSTITUTES, c).unwrap_or(REPLACEMENT))
 }
 
-fn among(table: &[(&str, u8)], c: char) -> Option<u8> {
-    let found = table.iter().find(|(letters, _)| letters.contains(c));
+fn look_up(table: &[(&str, u8)], c: char) -> Option<u8> {
+    let found = table.iter().find(|(chars, _)| chars.contains(c));
     found.map(|(_, byte)| *byte)
 }
 
@@ -92,8 +93,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_character_becomes_a_printable_byte_or_is_none_of_the_page() {
-        let check = |c: char, expected: Option<u8>| assert_eq!(byte(c), expected, "{c:?}");
+    fn encodes_only_printable_characters_of_the_code_page() {
+        let check = |c: char, expected: Option<u8>| assert_eq!(encode_char(c), expected, "{c:?}");
         check('A', Some(b'A'));
         check('~', Some(b'~'));
         check('é', Some(0xE9));
@@ -105,6 +106,9 @@ mod tests {
         for c in ['ł', 'Ș', '漢', '🍌', '\0', '\u{1b}', '\u{90}'] {
             check(c, None);
         }
-        assert_eq!(['ł', 'Ș', '漢', '🍌'].map(nearest), ['l', 'S', '?', '?']);
+        assert_eq!(
+            ['ł', 'Ș', '漢', '🍌'].map(ascii_substitute),
+            ['l', 'S', '?', '?']
+        );
     }
 }

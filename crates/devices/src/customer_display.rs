@@ -1,27 +1,30 @@
-//! What the card terminal shows the customer during the sale.
+//! The text that the card terminal shows to the customer during a sale.
 
 use catalog::Language;
 use sale::Totals;
 
-use crate::words::Words;
+use crate::localizer::Localizer;
 use i18n::paper;
 
-/// The sum of the lines, discounts, deposits and tax, and the total, each on a row.
+/// Returns one row each for the subtotal, discounts, deposits, tax and total. Zero discounts, deposits and
+/// tax are omitted.
 pub fn customer_display(totals: &Totals, language: Language) -> Vec<String> {
-    let words = Words(language);
-    let row = |phrase, amount| format!("{} {}", words.say(phrase), words.money(amount));
-    let besides = [
+    let localizer = Localizer(language);
+    let row = |phrase, amount| format!("{} {}", localizer.text(phrase), localizer.money(amount));
+    let adjustments = [
         (paper::DISCOUNTS, -totals.discount),
         (paper::DEPOSITS, totals.deposits),
         (paper::TAX, totals.tax_added),
     ];
-    let besides = besides.into_iter().filter(|(_, amount)| !amount.is_zero());
+    let adjustments = adjustments
+        .into_iter()
+        .filter(|(_, amount)| !amount.is_zero());
     let mut rows = vec![row(paper::ITEMS, totals.gross)];
-    rows.extend(besides.map(|(phrase, amount)| row(phrase, amount)));
+    rows.extend(adjustments.map(|(phrase, amount)| row(phrase, amount)));
     let label = paper::Total {
         currency: totals.total.currency().code(),
     }
-    .said(words.0);
-    rows.push(format!("{label} {}", words.money(totals.total)));
+    .localize(localizer.0);
+    rows.push(format!("{label} {}", localizer.money(totals.total)));
     rows
 }

@@ -1,24 +1,25 @@
-//! A printed document as blocks, before it becomes text, bytes or a page.
+//! A printable document as a list of blocks, independent of the output format.
 //!
-//! A document knows no width: each format lays its rows out for its own paper. Text that is longer than a row is
-//! wrapped there, never cut.
+//! A document has no fixed width, so each format lays out the rows for its own page. Text that is too long
+//! for a row is wrapped, never truncated.
 
 use catalog::Language;
 use serde::{Deserialize, Serialize};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
-use crate::picture::{Picture, QR_BYTES_MAX, Qr};
-use crate::words::Words;
+use crate::bitmap::{Bitmap, QR_BYTES_MAX, Qr};
+use crate::localizer::Localizer;
 use i18n::paper;
 
-/// Columns of a row on a roll of 80 mm: font A of a printer with a 42-column head, the narrowest that is common.
+/// The number of columns on an 80 mm roll. This is font A on a 42-column printer, the narrowest in common
+/// use.
 pub const COLUMNS: usize = 42;
 
-/// The most blocks of a document from another lane or a file: a few metres of paper.
+/// The maximum number of blocks in a document read from a peer or a file. This is a few meters of paper.
 const BLOCKS_MAX: usize = 4_000;
-/// The longest text of a block of such a document, in characters.
+/// The maximum text length of a block in a deserialized document, in characters.
 const TEXT_CHARS_MAX: usize = 2_000;
-/// The longest barcode of such a document, in characters.
+/// The maximum barcode length in a deserialized document, in characters.
 const BARCODE_CHARS_MAX: usize = 64;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,7 +34,7 @@ pub enum Align {
 pub enum Emphasis {
     Plain,
     Bold,
-    /// Bold and twice as high, as wide as the rest.
+    /// Bold and double height, at normal width.
     Tall,
 }
 
@@ -46,7 +47,7 @@ pub enum Block {
         emphasis: Emphasis,
         text: String,
     },
-    /// Text on the left, an amount on the right, both without control characters.
+    /// Text on the left and an amount on the right. Neither contains control characters.
     Columns {
         emphasis: Emphasis,
         left: String,
@@ -54,52 +55,57 @@ pub enum Block {
     },
     /// A row of dashes.
     Rule,
-    /// A line to sign on.
+    /// A signature line.
     SignHere,
     Blank,
-    /// Code 128 with the text under it. In plain text, the text alone.
+    /// A Code 128 barcode with its text below. Plain text output shows only the text.
     Barcode(String),
-    /// A QR code of a text that is not empty, at most [`QR_BYTES_MAX`] bytes. In plain text, the text.
+    /// A QR code of a non-empty text of at most [`QR_BYTES_MAX`] bytes. Plain text output shows the text.
     Qr(String),
-    /// Left out in plain text.
-    Picture(Picture),
+    /// An image. Plain text output omits it.
+    Image(Bitmap),
 }
 
-/// What is printed, from top to bottom.
+/// A printable document, as a list of blocks from top to bottom.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "Unchecked")]
+#[serde(try_from = "UnvalidatedDocument")]
 pub struct Document {
     language: Language,
     blocks: Vec<Block>,
 }
 
-/// A document as it is read from a file or from another lane.
+/// A deserialized document that has not been validated yet.
 #[derive(Deserialize)]
-struct Unchecked {
+struct UnvalidatedDocument {
     language: Language,
     blocks: Vec<Block>,
 }
 
-/// Why something is not a valid document.
+/// The reason why a document is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DocumentError {
     #[error(
-        "a row of a paper is longer than {TEXT_CHARS_MAX} characters, or has control characters"
+        "a document row is longer than {TEXT_CHARS_MAX} characters or contains control \
+         characters"
     )]
     Row,
-    #[error("a barcode is longer than {BARCODE_CHARS_MAX} characters, or has control characters")]
+    #[error(
+        "a barcode is longer than {BARCODE_CHARS_MAX} characters or contains control characters"
+    )]
     Barcode,
-    #[error("a QR code has no text, more than {QR_BYTES_MAX} bytes, or control characters")]
+    #[error(
+        "a QR code is empty, is longer than {QR_BYTES_MAX} bytes, or contains control characters"
+    )]
     Qr,
-    #[error("a paper has more than {BLOCKS_MAX} rows")]
+    #[error("a document has more than {BLOCKS_MAX} rows")]
     TooLong,
 }
 
-impl TryFrom<Unchecked> for Document {
+impl TryFrom<UnvalidatedDocument> for Document {
     type Error = DocumentError;
 
-    fn try_from(read: Unchecked) -> Result<Document, DocumentError> {
-        let Unchecked { language, blocks } = read;
+    fn try_from(read: UnvalidatedDocument) -> Result<Document, DocumentError> {
+        let UnvalidatedDocument { language, blocks } = read;
         if blocks.len() > BLOCKS_MAX {
             return Err(DocumentError::TooLong);
         }
@@ -119,7 +125,7 @@ impl TryFrom<Unchecked> for Document {
                 Block::Barcode(text) if !fits(text, BARCODE_CHARS_MAX) => {
                     return Err(DocumentError::Barcode);
                 }
-                Block::Qr(text) if !fits(text, QR_BYTES_MAX) || Qr::of(text).is_none() => {
+                Block::Qr(text) if !fits(text, QR_BYTES_MAX) || Qr::encode(text).is_none() => {
                     return Err(DocumentError::Qr);
                 }
                 _ => {}
@@ -145,31 +151,31 @@ impl Document {
         &self.blocks
     }
 
-    /// The same, marked so that it cannot pass for the first one.
+    /// Returns a copy that is marked as a reprint, so that it cannot be mistaken for the original.
     #[must_use]
     pub fn as_reprint(&self) -> Document {
-        let mut again = Document::new(self.language);
-        let reprint = Words(self.language).say(paper::REPRINT);
-        again.text(Align::Center, Emphasis::Bold, reprint);
-        again.push(Block::Blank);
-        again.blocks.extend(self.blocks.iter().cloned());
-        again
+        let mut copy = Document::new(self.language);
+        let reprint = Localizer(self.language).text(paper::REPRINT);
+        copy.text(Align::Center, Emphasis::Bold, reprint);
+        copy.push(Block::Blank);
+        copy.blocks.extend(self.blocks.iter().cloned());
+        copy
     }
 
-    /// Removes the picture at the top, if there is one.
-    pub fn take_logo(&mut self) -> Option<Picture> {
-        let begins_with_one = matches!(self.blocks.first(), Some(Block::Picture(_)));
+    /// Removes and returns the image at the top, if there is one.
+    pub fn take_logo(&mut self) -> Option<Bitmap> {
+        let begins_with_one = matches!(self.blocks.first(), Some(Block::Image(_)));
         match begins_with_one.then(|| self.blocks.remove(0)) {
-            Some(Block::Picture(logo)) => Some(logo),
+            Some(Block::Image(logo)) => Some(logo),
             _ => None,
         }
     }
 
-    /// Adds a picture at the top.
+    /// Returns a copy with an image added at the top.
     #[must_use]
-    pub fn with_logo(&self, logo: Picture) -> Document {
+    pub fn with_logo(&self, logo: Bitmap) -> Document {
         let mut document = Document::new(self.language);
-        document.push(Block::Picture(logo));
+        document.push(Block::Image(logo));
         document.blocks.extend(self.blocks.iter().cloned());
         document
     }
@@ -178,16 +184,16 @@ impl Document {
         self.blocks.push(block);
     }
 
-    /// A QR code, or the text itself if it is too long for one.
+    /// Appends a QR code, or the text itself if it is too long to encode.
     pub(crate) fn qr(&mut self, text: &str) {
         let text = printable(text);
-        match Qr::of(&text) {
+        match Qr::encode(&text) {
             Some(_) => self.push(Block::Qr(text)),
             None => self.text(Align::Center, Emphasis::Plain, &text),
         }
     }
 
-    /// Text of any length.
+    /// Appends text of any length.
     pub(crate) fn text(&mut self, align: Align, emphasis: Emphasis, text: &str) {
         let text = printable(text);
         let words: Vec<&str> = text.split_whitespace().collect();
@@ -200,7 +206,7 @@ impl Document {
         }
     }
 
-    /// A row as it was laid out elsewhere; wrapped only where it is too long.
+    /// Appends a preformatted row, which is wrapped only if it is too long.
     pub(crate) fn verbatim(&mut self, text: &str) {
         match printable(text).trim_end() {
             "" => self.push(Block::Blank),
@@ -212,7 +218,8 @@ impl Document {
         }
     }
 
-    /// Text on the left, an amount on the right. Long text takes several rows, with the amount in the last.
+    /// Appends text on the left and an amount on the right. Long text wraps, and the amount goes on its last
+    /// row.
     pub(crate) fn columns(&mut self, emphasis: Emphasis, left: &str, right: &str) {
         self.push(Block::Columns {
             emphasis,
@@ -222,18 +229,18 @@ impl Document {
     }
 }
 
-/// A row as it stands on paper: what begins it or is centred in it, and what ends it.
+/// One printed row, with left-aligned or centered text and optional right-aligned text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TextRow {
     pub align: Align,
     pub emphasis: Emphasis,
     pub left: String,
-    /// Empty where the row is centred.
+    /// Empty if the row is centered.
     pub right: String,
 }
 
 impl TextRow {
-    /// Both parts with spaces between them, so that the right one ends in the last column.
+    /// Joins both parts with enough spaces for the right part to end in the last column.
     pub fn padded(&self, columns: usize) -> String {
         let TextRow { left, right, .. } = self;
         if right.is_empty() {
@@ -245,7 +252,7 @@ impl TextRow {
 }
 
 impl Block {
-    /// The rows of text of this block on paper with so many columns; none for codes and pictures.
+    /// Lays out this block as text rows of the given width. Barcodes, QR codes and images have no rows.
     pub(crate) fn rows(&self, columns: usize) -> Vec<TextRow> {
         let row = |align, emphasis, left| TextRow {
             align,
@@ -261,9 +268,9 @@ impl Block {
                 text,
             } => match text.rsplit_once("  ") {
                 _ if text.width() <= columns => vec![row(*align, *emphasis, text.clone())],
-                // Its columns are made of spaces.
+                // The row is preformatted, with spaces separating its columns.
                 Some((left, right)) if *align == Align::Left && !left.trim().is_empty() => {
-                    in_columns(*emphasis, left.trim_end(), right, columns)
+                    two_column_rows(*emphasis, left.trim_end(), right, columns)
                 }
                 _ => wrap(text, columns)
                     .into_iter()
@@ -274,25 +281,25 @@ impl Block {
                 emphasis,
                 left,
                 right,
-            } => in_columns(*emphasis, left, right, columns),
+            } => two_column_rows(*emphasis, left, right, columns),
             Block::Rule => plain("-".repeat(columns)),
             Block::SignHere => plain("_".repeat(columns)),
             Block::Blank => plain(String::new()),
-            Block::Barcode(_) | Block::Qr(_) | Block::Picture(_) => Vec::new(),
+            Block::Barcode(_) | Block::Qr(_) | Block::Image(_) => Vec::new(),
         }
     }
 }
 
-/// The least columns that are left for text beside an amount, where the text needs more.
-const BESIDE_MIN: usize = 8;
+/// The minimum number of columns that text needs in order to share a row with an amount.
+const TEXT_COLUMNS_MIN: usize = 8;
 
-fn in_columns(emphasis: Emphasis, left: &str, right: &str, columns: usize) -> Vec<TextRow> {
+fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) -> Vec<TextRow> {
     let text = left.trim_start();
     let pad = " ".repeat((left.len() - text.len()).min(columns / 4));
-    let room = columns.saturating_sub(right.width() + 1 + pad.len());
-    let has_room = room >= text.width().min(BESIDE_MIN);
-    let width = match has_room {
-        true => room,
+    let available = columns.saturating_sub(right.width() + 1 + pad.len());
+    let fits = available >= text.width().min(TEXT_COLUMNS_MIN);
+    let width = match fits {
+        true => available,
         false => columns - pad.len(),
     };
     let rows = wrap(text, width.max(1));
@@ -305,9 +312,9 @@ fn in_columns(emphasis: Emphasis, left: &str, right: &str, columns: usize) -> Ve
             right: String::new(),
         })
         .collect();
-    match rows.last_mut().filter(|_| has_room) {
+    match rows.last_mut().filter(|_| fits) {
         Some(last) => last.right = right.to_owned(),
-        // An amount that is too wide for its text has rows of its own.
+        // An amount that is too wide to share a row with its text gets its own rows.
         None => rows.extend(wrap(right, columns).into_iter().map(|right| TextRow {
             align: Align::Left,
             emphasis,
@@ -318,17 +325,19 @@ fn in_columns(emphasis: Emphasis, left: &str, right: &str, columns: usize) -> Ve
     rows
 }
 
-/// Control characters would be commands to a printer: each becomes a space. Characters that are nowhere seen, and
-/// come with names out of other programs, are left out.
+/// Replaces control characters with spaces, because a printer would interpret them as commands. Also removes
+/// invisible characters, which often come with names imported from other programs.
 fn printable(text: &str) -> String {
-    let seen = text
+    let visible = text
         .chars()
         .filter(|c| !matches!(c, '\u{ad}' | '\u{200b}' | '\u{2060}' | '\u{feff}'));
-    seen.map(|c| if c.is_control() { ' ' } else { c }).collect()
+    visible
+        .map(|c| if c.is_control() { ' ' } else { c })
+        .collect()
 }
 
-/// Rows of at most `width` columns, broken at spaces, and inside a word only if the word is too long for a row.
-/// Chinese signs take two columns, and a mark stays with its letter.
+/// Wraps text into rows of at most `width` columns. Rows break at spaces, and inside a word only if the word
+/// is longer than a row. CJK characters take two columns, and a combining mark stays with its base character.
 pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut rows = Vec::new();
     let mut row = String::new();
@@ -340,14 +349,14 @@ pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
             }
         }
         let mut used = row.width();
-        for letter in word.chars() {
-            let wide = letter.width().unwrap_or(0);
-            if used + wide > width && !row.is_empty() {
+        for character in word.chars() {
+            let char_width = character.width().unwrap_or(0);
+            if used + char_width > width && !row.is_empty() {
                 rows.push(std::mem::take(&mut row));
                 used = 0;
             }
-            row.push(letter);
-            used += wide;
+            row.push(character);
+            used += char_width;
         }
     }
     if !row.is_empty() {
@@ -361,7 +370,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_is_wrapped_and_never_cut() {
+    fn text_is_wrapped_and_never_truncated() {
         let check = |text: &str, width, expected: &[&str]| assert_eq!(wrap(text, width), expected);
         check("", 5, &[]);
         check("one", 5, &["one"]);
@@ -375,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn a_document_from_elsewhere_is_looked_at() {
+    fn deserialized_documents_are_validated() {
         let row = |text: &str| {
             let text = serde_json::to_string(text).unwrap();
             format!(r#"{{"row":{{"align":"left","emphasis":"plain","text":{text}}}}}"#)
@@ -383,10 +392,13 @@ mod tests {
         let check = |block: &str, expected: Option<DocumentError>| {
             let json = format!(r#"{{"language":"de","blocks":["rule",{block}]}}"#);
             let read = serde_json::from_str::<Document>(&json);
-            let told = read.as_ref().err().map(ToString::to_string);
+            let error_text = read.as_ref().err().map(ToString::to_string);
             match expected {
                 None => assert_eq!(serde_json::to_string(&read.unwrap()).unwrap(), json),
-                Some(error) => assert!(told.unwrap().starts_with(&error.to_string()), "{block}"),
+                Some(error) => assert!(
+                    error_text.unwrap().starts_with(&error.to_string()),
+                    "{block}"
+                ),
             }
         };
         check(&row("Brötchen"), None);
@@ -408,11 +420,11 @@ mod tests {
     }
 
     #[test]
-    fn a_reprint_says_so_first() {
+    fn a_reprint_starts_with_a_reprint_notice() {
         let mut document = Document::new(Language::German);
         document.text(Align::Left, Emphasis::Plain, "Brot");
-        let again = document.as_reprint();
-        let text = crate::text_of(&again);
+        let copy = document.as_reprint();
+        let text = crate::render_text(&copy);
         assert!(
             text.contains("NACHDRUCK") && text.ends_with("Brot\n"),
             "{text}"
@@ -420,14 +432,14 @@ mod tests {
         assert!(text.find("NACHDRUCK") < text.find("Brot"));
     }
 
-    /// The rows of a document on paper with so many columns.
+    /// Lays out a document as rows of the given width.
     fn rows(document: &Document, columns: usize) -> Vec<String> {
         let rows = document.blocks().iter().flat_map(|b| b.rows(columns));
         rows.map(|row| row.padded(columns)).collect()
     }
 
     #[test]
-    fn amounts_stand_in_one_column() {
+    fn amounts_are_right_aligned() {
         let mut document = Document::default();
         document.columns(Emphasis::Plain, "  deposit", "0.25");
         let name = "A description that is longer than what fits beside it";

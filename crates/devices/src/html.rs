@@ -1,15 +1,15 @@
-//! A document as a self-contained web page, for a mail or a screen.
+//! Renders a document as a self-contained HTML page, for email or display.
 
 use std::fmt::Write;
 
-use crate::bars::code_128;
-use crate::picture::Qr;
-use crate::{Align, Block, COLUMNS, Document, Emphasis, Picture};
+use crate::barcode::code_128;
+use crate::bitmap::Qr;
+use crate::{Align, Bitmap, Block, COLUMNS, Document, Emphasis};
 
 /// The height of a barcode, in modules.
-const BARS_HIGH: u32 = 40;
+const BARCODE_HEIGHT: u32 = 40;
 /// The quiet zone on either side of a Code 128, in modules.
-const QUIET: u32 = 10;
+const QUIET_ZONE: u32 = 10;
 
 const STYLE: &str = "\
 body{margin:0;background:#eee;color:#000}\
@@ -25,7 +25,7 @@ svg,img{display:block;width:70%;margin:.4em auto 0}\
 svg.qr{width:45%}img{height:auto;image-rendering:pixelated}\
 @media print{body{background:#fff}main{margin:0}}";
 
-/// `title` is the title of the page.
+/// Renders an HTML page with the given title.
 pub(crate) fn render(document: &Document, title: &str) -> String {
     let title = escaped(title);
     let mut out = format!(
@@ -51,7 +51,7 @@ pub(crate) fn render(document: &Document, title: &str) -> String {
             Block::Blank => out.push_str("<p></p>\n"),
             Block::Barcode(text) => barcode(&mut out, text),
             Block::Qr(text) => qr(&mut out, text),
-            Block::Picture(dots) => picture(&mut out, dots),
+            Block::Image(dots) => image(&mut out, dots),
         }
     }
     out.push_str("</main>\n</body>\n</html>\n");
@@ -66,7 +66,7 @@ fn row(out: &mut String, align: Align, emphasis: Emphasis, text: &str) {
     paragraph(out, align, emphasis, &escaped(text));
 }
 
-/// Each side is a text of its own, so that a name that is read from right to left does not move the amount.
+/// Isolates each side for bidirectional layout, so that a right-to-left name does not displace the amount.
 fn columns(out: &mut String, emphasis: Emphasis, left: &str, right: &str) {
     let (left, right) = (escaped(left), escaped(right));
     let both = format!("<bdi>{left}</bdi><bdi>{right}</bdi>");
@@ -84,65 +84,66 @@ fn paragraph(out: &mut String, class: Option<&str>, emphasis: Emphasis, inside: 
         [] => String::new(),
         classes => format!(" class=\"{}\"", classes.join(" ")),
     };
-    writeln!(out, "<p{class}>{inside}</p>").expect("a String takes all");
+    writeln!(out, "<p{class}>{inside}</p>").expect("writing to a String cannot fail");
 }
 
 fn barcode(out: &mut String, text: &str) {
     if let Some(runs) = code_128(text) {
-        let mut at = QUIET;
+        let mut at = QUIET_ZONE;
         let mut path = String::new();
         for (place, run) in runs.iter().enumerate() {
             if place % 2 == 0 {
-                write!(path, "M{at} 0h{run}v{BARS_HIGH}h-{run}z").expect("a String takes all");
+                write!(path, "M{at} 0h{run}v{BARCODE_HEIGHT}h-{run}z")
+                    .expect("writing to a String cannot fail");
             }
             at += u32::from(*run);
         }
-        let wide = at + QUIET;
+        let width = at + QUIET_ZONE;
         let label = escaped(text);
         writeln!(
             out,
-            "<svg viewBox=\"0 0 {wide} {BARS_HIGH}\" role=\"img\" aria-label=\"{label}\" \
+            "<svg viewBox=\"0 0 {width} {BARCODE_HEIGHT}\" role=\"img\" aria-label=\"{label}\" \
              shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
         )
-        .expect("a String takes all");
+        .expect("writing to a String cannot fail");
     }
     row(out, Align::Center, Emphasis::Plain, text);
 }
 
-/// A QR code; if its text is a link, it can be clicked.
+/// Writes a QR code, which is clickable if its text is a link.
 fn qr(out: &mut String, text: &str) {
-    let Some(qr) = Qr::of(text) else {
+    let Some(qr) = Qr::encode(text) else {
         return;
     };
     let mut path = String::new();
     for (x, y, run) in qr.runs() {
-        let (x, y) = (x + Qr::QUIET, y + Qr::QUIET);
-        write!(path, "M{x} {y}h{run}v1h-{run}z").expect("a String takes all");
+        let (x, y) = (x + Qr::QUIET_ZONE, y + Qr::QUIET_ZONE);
+        write!(path, "M{x} {y}h{run}v1h-{run}z").expect("writing to a String cannot fail");
     }
-    let wide = qr.side() + 2 * Qr::QUIET;
+    let width = qr.side() + 2 * Qr::QUIET_ZONE;
     let label = escaped(text);
     let svg = format!(
-        "<svg class=\"qr\" viewBox=\"0 0 {wide} {wide}\" role=\"img\" aria-label=\"{label}\" \
+        "<svg class=\"qr\" viewBox=\"0 0 {width} {width}\" role=\"img\" aria-label=\"{label}\" \
          shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
     );
     match text.starts_with("https://") {
         true => writeln!(out, "<a href=\"{label}\">{svg}</a>"),
         false => writeln!(out, "{svg}"),
     }
-    .expect("a String takes all");
+    .expect("writing to a String cannot fail");
 }
 
-/// Dots of the paper that all columns are wide: 12 each.
+/// The printable width in dots, at 12 dots per column.
 const PAPER_DOTS: u32 = COLUMNS as u32 * 12;
 
-fn picture(out: &mut String, picture: &Picture) {
-    let percent = picture.wide() * 100 / PAPER_DOTS;
+fn image(out: &mut String, picture: &Bitmap) {
+    let percent = picture.width() * 100 / PAPER_DOTS;
     let file = picture.to_base64();
     writeln!(
         out,
         "<img style=\"width:{percent}%\" alt=\"\" src=\"data:image/png;base64,{file}\">"
     )
-    .expect("a String takes all");
+    .expect("writing to a String cannot fail");
 }
 
 fn escaped(text: &str) -> String {
@@ -164,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_is_never_taken_for_markup() {
+    fn text_is_escaped() {
         let mut document = Document::default();
         document.text(Align::Center, Emphasis::Bold, "<b>\"Salt & Vinegar\"</b>");
         document.push(Block::Barcode("a\"b<c".to_owned()));

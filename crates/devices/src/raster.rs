@@ -1,46 +1,49 @@
-//! Outlines as dots, for a printer.
+//! Rasterizes glyph outlines for a printer.
 
 use harfrust::font::glyph::outline::PathElement;
 
-use crate::Picture;
+use crate::Bitmap;
 
-/// Rows in which each row of dots is looked at.
-const FINE: usize = 4;
-/// The part of a dot that letters must cover for it to be black: less than half, so that thin strokes stay whole.
-const COVERED: f32 = 0.42;
-/// Straight lines in place of one curve.
-const CURVE_PARTS: u8 = 6;
+/// The number of scanlines sampled per row of dots.
+const SCANLINES_PER_DOT: usize = 4;
+/// The fraction of a dot that must be covered for it to be black. It is below one half so that thin strokes
+/// stay unbroken.
+const COVERAGE_THRESHOLD: f32 = 0.42;
+/// The number of line segments that approximate a curve.
+const CURVE_SEGMENTS: u8 = 6;
 
 type Point = (f32, f32);
 
-/// The letters of a path in dots from the upper left corner, with y growing downwards. What is outside is left out.
-pub(crate) fn fill(path: impl Iterator<Item = PathElement>, wide: u32, high: u32) -> Picture {
-    // Where outlines cross each fine row, and whether downwards.
-    let mut crossings: Vec<Vec<(f32, i32)>> = vec![Vec::new(); high as usize * FINE];
-    edges(path, |from, to| cross(&mut crossings, from, to));
-    let mut picture = Picture::white(wide, high);
-    let mut covered = vec![0.0_f32; wide as usize];
-    for (y, rows) in (0..).zip(crossings.chunks_exact_mut(FINE)) {
+/// Fills a path into a bitmap. Coordinates are in dots from the top left corner, with y increasing downward.
+/// Anything outside the bitmap is clipped.
+pub(crate) fn fill(path: impl Iterator<Item = PathElement>, width: u32, height: u32) -> Bitmap {
+    // For each scanline, the x coordinate and winding direction of every edge that crosses it.
+    let mut crossings: Vec<Vec<(f32, i32)>> = vec![Vec::new(); height as usize * SCANLINES_PER_DOT];
+    flatten(path, |from, to| add_crossings(&mut crossings, from, to));
+    let mut bitmap = Bitmap::white(width, height);
+    let mut covered = vec![0.0_f32; width as usize];
+    for (y, rows) in (0..).zip(crossings.chunks_exact_mut(SCANLINES_PER_DOT)) {
         covered.fill(0.0);
         for row in rows {
-            cover(&mut covered, row);
+            add_coverage(&mut covered, row);
         }
         let black = (0..).zip(&covered);
-        let black = black.filter(|(_, part)| **part >= COVERED * FINE as f32);
-        black.for_each(|(x, _)| picture.blacken(x, y));
+        let black =
+            black.filter(|(_, part)| **part >= COVERAGE_THRESHOLD * SCANLINES_PER_DOT as f32);
+        black.for_each(|(x, _)| bitmap.blacken(x, y));
     }
-    picture
+    bitmap
 }
 
-/// Adds how much of each dot lies inside, by the nonzero rule.
-fn cover(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
+/// Adds one scanline's coverage of each dot, using the nonzero winding rule.
+fn add_coverage(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
     crossings.sort_by(|a, b| a.0.total_cmp(&b.0));
     let (mut depth, mut from) = (0, 0.0);
-    for (x, way) in crossings {
+    for (x, direction) in crossings {
         if depth == 0 {
             from = *x;
         }
-        depth += *way;
+        depth += *direction;
         if depth != 0 {
             continue;
         }
@@ -53,21 +56,21 @@ fn cover(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
     }
 }
 
-fn cross(crossings: &mut [Vec<(f32, i32)>], from: Point, to: Point) {
-    let (top, bottom, way) = match from.1 < to.1 {
+fn add_crossings(crossings: &mut [Vec<(f32, i32)>], from: Point, to: Point) {
+    let (top, bottom, direction) = match from.1 < to.1 {
         true => (from, to, 1),
         false => (to, from, -1),
     };
-    let middle = |row: usize| (row as f32 + 0.5) / FINE as f32;
-    let first = (top.1 * FINE as f32 - 0.5).ceil().max(0.0) as usize;
+    let middle = |row: usize| (row as f32 + 0.5) / SCANLINES_PER_DOT as f32;
+    let first = (top.1 * SCANLINES_PER_DOT as f32 - 0.5).ceil().max(0.0) as usize;
     for row in (first..crossings.len()).take_while(|row| middle(*row) < bottom.1) {
         let part = (middle(row) - top.1) / (bottom.1 - top.1);
-        crossings[row].push((top.0 + part * (bottom.0 - top.0), way));
+        crossings[row].push((top.0 + part * (bottom.0 - top.0), direction));
     }
 }
 
-/// The straight lines around all outlines.
-fn edges(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, Point)) {
+/// Flattens a path into line segments and calls `edge` for each.
+fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, Point)) {
     let (mut begin, mut at) = ((0.0, 0.0), (0.0, 0.0));
     for element in path {
         match element {
@@ -81,9 +84,9 @@ fn edges(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, Po
             }
             PathElement::QuadTo { cx0, cy0, x, y } => {
                 let (from, by, to) = (at, (cx0, cy0), (x, y));
-                for part in 1..=CURVE_PARTS {
-                    let t = f32::from(part) / f32::from(CURVE_PARTS);
-                    let next = between(between(from, by, t), between(by, to, t), t);
+                for part in 1..=CURVE_SEGMENTS {
+                    let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
+                    let next = lerp(lerp(from, by, t), lerp(by, to, t), t);
                     edge(at, next);
                     at = next;
                 }
@@ -97,11 +100,11 @@ fn edges(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, Po
                 y,
             } => {
                 let (from, by, then, to) = (at, (cx0, cy0), (cx1, cy1), (x, y));
-                for part in 1..=CURVE_PARTS {
-                    let t = f32::from(part) / f32::from(CURVE_PARTS);
-                    let middle = between(by, then, t);
-                    let first = between(between(from, by, t), middle, t);
-                    let next = between(first, between(middle, between(then, to, t), t), t);
+                for part in 1..=CURVE_SEGMENTS {
+                    let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
+                    let middle = lerp(by, then, t);
+                    let first = lerp(lerp(from, by, t), middle, t);
+                    let next = lerp(first, lerp(middle, lerp(then, to, t), t), t);
                     edge(at, next);
                     at = next;
                 }
@@ -115,7 +118,7 @@ fn edges(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, Po
     edge(at, begin);
 }
 
-fn between(a: Point, b: Point, part: f32) -> Point {
+fn lerp(a: Point, b: Point, part: f32) -> Point {
     (a.0 + (b.0 - a.0) * part, a.1 + (b.1 - a.1) * part)
 }
 
@@ -123,7 +126,7 @@ fn between(a: Point, b: Point, part: f32) -> Point {
 mod tests {
     use super::*;
 
-    /// A rectangle; backwards it is a hole in another one.
+    /// Returns a rectangle. A hole is wound in the opposite direction.
     fn rectangle(from: Point, to: Point, is_hole: bool) -> Vec<PathElement> {
         let line = |(x, y)| PathElement::LineTo { x, y };
         let mut corners = [(to.0, from.1), to, (from.0, to.1)];
@@ -140,10 +143,10 @@ mod tests {
     }
 
     #[test]
-    fn dots_are_black_where_letters_cover_them() {
+    fn covered_dots_are_black() {
         let check = |path: Vec<PathElement>, expected: [&str; 4]| {
-            let picture = fill(path.into_iter(), 6, 4);
-            let drawn: Vec<String> = picture
+            let bitmap = fill(path.into_iter(), 6, 4);
+            let drawn: Vec<String> = bitmap
                 .rows()
                 .map(|row| {
                     (0..6)
@@ -160,7 +163,7 @@ mod tests {
             [square, hole].concat(),
             ["......", ".####.", ".#..#.", ".####."],
         );
-        // Partly covered, and partly outside.
+        // This rectangle covers some dots only partly and extends outside the bitmap.
         check(
             rectangle((-3.0, 0.7), (1.5, 2.3), false),
             ["......", "##....", "......", "......"],

@@ -1,26 +1,26 @@
-//! X and Z reports on paper.
+//! The layout of X and Z reports.
 
 use std::collections::BTreeMap;
 
 use catalog::Language;
 use money::{Currency, Money};
-use sale::{CountSum, LocalTime, Sum, Sums, Tally};
+use sale::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
 
-use crate::words::Words;
+use crate::localizer::Localizer;
 use crate::{Align, Block, Document, Emphasis};
 use i18n::{Text, paper};
 
-/// Which report it is.
+/// The kind of report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReportKind {
     X,
-    /// Of a training, which does not count.
+    /// An X report for a training session, whose totals are not real.
     TrainingX,
-    /// With its number.
+    /// A Z report, with its number.
     Z(u64),
 }
 
-/// Names for the ids in a report. An id without a name is printed as it is.
+/// Display names for the ids in a report. An id without a name is printed unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReportNames {
     pub cashiers: BTreeMap<String, String>,
@@ -28,9 +28,9 @@ pub struct ReportNames {
     pub promotions: BTreeMap<String, String>,
 }
 
-/// The head of a report.
+/// The header of a report.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReportHead {
+pub struct ReportHeader {
     pub store_name: String,
     pub kind: ReportKind,
     pub lane_name: String,
@@ -42,54 +42,58 @@ pub struct ReportHead {
 }
 
 /// Lays out a report.
-pub fn report(head: &ReportHead, tally: &Tally, currency: Currency) -> Document {
-    let words = Words(head.language);
-    let mut doc = Document::new(head.language);
-    let title = match head.kind {
-        ReportKind::X => words.say(paper::REPORT_X).to_owned(),
+pub fn report(header: &ReportHeader, tally: &Tally, currency: Currency) -> Document {
+    let localizer = Localizer(header.language);
+    let mut doc = Document::new(header.language);
+    let title = match header.kind {
+        ReportKind::X => localizer.text(paper::REPORT_X).to_owned(),
         ReportKind::TrainingX => {
             format!(
                 "{} {}",
-                words.say(paper::TRAINING),
-                words.say(paper::REPORT_X)
+                localizer.text(paper::TRAINING),
+                localizer.text(paper::REPORT_X)
             )
         }
-        ReportKind::Z(number) => paper::ReportZ { number }.said(words.0),
+        ReportKind::Z(number) => paper::ReportZ { number }.localize(localizer.0),
     };
-    doc.text(Align::Center, Emphasis::Tall, &head.store_name);
+    doc.text(Align::Center, Emphasis::Tall, &header.store_name);
     doc.text(Align::Center, Emphasis::Bold, &title);
-    if head.reprint {
-        doc.text(Align::Center, Emphasis::Bold, words.say(paper::REPRINT));
+    if header.reprint {
+        doc.text(
+            Align::Center,
+            Emphasis::Bold,
+            localizer.text(paper::REPRINT),
+        );
     }
-    doc.text(Align::Center, Emphasis::Plain, &head.lane_name);
-    doc.text(Align::Center, Emphasis::Plain, &words.time(head.at));
-    let mut paper = Paper {
+    doc.text(Align::Center, Emphasis::Plain, &header.lane_name);
+    doc.text(Align::Center, Emphasis::Plain, &localizer.time(header.at));
+    let mut writer = ReportWriter {
         doc: &mut doc,
-        words,
+        localizer,
         currency,
-        names: &head.names,
+        names: &header.names,
     };
-    paper.tally(tally);
+    writer.write_tally(tally);
     doc
 }
 
-/// A report during layout.
-pub(crate) struct Paper<'a> {
+/// Lays out the sections of a report.
+pub(crate) struct ReportWriter<'a> {
     pub doc: &'a mut Document,
-    pub words: Words,
+    pub localizer: Localizer,
     pub currency: Currency,
     pub names: &'a ReportNames,
 }
 
-impl Paper<'_> {
-    /// Writes all sums of a report.
-    pub fn tally(&mut self, tally: &Tally) {
-        self.sales(tally);
-        let words = self.words;
-        let kind = |kind: &str| words.kind_of_tender(kind);
-        self.sums(paper::TENDERS, &tally.tenders, &kind);
+impl ReportWriter<'_> {
+    /// Writes all totals of a report.
+    pub fn write_tally(&mut self, tally: &Tally) {
+        self.write_sales(tally);
+        let localizer = self.localizer;
+        let kind = |kind: &str| localizer.tender_type(kind);
+        self.write_breakdown(paper::TENDERS, &tally.tenders, &kind);
         if tally.tips.count != 0 {
-            self.sum(paper::TIPS_BESIDES, &tally.tips);
+            self.sum(paper::TIPS, &tally.tips);
         }
         if tally.surcharges.count != 0 {
             self.sum(paper::SURCHARGES, &tally.surcharges);
@@ -100,35 +104,35 @@ impl Paper<'_> {
         self.sum(paper::PAID_OUT, &tally.paid_out);
         self.sum(paper::DROPS, &tally.drops);
         self.sum(paper::OVER_SHORT, &tally.over_short);
-        if tally.set_aside != 0 {
-            self.amount(paper::SET_ASIDE, tally.set_aside);
+        if tally.suspended_cash != 0 {
+            self.amount(paper::PAID_ON_SUSPENDED, tally.suspended_cash);
         }
-        self.row(&words.kind_of_tender("cash"), tally.cash());
+        self.row(&localizer.tender_type("cash"), tally.cash());
         if !tally.counts.is_empty() {
             self.section(paper::COUNTED);
             for (of, sum) in &tally.counts {
-                self.counts(of, sum);
+                self.write_drawer_count(of, sum);
             }
         }
         let names = self.names;
-        let departments = tally.goods_by_department();
-        self.sums(paper::DEPARTMENTS, &departments, &|id| {
-            named(&names.departments, id)
+        let departments = tally.sales_by_department();
+        self.write_breakdown(paper::DEPARTMENTS, &departments, &|id| {
+            display_name(&names.departments, id)
         });
         for (title, sums) in [
             (paper::TAXES, &tally.taxes),
-            (paper::TAXED, &tally.taxable),
+            (paper::TAXABLE, &tally.taxable),
             (paper::TAXES_BY_AUTHORITY, &tally.tax_parts),
-            (paper::TAXED_BY_AUTHORITY, &tally.taxable_parts),
+            (paper::TAXABLE_BY_AUTHORITY, &tally.taxable_parts),
         ] {
-            self.sums(title, sums, &str::to_owned);
+            self.write_breakdown(title, sums, &str::to_owned);
         }
-        self.sums(paper::PROMOTIONS, &tally.promotions, &|id| {
-            named(&names.promotions, id)
+        self.write_breakdown(paper::PROMOTIONS, &tally.promotions, &|id| {
+            display_name(&names.promotions, id)
         });
-        self.sums(paper::HOURS, &tally.hours, &str::to_owned);
-        // Two of them may have the same name.
-        self.sums(
+        self.write_breakdown(paper::HOURS, &tally.hours, &str::to_owned);
+        // Include the id, because two cashiers may have the same name.
+        self.write_breakdown(
             paper::CASHIERS,
             &tally.cashiers,
             &|id| match names.cashiers.get(id) {
@@ -147,13 +151,14 @@ impl Paper<'_> {
             (paper::APPROVALS, tally.approvals),
             (paper::NO_SALES, tally.no_sales),
         ] {
-            let label = words.say(label);
+            let label = localizer.text(label);
             self.doc.columns(Emphasis::Plain, label, &count.to_string());
         }
     }
 
-    /// From gross sales to the total of all receipts; each row adds to those before it.
-    fn sales(&mut self, tally: &Tally) {
+    /// Writes the reconciliation from gross sales to the total of all receipts. Each row adds to those before
+    /// it.
+    fn write_sales(&mut self, tally: &Tally) {
         let sales = tally.sales();
         let less = |sum: Sum| Sum {
             amount: sum.amount.saturating_neg(),
@@ -164,7 +169,7 @@ impl Paper<'_> {
         self.amount(paper::DISCOUNTS, sales.discounts.saturating_neg());
         self.sum(paper::RETURNS, &less(sales.returns));
         self.sum(paper::RECEIPTS_VOIDED, &less(sales.voids));
-        self.strong(paper::NET_SALES, sales.net);
+        self.bold_amount(paper::NET_SALES, sales.net);
         self.amount(paper::DEPOSITS, tally.deposits.amount);
         self.amount(paper::TAX_ADDED, tally.tax_added);
         for (phrase, sum) in [
@@ -181,66 +186,76 @@ impl Paper<'_> {
 
     pub fn section(&mut self, title: Text) {
         self.doc.push(Block::Rule);
-        let title = self.words.say(title);
+        let title = self.localizer.text(title);
         self.doc.text(Align::Left, Emphasis::Bold, title);
     }
 
     fn row(&mut self, label: &str, minor: i64) {
-        let amount = self.words.money(Money::from_minor(minor, self.currency));
+        let amount = self
+            .localizer
+            .money(Money::from_minor(minor, self.currency));
         self.doc.columns(Emphasis::Plain, label, &amount);
     }
 
     fn amount(&mut self, label: Text, minor: i64) {
-        self.row(self.words.say(label), minor);
+        self.row(self.localizer.text(label), minor);
     }
 
-    fn strong(&mut self, label: Text, minor: i64) {
-        let amount = self.words.money(Money::from_minor(minor, self.currency));
-        let label = self.words.say(label);
+    fn bold_amount(&mut self, label: Text, minor: i64) {
+        let amount = self
+            .localizer
+            .money(Money::from_minor(minor, self.currency));
+        let label = self.localizer.text(label);
         self.doc.columns(Emphasis::Bold, label, &amount);
     }
 
     fn sum(&mut self, label: Text, sum: &Sum) {
-        self.counted(self.words.say(label), sum);
+        self.row_with_count(self.localizer.text(label), sum);
     }
 
-    pub fn counted(&mut self, label: &str, sum: &Sum) {
+    pub fn row_with_count(&mut self, label: &str, sum: &Sum) {
         self.row(&format!("{label} ({})", sum.count), sum.amount);
     }
 
-    /// The counts of one kind of money: a currency by its code, or a kind of tender.
-    fn counts(&mut self, of: &str, sum: &CountSum) {
+    /// Writes the drawer count for one currency or tender type, identified by `of`.
+    fn write_drawer_count(&mut self, of: &str, sum: &DrawerCountTotals) {
         let currency = of.parse().unwrap_or(self.currency);
-        let name = self.words.kind_of_tender(of);
-        let (tender, language) = (name.as_str(), self.words.0);
+        let name = self.localizer.tender_type(of);
+        let (tender, language) = (name.as_str(), self.localizer.0);
         let mut rows = vec![
-            (paper::ShouldBe { tender }.said(language), sum.expected),
-            (paper::WasCounted { tender }.said(language), sum.counted),
+            (paper::Expected { tender }.localize(language), sum.expected),
             (
-                paper::WasOverShort { tender }.said(language),
+                paper::TenderCounted { tender }.localize(language),
+                sum.counted,
+            ),
+            (
+                paper::TenderOverShort { tender }.localize(language),
                 sum.over_short(),
             ),
         ];
         if sum.dropped != 0 {
-            rows.push((paper::WasDropped { tender }.said(language), sum.dropped));
+            rows.push((
+                paper::EarlierDrops { tender }.localize(language),
+                sum.dropped,
+            ));
         }
         for (label, minor) in rows {
-            let amount = self.words.money(Money::from_minor(minor, currency));
+            let amount = self.localizer.money(Money::from_minor(minor, currency));
             self.doc.columns(Emphasis::Plain, &label, &amount);
         }
     }
 
-    fn sums(&mut self, title: Text, sums: &Sums, named: &dyn Fn(&str) -> String) {
+    fn write_breakdown(&mut self, title: Text, sums: &Sums, named: &dyn Fn(&str) -> String) {
         if sums.is_empty() {
             return;
         }
         self.section(title);
         for (name, sum) in sums {
-            self.counted(&named(name), sum);
+            self.row_with_count(&named(name), sum);
         }
     }
 }
 
-fn named(names: &BTreeMap<String, String>, id: &str) -> String {
+fn display_name(names: &BTreeMap<String, String>, id: &str) -> String {
     names.get(id).map_or(id, String::as_str).to_owned()
 }

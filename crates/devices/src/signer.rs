@@ -1,19 +1,19 @@
-//! The built-in signing device: a key of the lane's own, in software.
+//! The built-in signing device, which uses a per-lane key held in software.
 //!
-//! It signs as Ed25519 does (RFC 8032): the same text always has the same signature, so a lost answer can be
-//! asked for again. Countries that require a certified device need one behind the same interface.
+//! It signs with Ed25519 (RFC 8032). Signatures are deterministic, so a request whose response was lost can
+//! simply be repeated. Countries that require a certified device need one that implements the same interface.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 
-/// Signs with its secret key, which is never shown.
+/// A signer whose secret key is never exposed.
 pub struct SoftwareSigner {
     key: SigningKey,
 }
 
 impl SoftwareSigner {
-    /// The bytes of a secret key, which are random.
+    /// The length of a secret key, which consists of random bytes.
     pub const SECRET_BYTES: usize = 32;
 
     pub fn new(secret: &[u8; SoftwareSigner::SECRET_BYTES]) -> SoftwareSigner {
@@ -22,19 +22,19 @@ impl SoftwareSigner {
         }
     }
 
-    /// Its public key, in base64.
+    /// Returns the public key in Base64.
     pub fn public_key(&self) -> String {
         STANDARD_NO_PAD.encode(self.key.verifying_key().as_bytes())
     }
 
-    /// The signature of a text, in base64.
+    /// Signs a text and returns the signature in Base64.
     pub fn sign(&self, text: &str) -> String {
         STANDARD_NO_PAD.encode(self.key.sign(text.as_bytes()).to_bytes())
     }
 }
 
-/// Whether a signature of this text is valid for a public key; both in base64.
-pub fn is_signature(signature: &str, text: &str, public_key: &str) -> bool {
+/// Returns whether a signature is valid for this text and public key. The signature and key are in Base64.
+pub fn is_valid_signature(signature: &str, text: &str, public_key: &str) -> bool {
     let key = STANDARD_NO_PAD.decode(public_key).ok();
     let key = key.and_then(|bytes| VerifyingKey::try_from(bytes.as_slice()).ok());
     let signature = STANDARD_NO_PAD.decode(signature).ok();
@@ -47,9 +47,9 @@ pub fn is_signature(signature: &str, text: &str, public_key: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// The first test of RFC 8032, 7.1, and the second.
+    /// Checks the first two test vectors of RFC 8032, section 7.1.
     #[test]
-    fn signatures_are_those_of_the_standard() {
+    fn signatures_match_the_rfc_test_vectors() {
         let check = |secret: &str, text: &str, key: &str, expected: &str| {
             let bytes: Vec<u8> = (0..secret.len())
                 .step_by(2)
@@ -83,12 +83,12 @@ mod tests {
     }
 
     #[test]
-    fn what_was_changed_is_not_signed() {
+    fn verification_fails_if_the_text_key_or_signature_differs() {
         let [signer, other] = [1, 2].map(|byte| SoftwareSigner::new(&[byte; 32]));
         let signature = signer.sign("receipt 1");
         let check = |signature: &str, text: &str, key: &str, expected| {
             assert_eq!(
-                is_signature(signature, text, key),
+                is_valid_signature(signature, text, key),
                 expected,
                 "{text} {signature}"
             );

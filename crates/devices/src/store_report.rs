@@ -1,93 +1,101 @@
-//! The printed report of a business day for the whole store.
+//! The layout of the store-wide report for a business day.
 
 use catalog::{EmployeeId, Language};
 use money::Currency;
-use sale::{BusinessDay, LaneStands, LocalTime, Sum, Tally};
+use sale::{BusinessDay, LaneDayStatus, LocalTime, Sum, Tally};
 
-use crate::report::{Paper, ReportNames};
-use crate::words::Words;
+use crate::localizer::Localizer;
+use crate::report::{ReportNames, ReportWriter};
 use crate::{Align, Document, Emphasis};
 use i18n::paper;
 
-/// The head of the report.
+/// The header of a store report.
 #[derive(Clone, Copy, Debug)]
-pub struct StoreReportHead<'a> {
+pub struct StoreReportHeader<'a> {
     pub store_name: &'a str,
     pub day: &'a BusinessDay,
-    /// Who closed the day, and when. It is a Z report if somebody did, otherwise an X report.
+    /// The employee who closed the day and the time of closing. If set, this is a Z report, and otherwise an
+    /// X report.
     pub closed: Option<(&'a EmployeeId, LocalTime)>,
     pub at: LocalTime,
     /// Whether this is a reprint.
     pub reprint: bool,
     pub language: Language,
-    /// Receipts of the day that have not reached the whole store yet.
-    pub unshared_receipts: u64,
+    /// The number of the day's receipts that have not been replicated to the rest of the store yet.
+    pub unreplicated_receipts: u64,
     pub names: &'a ReportNames,
 }
 
-/// One lane's part in the day.
+/// One lane's totals for the day.
 #[derive(Clone, Copy, Debug)]
-pub struct StoreLane<'a> {
+pub struct StoreReportLane<'a> {
     pub name: &'a str,
-    pub stands: LaneStands,
+    pub status: LaneDayStatus,
     pub receipts: Sum,
-    /// Those of them that arrived after the day was closed.
+    /// The receipts that arrived after the day was closed.
     pub late: Sum,
 }
 
-/// Lays the report out: `sum` is that of all lanes.
+/// Lays out the report. `sum` is the tally of all lanes.
 pub fn store_report(
-    head: &StoreReportHead<'_>,
-    lanes: &[StoreLane<'_>],
+    header: &StoreReportHeader<'_>,
+    lanes: &[StoreReportLane<'_>],
     sum: &Tally,
     currency: Currency,
 ) -> Document {
-    let words = Words(head.language);
-    let mut doc = Document::new(head.language);
-    let title = match head.closed {
+    let localizer = Localizer(header.language);
+    let mut doc = Document::new(header.language);
+    let title = match header.closed {
         Some(_) => paper::STORE_REPORT_Z,
         None => paper::STORE_REPORT_X,
     };
-    doc.text(Align::Center, Emphasis::Tall, head.store_name);
-    doc.text(Align::Center, Emphasis::Bold, words.say(title));
-    if head.reprint {
-        doc.text(Align::Center, Emphasis::Bold, words.say(paper::REPRINT));
+    doc.text(Align::Center, Emphasis::Tall, header.store_name);
+    doc.text(Align::Center, Emphasis::Bold, localizer.text(title));
+    if header.reprint {
+        doc.text(
+            Align::Center,
+            Emphasis::Bold,
+            localizer.text(paper::REPRINT),
+        );
     }
-    doc.text(Align::Center, Emphasis::Bold, &words.day(&head.day.0));
-    doc.text(Align::Center, Emphasis::Plain, &words.time(head.at));
-    if let Some((by, at)) = head.closed {
+    doc.text(Align::Center, Emphasis::Bold, &localizer.day(&header.day.0));
+    doc.text(Align::Center, Emphasis::Plain, &localizer.time(header.at));
+    if let Some((by, at)) = header.closed {
         let closed = paper::ClosedBy {
             by,
-            time: words.time(at),
+            time: localizer.time(at),
         }
-        .said(words.0);
+        .localize(localizer.0);
         doc.text(Align::Center, Emphasis::Plain, &closed);
     }
-    let mut paper = Paper {
+    let mut writer = ReportWriter {
         doc: &mut doc,
-        words,
+        localizer,
         currency,
-        names: head.names,
+        names: header.names,
     };
-    paper.section(paper::LANES);
+    writer.section(paper::LANES);
     for lane in lanes {
-        paper.counted(lane.name, &lane.receipts);
+        writer.row_with_count(lane.name, &lane.receipts);
         if lane.late.count != 0 {
-            paper.counted(&paper::Late { lane: lane.name }.said(words.0), &lane.late);
+            writer.row_with_count(
+                &paper::Late { lane: lane.name }.localize(localizer.0),
+                &lane.late,
+            );
         }
         let name = lane.name;
-        let stands = match lane.stands {
-            LaneStands::Closed => continue,
-            LaneStands::Open => paper::NotClosed { lane: name }.said(head.language),
-            LaneStands::Missing => paper::Missing { lane: name }.said(head.language),
+        let status = match lane.status {
+            LaneDayStatus::Closed => continue,
+            LaneDayStatus::Open => paper::NotClosed { lane: name }.localize(header.language),
+            LaneDayStatus::Missing => paper::Missing { lane: name }.localize(header.language),
         };
-        paper.doc.text(Align::Left, Emphasis::Bold, &stands);
+        writer.doc.text(Align::Left, Emphasis::Bold, &status);
     }
-    if head.unshared_receipts != 0 {
-        let label = words.say(paper::NOT_SHARED);
-        let count = head.unshared_receipts.to_string();
-        paper.doc.columns(Emphasis::Bold, label, &count);
+    if header.unreplicated_receipts != 0 {
+        let label = localizer.text(paper::NOT_SYNCED);
+        let count = header.unreplicated_receipts.to_string();
+        writer.doc.columns(Emphasis::Bold, label, &count);
     }
-    paper.tally(sum);
+    writer.write_tally(sum);
     doc
 }

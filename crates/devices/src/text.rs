@@ -1,4 +1,4 @@
-//! A document as plain text.
+//! Renders a document as plain text.
 
 use unicode_width::UnicodeWidthStr as _;
 
@@ -6,20 +6,23 @@ use crate::document::wrap;
 use crate::{Align, Block, Document};
 
 pub(crate) fn render(document: &Document, columns: usize) -> String {
-    let centred = |text: &str| {
+    let centered = |text: &str| {
         let free = columns.saturating_sub(text.width());
         format!("{}{text}", " ".repeat(free / 2))
     };
     let mut out = String::new();
     for block in document.blocks() {
         let rows: Vec<String> = match block {
-            Block::Barcode(text) => vec![centred(&format!("*{text}*"))],
-            Block::Qr(text) => wrap(text, columns).iter().map(|row| centred(row)).collect(),
+            Block::Barcode(text) => vec![centered(&format!("*{text}*"))],
+            Block::Qr(text) => wrap(text, columns)
+                .iter()
+                .map(|row| centered(row))
+                .collect(),
             _ => {
                 let rows = block.rows(columns).into_iter();
                 rows.map(|row| match row.align {
                     Align::Left => row.padded(columns),
-                    Align::Center => centred(&row.left),
+                    Align::Center => centered(&row.left),
                 })
                 .collect()
             }

@@ -1,7 +1,7 @@
-//! Rows of text in any script as outlines, for printers and files that lack its letters. The fonts are those of
-//! this machine.
+//! Converts text in any script to glyph outlines using the system fonts, for printers and file formats that
+//! lack the characters.
 //!
-//! The unit is a column of the paper: a row begins at 0, its base line is at 0, and y grows upwards.
+//! Coordinates are in print columns. A row starts at x = 0, its baseline is at y = 0, and y increases upward.
 
 use std::collections::BTreeMap;
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
@@ -15,74 +15,77 @@ use harfrust::font::glyph::outline::{DrawMemory, DrawOptions, PathElement};
 use harfrust::{Buffer, Direction, Font, GlyphId, Script, ShapeOptions, ShaperFont};
 use unicode_bidi::ParagraphBidiInfo;
 
-use crate::code_page::{byte, nearest};
+use crate::code_page::{ascii_substitute, encode_char};
 use crate::document::TextRow;
 use crate::{Align, Block, Document};
 
-/// Read at the first text that needs them, which takes some tenths of a second.
+/// The system fonts. They are loaded on first use, which takes a few tenths of a second.
 static FONTS: LazyLock<Mutex<Fonts>> = LazyLock::new(|| Mutex::new(Fonts::new(true)));
 
-/// The fonts of this machine.
+/// Locks and returns the system fonts.
 fn fonts() -> MutexGuard<'static, Fonts> {
     FONTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The letters of a text that papers cannot show: neither printers nor the fonts of this machine have them.
-pub fn missing_letters(text: &str) -> String {
-    let others: Vec<char> = text.chars().filter(|c| byte(*c).is_none()).collect();
+/// Returns the characters of a text that cannot be printed, because they are in neither the code page nor any
+/// system font.
+pub fn missing_characters(text: &str) -> String {
+    let others: Vec<char> = text.chars().filter(|c| encode_char(*c).is_none()).collect();
     match others.is_empty() {
         true => String::new(),
         false => fonts().missing(&others),
     }
 }
 
-/// How a row is put on paper.
-pub(crate) enum Shown {
-    /// In letters of the code page.
-    Letters(TextRow),
-    /// In outlines, as [`Fonts::draw`] makes them.
+/// How a row is rendered.
+pub(crate) enum RenderedRow {
+    /// As characters of the code page.
+    Text(TextRow),
+    /// As outlines produced by [`Fonts::draw`].
     Outlines(Vec<PathElement>),
 }
 
-/// Decides it for a row of so many columns. What no font has becomes the nearest plain letters.
-pub(crate) fn shown(row: TextRow, columns: usize, han: Han) -> Shown {
+/// Chooses how to render a row of the given width. Characters that no font has are replaced with ASCII
+/// substitutes.
+pub(crate) fn render_row(row: TextRow, columns: usize, han: HanVariant) -> RenderedRow {
     if is_in_code_page(&row) {
-        return Shown::Letters(row);
+        return RenderedRow::Text(row);
     }
     let mut fonts = fonts();
-    let row = fonts.readable(&row, han);
+    let row = fonts.substitute_missing(&row, han);
     match is_in_code_page(&row) {
-        true => Shown::Letters(row),
-        false => Shown::Outlines(fonts.draw(&row, columns, han)),
+        true => RenderedRow::Text(row),
+        false => RenderedRow::Outlines(fonts.draw(&row, columns, han)),
     }
 }
 
 fn is_in_code_page(row: &TextRow) -> bool {
-    let mut letters = row.left.chars().chain(row.right.chars());
-    letters.all(|c| byte(c).is_some())
+    let mut chars = row.left.chars().chain(row.right.chars());
+    chars.all(|c| encode_char(c).is_some())
 }
 
-/// The language whose forms Chinese signs take: they are the same characters in all of them.
+/// The language whose glyph variants are used for Han characters, which share code points across these
+/// languages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Han {
+pub(crate) enum HanVariant {
     #[default]
     Chinese,
     Japanese,
     Korean,
 }
 
-impl Han {
-    /// By the letters that stand beside the signs.
-    pub(crate) fn of(document: &Document) -> Han {
+impl HanVariant {
+    /// Infers the language from any kana or Hangul in the document.
+    pub(crate) fn detect(document: &Document) -> HanVariant {
         let texts = document.blocks().iter().flat_map(|block| match block {
             Block::Row { text, .. } => [text.as_str(), ""],
             Block::Columns { left, right, .. } => [left.as_str(), right.as_str()],
             _ => ["", ""],
         });
-        let mut letters = texts.flat_map(str::chars);
-        let found = letters.find_map(|c| match &script_of(c).tag().to_be_bytes() {
-            b"Hira" | b"Kana" => Some(Han::Japanese),
-            b"Hang" => Some(Han::Korean),
+        let mut chars = texts.flat_map(str::chars);
+        let found = chars.find_map(|c| match &script_of(c).tag().to_be_bytes() {
+            b"Hira" | b"Kana" => Some(HanVariant::Japanese),
+            b"Hang" => Some(HanVariant::Korean),
             _ => None,
         });
         found.unwrap_or_default()
@@ -90,9 +93,9 @@ impl Han {
 
     fn code(self) -> &'static str {
         match self {
-            Han::Chinese => "zh",
-            Han::Japanese => "ja",
-            Han::Korean => "ko",
+            HanVariant::Chinese => "zh",
+            HanVariant::Japanese => "ja",
+            HanVariant::Korean => "ko",
         }
     }
 }
@@ -101,60 +104,60 @@ fn script_of(c: char) -> Script {
     harfrust::unicode::script(u32::from(c))
 }
 
-/// How letters of a script are set.
+/// How the characters of a script are spaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Setting {
-    /// One in each column, as printers do.
-    Columns,
-    /// Side by side, Chinese signs two columns wide.
-    Free,
+enum Spacing {
+    /// One character per column, as on a printer.
+    Monospace,
+    /// At their natural widths, with a Han character taking two columns.
+    Proportional,
 }
 
-impl Setting {
-    fn of(script: Script) -> Setting {
+impl Spacing {
+    fn for_script(script: Script) -> Spacing {
         match &script.tag().to_be_bytes() {
-            b"Latn" | b"Grek" | b"Cyrl" | b"Zyyy" | b"Zinh" => Setting::Columns,
-            _ => Setting::Free,
+            b"Latn" | b"Grek" | b"Cyrl" | b"Zyyy" | b"Zinh" => Spacing::Monospace,
+            _ => Spacing::Proportional,
         }
     }
 
-    /// The font's size in columns. Letters of monospaced fonts are 0.6 of it wide.
+    /// Returns the font size in columns. A monospaced character is 0.6 times as wide as the font size.
     fn size(self) -> f32 {
         match self {
-            Setting::Columns => 1.0 / 0.6,
-            Setting::Free => 2.0,
+            Spacing::Monospace => 1.0 / 0.6,
+            Spacing::Proportional => 2.0,
         }
     }
 }
 
-/// A font among those of its family.
+/// Identifies a font by its family and its index within the family.
 type FontKey = (FamilyId, usize);
 
 struct Fonts {
     collection: Collection,
     files: SourceCache,
-    /// Those that were needed so far.
+    /// The fonts loaded so far.
     loaded: Vec<(FontKey, Font)>,
-    /// The place among them of the font for a character; none where no font has it.
-    places: BTreeMap<(char, Han), Option<usize>>,
+    /// The index in `loaded` of the font for each character, or `None` if no font has it.
+    font_by_char: BTreeMap<(char, HanVariant), Option<usize>>,
 }
 
-/// Text of one script in one font.
-struct Piece<'t> {
+/// A run of text in one script and one font.
+struct TextRun<'t> {
     text: &'t str,
     font: usize,
-    setting: Setting,
+    spacing: Spacing,
 }
 
-/// Text as it is drawn, from left to right.
+/// The outlines of shaped text, in visual order.
 #[derive(Default)]
-struct Drawn {
+struct ShapedText {
     path: Vec<PathElement>,
-    wide: f32,
+    width: f32,
 }
 
 impl Fonts {
-    /// With the fonts of the system, or none.
+    /// Creates a collection with the system fonts, or an empty one.
     fn new(system_fonts: bool) -> Fonts {
         let options = CollectionOptions {
             shared: false,
@@ -164,30 +167,30 @@ impl Fonts {
             collection: Collection::new(options),
             files: SourceCache::default(),
             loaded: Vec::new(),
-            places: BTreeMap::new(),
+            font_by_char: BTreeMap::new(),
         }
     }
 
-    fn missing(&mut self, letters: &[char]) -> String {
+    fn missing(&mut self, chars: &[char]) -> String {
         let mut missing = String::new();
-        for c in letters {
+        for c in chars {
             let is_known =
-                missing.contains(*c) || (0..self.loaded.len()).any(|at| self.has(at, *c));
-            if !is_known && self.font_for(*c, Han::default()).is_none() {
+                missing.contains(*c) || (0..self.loaded.len()).any(|at| self.has_glyph(at, *c));
+            if !is_known && self.font_for(*c, HanVariant::default()).is_none() {
                 missing.push(*c);
             }
         }
         missing
     }
 
-    /// A row with the nearest plain letter in place of each that cannot be shown.
-    fn readable(&mut self, row: &TextRow, han: Han) -> TextRow {
+    /// Replaces each character that no font has with its ASCII substitute.
+    fn substitute_missing(&mut self, row: &TextRow, han: HanVariant) -> TextRow {
         let mut readable = |text: &str| {
-            let letters = text.chars().map(|c| match byte(c) {
-                None if self.font_for(c, han).is_none() => nearest(c),
+            let chars = text.chars().map(|c| match encode_char(c) {
+                None if self.font_for(c, han).is_none() => ascii_substitute(c),
                 _ => c,
             });
-            letters.collect()
+            chars.collect()
         };
         TextRow {
             left: readable(&row.left),
@@ -196,36 +199,39 @@ impl Fonts {
         }
     }
 
-    /// A row of paper with so many columns. What is too wide for its place is drawn narrower.
-    fn draw(&mut self, row: &TextRow, columns: usize, han: Han) -> Vec<PathElement> {
+    /// Draws a row of the given width. Text that is too wide is compressed horizontally.
+    fn draw(&mut self, row: &TextRow, columns: usize, han: HanVariant) -> Vec<PathElement> {
         let columns = f32::from(u16::try_from(columns).expect("a row is short"));
-        let (left, right) = (self.set(&row.left, han), self.set(&row.right, han));
-        let beside = match row.right.is_empty() {
+        let (left, right) = (
+            self.shape_text(&row.left, han),
+            self.shape_text(&row.right, han),
+        );
+        let reserved = match row.right.is_empty() {
             true => 0.0,
-            false => right.wide + 1.0,
+            false => right.width + 1.0,
         };
-        let narrower = ((columns - beside) / left.wide.max(1.0)).min(1.0);
+        let squeeze = ((columns - reserved) / left.width.max(1.0)).min(1.0);
         let from = match row.align {
             Align::Left => 0.0,
-            Align::Center => (columns - left.wide * narrower) / 2.0,
+            Align::Center => (columns - left.width * squeeze) / 2.0,
         };
-        let left = moved(&left.path, |x, y| (from + x * narrower, y));
-        let right = moved(&right.path, |x, y| (columns - right.wide + x, y));
+        let left = transform_path(&left.path, |x, y| (from + x * squeeze, y));
+        let right = transform_path(&right.path, |x, y| (columns - right.width + x, y));
         left.chain(right).collect()
     }
 
-    /// Sets a text in the order in which it is read: letters that are written from right to left in theirs.
-    fn set(&mut self, text: &str, han: Han) -> Drawn {
-        let mut drawn = Drawn::default();
+    /// Shapes a text, applying the Unicode bidirectional algorithm to order right-to-left runs.
+    fn shape_text(&mut self, text: &str, han: HanVariant) -> ShapedText {
+        let mut shaped = ShapedText::default();
         if text.is_empty() {
-            return drawn;
+            return shaped;
         }
         let order = ParagraphBidiInfo::new(text, None);
         let (levels, runs) = order.visual_runs(0..text.len());
         for run in runs {
-            let is_backwards = levels[run.start].is_rtl();
-            let mut pieces = self.pieces(&text[run], han);
-            let direction = match is_backwards {
+            let is_rtl = levels[run.start].is_rtl();
+            let mut pieces = self.split_runs(&text[run], han);
+            let direction = match is_rtl {
                 true => {
                     pieces.reverse();
                     Direction::RightToLeft
@@ -233,22 +239,23 @@ impl Fonts {
                 false => Direction::LeftToRight,
             };
             for piece in pieces {
-                self.shape(&mut drawn, &piece, direction, han);
+                self.shape(&mut shaped, &piece, direction, han);
             }
         }
-        drawn
+        shaped
     }
 
-    /// Cuts text where its font or its script changes. Marks, digits and spaces stay with the letters before them.
-    fn pieces<'t>(&mut self, text: &'t str, han: Han) -> Vec<Piece<'t>> {
-        let mut pieces: Vec<Piece<'t>> = Vec::new();
+    /// Splits text wherever the font or script changes. Combining marks, digits and spaces stay with the
+    /// preceding run.
+    fn split_runs<'t>(&mut self, text: &'t str, han: HanVariant) -> Vec<TextRun<'t>> {
+        let mut pieces: Vec<TextRun<'t>> = Vec::new();
         let (mut from, mut script) = (0, Script::COMMON);
         for (at, c) in text.char_indices() {
             let own = script_of(c);
             let is_shared = own == Script::COMMON || own == Script::INHERITED;
             if let Some(last) = pieces.last_mut()
                 && (own == script || is_shared)
-                && self.has(last.font, c)
+                && self.has_glyph(last.font, c)
             {
                 last.text = &text[from..at + c.len_utf8()];
                 continue;
@@ -257,32 +264,38 @@ impl Fonts {
                 continue;
             };
             (from, script) = (at, own);
-            pieces.push(Piece {
+            pieces.push(TextRun {
                 text: &text[at..at + c.len_utf8()],
                 font,
-                setting: Setting::of(own),
+                spacing: Spacing::for_script(own),
             });
         }
         pieces
     }
 
-    fn shape(&self, drawn: &mut Drawn, piece: &Piece<'_>, direction: Direction, han: Han) {
+    fn shape(
+        &self,
+        shaped: &mut ShapedText,
+        piece: &TextRun<'_>,
+        direction: Direction,
+        han: HanVariant,
+    ) {
         let (_, font) = &self.loaded[piece.font];
         let mut buffer = Buffer::new();
         buffer.push_str(piece.text);
         buffer.set_direction(direction);
         buffer.set_language(harfrust::Language::new(han.code()));
         buffer.guess_segment_properties();
-        // A font that cannot be used leaves a gap.
+        // If the font cannot be used, the run is skipped.
         if harfrust::shape(&ShaperFont::new(font), &mut buffer, ShapeOptions::new()).is_err() {
             return;
         }
-        let unit = piece.setting.size() / f32::from(font.units_per_em());
+        let unit = piece.spacing.size() / f32::from(font.units_per_em());
         let outlines = font.outline_glyphs();
         for (glyph, place) in buffer.glyph_infos().iter().zip(buffer.glyph_positions()) {
             let mut path: Vec<PathElement> = Vec::new();
             if let Some(outline) = outlines.get(GlyphId::new(glyph.glyph_id)) {
-                // The same: what was drawn of a broken letter is left out.
+                // Likewise, a glyph that fails to draw is skipped.
                 let options = DrawOptions::new();
                 if outline
                     .draw(&options, DrawMemory::Scratch, &mut path)
@@ -291,22 +304,22 @@ impl Fonts {
                     path.clear();
                 }
             }
-            let x = drawn.wide + place.x_offset as f32 * unit;
+            let x = shaped.width + place.x_offset as f32 * unit;
             let y = place.y_offset as f32 * unit;
-            let path = moved(&path, |of_x, of_y| (x + of_x * unit, y + of_y * unit));
-            drawn.path.extend(path);
-            drawn.wide += place.x_advance as f32 * unit;
+            let path = transform_path(&path, |of_x, of_y| (x + of_x * unit, y + of_y * unit));
+            shaped.path.extend(path);
+            shaped.width += place.x_advance as f32 * unit;
         }
     }
 
-    fn has(&self, font: usize, c: char) -> bool {
+    fn has_glyph(&self, font: usize, c: char) -> bool {
         let (_, font) = &self.loaded[font];
         font.charmap().map_unicode(c).is_some()
     }
 
-    /// The place of the font for a character; none where no font has it.
-    fn font_for(&mut self, c: char, han: Han) -> Option<usize> {
-        if let Some(known) = self.places.get(&(c, han)) {
+    /// Returns the index of the font for a character, or `None` if no font has it.
+    fn font_for(&mut self, c: char, han: HanVariant) -> Option<usize> {
+        if let Some(known) = self.font_by_char.get(&(c, han)) {
             return *known;
         }
         let found = self.find(c, han).and_then(|font| {
@@ -318,12 +331,12 @@ impl Fonts {
                 Some(self.loaded.len() - 1)
             })
         });
-        self.places.insert((c, han), found);
+        self.font_by_char.insert((c, han), found);
         found
     }
 
-    /// The first font with a character: of those made for its script, then of all.
-    fn find(&mut self, c: char, han: Han) -> Option<QueryFont> {
+    /// Finds the first font that has a character, trying the fonts for its script before all others.
+    fn find(&mut self, c: char, han: HanVariant) -> Option<QueryFont> {
         let script = script_of(c);
         let key = match &script.tag().to_be_bytes() {
             b"Hani" | b"Hira" | b"Kana" | b"Hang" | b"Bopo" => {
@@ -331,9 +344,9 @@ impl Fonts {
             }
             tag => FallbackKey::from(fontique::Script::from_bytes(*tag)),
         };
-        let families: &[GenericFamily] = match Setting::of(script) {
-            Setting::Columns => &[GenericFamily::Monospace],
-            Setting::Free => &[],
+        let families: &[GenericFamily] = match Spacing::for_script(script) {
+            Spacing::Monospace => &[GenericFamily::Monospace],
+            Spacing::Proportional => &[],
         };
         for families in [families, &[GenericFamily::SansSerif]] {
             let mut query = self.collection.query(&mut self.files);
@@ -341,7 +354,7 @@ impl Fonts {
             query.set_fallbacks(key);
             let mut found = None;
             query.matches_with(|font| {
-                let glyph = font.charmap().and_then(|letters| letters.map(c));
+                let glyph = font.charmap().and_then(|chars| chars.map(c));
                 match glyph {
                     None | Some(0) => QueryStatus::Continue,
                     Some(_) => {
@@ -358,8 +371,8 @@ impl Fonts {
     }
 }
 
-/// A path with each of its points at another place.
-pub(crate) fn moved(
+/// Returns a path with each point transformed by `to`.
+pub(crate) fn transform_path(
     path: &[PathElement],
     to: impl Fn(f32, f32) -> (f32, f32),
 ) -> impl Iterator<Item = PathElement> {
@@ -404,7 +417,7 @@ mod tests {
     use crate::Emphasis;
 
     #[test]
-    fn without_fonts_the_nearest_letters_are_shown_and_the_others_told() {
+    fn without_fonts_characters_are_substituted_and_reported_missing() {
         let mut fonts = Fonts::new(false);
         let row = TextRow {
             align: Align::Left,
@@ -412,7 +425,7 @@ mod tests {
             left: "Żubrówka 牛奶".to_owned(),
             right: "1.00".to_owned(),
         };
-        let readable = fonts.readable(&row, Han::default());
+        let readable = fonts.substitute_missing(&row, HanVariant::default());
         assert_eq!(readable.left, "Zubrówka ??");
         assert!(is_in_code_page(&readable) && !is_in_code_page(&row));
         assert_eq!(fonts.missing(&['Ż', '牛', '奶', '牛']), "Ż牛奶");

@@ -1,20 +1,20 @@
-//! Shared by all connections to devices: no single read or write blocks for long.
+//! I/O helpers shared by all device connections. No single read or write blocks for long.
 
 use std::io::{self, ErrorKind};
 use std::net::{TcpStream, ToSocketAddrs};
 use std::time::Duration;
 
-/// How long a single read or write may take; time limits are exact to about this.
-pub(crate) const TRY_FOR: Duration = Duration::from_millis(50);
+/// The timeout of a single read or write, and therefore the precision of all longer timeouts.
+pub(crate) const IO_TIMEOUT: Duration = Duration::from_millis(50);
 
-/// The result of a read or write; `None` if it has to be tried again.
-pub(crate) fn retried(tried: io::Result<usize>) -> io::Result<Option<usize>> {
-    match tried {
+/// Converts the result of a read or write to `None` if the call should be retried.
+pub(crate) fn none_if_retryable(result: io::Result<usize>) -> io::Result<Option<usize>> {
+    match result {
         Ok(count) => Ok(Some(count)),
         Err(error) => match error.kind() {
             ErrorKind::Interrupted | ErrorKind::TimedOut => Ok(None),
             ErrorKind::WouldBlock => {
-                std::thread::sleep(TRY_FOR / 5);
+                std::thread::sleep(IO_TIMEOUT / 5);
                 Ok(None)
             }
             _ => Err(error),
@@ -22,19 +22,19 @@ pub(crate) fn retried(tried: io::Result<usize>) -> io::Result<Option<usize>> {
     }
 }
 
-/// Connects to a device on the network, by any of its addresses.
-pub(crate) fn dial(host: &str, port: u16, limit: Duration) -> io::Result<TcpStream> {
-    let mut failed = io::Error::new(ErrorKind::NotFound, "no address has this name");
+/// Connects to a network device, trying each of its addresses.
+pub(crate) fn dial(host: &str, port: u16, timeout: Duration) -> io::Result<TcpStream> {
+    let mut last_error = io::Error::new(ErrorKind::NotFound, "the host name has no addresses");
     for address in (host, port).to_socket_addrs()? {
-        match TcpStream::connect_timeout(&address, limit) {
+        match TcpStream::connect_timeout(&address, timeout) {
             Ok(stream) => {
                 stream.set_nodelay(true)?;
-                stream.set_read_timeout(Some(TRY_FOR))?;
-                stream.set_write_timeout(Some(TRY_FOR))?;
+                stream.set_read_timeout(Some(IO_TIMEOUT))?;
+                stream.set_write_timeout(Some(IO_TIMEOUT))?;
                 return Ok(stream);
             }
-            Err(error) => failed = error,
+            Err(error) => last_error = error,
         }
     }
-    Err(failed)
+    Err(last_error)
 }

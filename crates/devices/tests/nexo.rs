@@ -1,15 +1,15 @@
-//! Card payments against the terminal simulator: every answer, every way of losing it.
+//! Tests card payments against the terminal simulator, covering every response and every way of losing one.
 
 use std::time::Duration;
 
 use devices::nexo::{
-    Behaviour, PaymentNumber, PaymentOutcome, Script, Simulator, Terminal, TerminalSettings,
-    TerminalStyle,
+    PaymentBehavior, PaymentNumber, PaymentOutcome, PaymentScript, Simulator, Terminal,
+    TerminalPreferences, TerminalSettings,
 };
 use money::{Currency, Money};
 use sale::{
-    CardAnswer, CardAsk, CardPaid, CardSource, CardStored, CardTransaction, CardWork, CartId,
-    LaneId, LocalTime,
+    CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef, CardTransaction, CartId,
+    LaneId, LocalTime, OfflineCardPayment,
 };
 
 const TIME: &str = "2026-11-27T09:00:00Z";
@@ -23,70 +23,73 @@ fn terminal(simulator: &Simulator) -> Terminal {
         address: simulator.address(),
         sale_id: "Lane 1".to_owned(),
         poi_id: "POI-1".to_owned(),
-        connect_limit: Duration::from_secs(20),
-        answer_limit: Duration::from_secs(20),
-        doubt_limit: Duration::from_secs(60),
-        ask_again_every: Duration::from_millis(1),
+        connect_timeout: Duration::from_secs(20),
+        response_timeout: Duration::from_secs(20),
+        recovery_timeout: Duration::from_secs(60),
+        poll_interval: Duration::from_millis(1),
     })
 }
 
-fn always(behaviour: Behaviour) -> Script {
-    Box::new(move |_| behaviour)
+fn always(behavior: PaymentBehavior) -> PaymentScript {
+    Box::new(move |_| behavior)
 }
 
 #[test]
-fn a_payment_has_one_outcome_whatever_happens_to_its_answer() {
-    let check = |behaviour: Behaviour, approved: bool, charges: usize| {
-        let simulator = Simulator::start(0, always(behaviour)).expect("a free port");
+fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
+    let check = |behavior: PaymentBehavior, approved: bool, charges: usize| {
+        let simulator = Simulator::start(0, always(behavior)).expect("a free port");
         let outcome = terminal(&simulator).pay(&PaymentNumber::new(1), usd(1234), None, TIME);
         match outcome {
             PaymentOutcome::Approved(approval) => {
-                assert!(approved, "{behaviour:?}");
+                assert!(approved, "{behavior:?}");
                 assert_eq!(approval.amount, usd(1234));
                 assert_eq!(approval.card.last_four.as_deref(), Some("0119"));
                 assert_eq!(approval.card.token.as_deref(), Some("tok-1"));
-                assert_eq!(approval.offline, behaviour == Behaviour::ApproveOffline);
+                assert_eq!(
+                    approval.offline,
+                    behavior == PaymentBehavior::ApproveOffline
+                );
             }
-            PaymentOutcome::NotCharged { reason } => assert!(!approved, "{behaviour:?}: {reason}"),
-            PaymentOutcome::Unreached { card, .. } => {
-                assert_eq!(behaviour, Behaviour::Unreachable);
-                assert_eq!(card.expect("it was read").transaction.id, "read-1");
+            PaymentOutcome::NotCharged { reason } => assert!(!approved, "{behavior:?}: {reason}"),
+            PaymentOutcome::AcquirerUnreachable { card, .. } => {
+                assert_eq!(behavior, PaymentBehavior::Unreachable);
+                assert_eq!(card.expect("the card was read").transaction.id, "read-1");
             }
-            PaymentOutcome::Doubtful { reason } => panic!("{behaviour:?}: {reason}"),
+            PaymentOutcome::InDoubt { reason } => panic!("{behavior:?}: {reason}"),
         }
-        assert_eq!(simulator.charges().len(), charges, "{behaviour:?}");
+        assert_eq!(simulator.charges().len(), charges, "{behavior:?}");
     };
-    check(Behaviour::Approve, true, 1);
-    check(Behaviour::ApproveOffline, true, 1);
-    check(Behaviour::Decline, false, 0);
-    check(Behaviour::Unreachable, false, 0);
-    check(Behaviour::Delay(Duration::from_millis(50)), true, 1);
-    check(Behaviour::DropBefore, false, 0);
-    check(Behaviour::DropAfter, true, 1);
+    check(PaymentBehavior::Approve, true, 1);
+    check(PaymentBehavior::ApproveOffline, true, 1);
+    check(PaymentBehavior::Decline, false, 0);
+    check(PaymentBehavior::Unreachable, false, 0);
+    check(PaymentBehavior::Delay(Duration::from_millis(50)), true, 1);
+    check(PaymentBehavior::DisconnectBeforeCharge, false, 0);
+    check(PaymentBehavior::DisconnectAfterCharge, true, 1);
 }
 
 #[test]
-fn a_payment_that_nobody_can_be_asked_about_stays_in_doubt() {
-    let simulator = Simulator::start(0, always(Behaviour::Approve)).expect("a free port");
+fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
+    let simulator = Simulator::start(0, always(PaymentBehavior::Approve)).expect("a free port");
     simulator.set_offline(true);
     let mut settings = TerminalSettings {
         address: simulator.address(),
         sale_id: "Lane 1".to_owned(),
         poi_id: "POI-1".to_owned(),
-        connect_limit: Duration::from_secs(20),
-        answer_limit: Duration::from_secs(20),
-        doubt_limit: Duration::ZERO,
-        ask_again_every: Duration::from_millis(1),
+        connect_timeout: Duration::from_secs(20),
+        response_timeout: Duration::from_secs(20),
+        recovery_timeout: Duration::ZERO,
+        poll_interval: Duration::from_millis(1),
     };
     let number = PaymentNumber::new(1);
     let outcome = Terminal::new(settings.clone()).pay(&number, usd(500), None, TIME);
     assert!(
-        matches!(outcome, PaymentOutcome::Doubtful { .. }),
+        matches!(outcome, PaymentOutcome::InDoubt { .. }),
         "{outcome:?}"
     );
-    // Once it can be reached it says that it never got the payment.
+    // Once the terminal is reachable, it reports that it never received the payment.
     simulator.set_offline(false);
-    settings.doubt_limit = Duration::from_secs(60);
+    settings.recovery_timeout = Duration::from_secs(60);
     let outcome = Terminal::new(settings).resolve(&number, Currency::USD);
     assert!(
         matches!(outcome, PaymentOutcome::NotCharged { .. }),
@@ -96,8 +99,8 @@ fn a_payment_that_nobody_can_be_asked_about_stays_in_doubt() {
 }
 
 #[test]
-fn everything_else_a_terminal_is_asked() {
-    let simulator = Simulator::start(0, always(Behaviour::Approve)).expect("a free port");
+fn supports_login_display_abort_reversal_and_refund() {
+    let simulator = Simulator::start(0, always(PaymentBehavior::Approve)).expect("a free port");
     let terminal = terminal(&simulator);
     terminal
         .login(&PaymentNumber::new(1), TIME, "0.1.0")
@@ -105,7 +108,7 @@ fn everything_else_a_terminal_is_asked() {
     terminal
         .display(&PaymentNumber::new(2), "TOTAL 5.00")
         .expect("a display");
-    assert_eq!(simulator.shown(), ["TOTAL 5.00"]);
+    assert_eq!(simulator.displayed_texts(), ["TOTAL 5.00"]);
     let outcome = terminal.pay(&PaymentNumber::new(4), usd(500), None, TIME);
     let PaymentOutcome::Approved(approval) = outcome else {
         panic!("{outcome:?}");
@@ -135,20 +138,23 @@ fn everything_else_a_terminal_is_asked() {
         (refund.refund, refund.original.as_deref()),
         (true, Some("1"))
     );
-    // Another terminal charged that one, and this one knows only its own.
-    let back = |number, charged_at| {
+    // This terminal does not know that payment, so the refund must name the terminal that charged it.
+    let refund_at = |number, charged_at| {
         let number = PaymentNumber::new(number);
         terminal.refund(&number, usd(200), &unknown, charged_at, TIME)
     };
-    assert!(matches!(back(8, None), PaymentOutcome::NotCharged { .. }));
     assert!(matches!(
-        back(9, Some("POI-2")),
+        refund_at(8, None),
+        PaymentOutcome::NotCharged { .. }
+    ));
+    assert!(matches!(
+        refund_at(9, Some("POI-2")),
         PaymentOutcome::Approved(_)
     ));
 }
 
-fn asked(number: u64, work: CardWork) -> CardAsk {
-    CardAsk {
+fn card_request(number: u64, operation: CardOperation) -> CardRequest {
+    CardRequest {
         inherited: None,
         route: None,
         number,
@@ -157,7 +163,7 @@ fn asked(number: u64, work: CardWork) -> CardAsk {
             number: 1,
         },
         terminal: "POI-1".to_owned(),
-        work,
+        operation,
         by: "101".into(),
         at: LocalTime {
             unix_ms: 1_795_773_600_000,
@@ -167,50 +173,54 @@ fn asked(number: u64, work: CardWork) -> CardAsk {
 }
 
 #[test]
-fn a_question_is_carried_out_once_and_then_asked_about() {
-    let simulator = Simulator::start(0, always(Behaviour::DropAfter)).expect("a free port");
+fn recovering_an_outcome_does_not_execute_the_request_again() {
+    let simulator =
+        Simulator::start(0, always(PaymentBehavior::DisconnectAfterCharge)).expect("a free port");
     let terminal = terminal(&simulator);
-    let pay = CardWork::Pay {
+    let pay = CardOperation::Pay {
         amount: usd(500),
         tip: Some(usd(50)),
     };
-    let pay = asked(1, pay);
-    // The crash came before the terminal heard it: it is not asked for the money.
-    let never = terminal.what_became_of(&asked(9, pay.work.clone()));
-    assert!(matches!(never, CardAnswer::Declined { .. }), "{never:?}");
-    let answer = terminal.carry_out(&pay, TIME, "0.1.0");
-    let CardAnswer::Approved { approval } = &answer else {
+    let pay = card_request(1, pay);
+    // If the lane crashed before sending the request, recovery must not start a payment.
+    let never = terminal.recover_outcome(&card_request(9, pay.operation.clone()));
+    assert!(matches!(never, CardResponse::Declined { .. }), "{never:?}");
+    let answer = terminal.execute(&pay, TIME, "0.1.0");
+    let CardResponse::Approved { approval } = &answer else {
         panic!("{answer:?}");
     };
     assert_eq!(approval.amount, usd(550));
-    assert_eq!(terminal.what_became_of(&pay), answer);
+    assert_eq!(terminal.recover_outcome(&pay), answer);
     assert_eq!(simulator.charges().len(), 1);
 
-    let reverse = |original: &CardTransaction| CardWork::Reverse {
+    let reverse = |original: &CardTransaction| CardOperation::Reverse {
         amount: usd(550),
         original: original.clone(),
         tender: None,
-        of: None,
+        source: None,
     };
-    let take_back = asked(2, reverse(&approval.transaction));
+    let reversal = card_request(2, reverse(&approval.transaction));
     for answer in [
-        terminal.carry_out(&take_back, TIME, "0.1.0"),
-        terminal.what_became_of(&take_back),
+        terminal.execute(&reversal, TIME, "0.1.0"),
+        terminal.recover_outcome(&reversal),
     ] {
-        assert!(matches!(answer, CardAnswer::Approved { .. }), "{answer:?}");
+        assert!(
+            matches!(answer, CardResponse::Approved { .. }),
+            "{answer:?}"
+        );
     }
     assert!(simulator.charges()[0].reversed);
     let mut unknown = approval.transaction.clone();
     unknown.id = "99".to_owned();
-    let refused = terminal.carry_out(&asked(3, reverse(&unknown)), TIME, "0.1.0");
+    let refused = terminal.execute(&card_request(3, reverse(&unknown)), TIME, "0.1.0");
     assert!(
-        matches!(refused, CardAnswer::Declined { .. }),
+        matches!(refused, CardResponse::Declined { .. }),
         "{refused:?}"
     );
 
-    let refund = CardWork::Refund {
+    let refund = CardOperation::Refund {
         amount: usd(200),
-        of: CardSource {
+        source: CardTenderRef {
             receipt: "1-000001".to_owned(),
             tender: 1,
         },
@@ -218,50 +228,53 @@ fn a_question_is_carried_out_once_and_then_asked_about() {
         charged_at: None,
         tip: None,
     };
-    let answer = terminal.carry_out(&asked(4, refund), TIME, "0.1.0");
-    assert!(matches!(answer, CardAnswer::Approved { .. }), "{answer:?}");
+    let answer = terminal.execute(&card_request(4, refund), TIME, "0.1.0");
+    assert!(
+        matches!(answer, CardResponse::Approved { .. }),
+        "{answer:?}"
+    );
     assert!(simulator.charges()[1].refund);
 }
 
 #[test]
-fn a_terminal_that_is_away_charges_nothing_and_is_asked_again_to_take_back() {
-    let simulator = Simulator::start(0, always(Behaviour::Approve)).expect("a free port");
+fn an_offline_terminal_declines_payments_and_leaves_reversals_in_doubt() {
+    let simulator = Simulator::start(0, always(PaymentBehavior::Approve)).expect("a free port");
     let terminal = terminal(&simulator);
     simulator.set_offline(true);
     let amount = usd(500);
-    let pay = terminal.carry_out(
-        &asked(1, CardWork::Pay { amount, tip: None }),
+    let pay = terminal.execute(
+        &card_request(1, CardOperation::Pay { amount, tip: None }),
         TIME,
         "0.1.0",
     );
-    assert!(matches!(pay, CardAnswer::Declined { .. }), "{pay:?}");
-    let late = CardWork::Reverse {
+    assert!(matches!(pay, CardResponse::Declined { .. }), "{pay:?}");
+    let late = CardOperation::Reverse {
         amount,
         original: CardTransaction {
             id: "1".to_owned(),
             time: TIME.to_owned(),
         },
         tender: None,
-        of: None,
+        source: None,
     };
-    let late = terminal.carry_out(&asked(2, late), TIME, "0.1.0");
-    assert!(matches!(late, CardAnswer::Doubtful { .. }), "{late:?}");
+    let late = terminal.execute(&card_request(2, late), TIME, "0.1.0");
+    assert!(matches!(late, CardResponse::Unknown { .. }), "{late:?}");
 }
 
-/// A payment of 5.00 that a lane took while the acquirer could not be reached.
-fn stored(terminal: &Terminal, number: u64) -> CardStored {
+/// Returns a payment of 5.00 that a lane accepted while the acquirer was unreachable.
+fn offline_payment(terminal: &Terminal, number: u64) -> OfflineCardPayment {
     let amount = usd(500);
-    let pay = asked(number, CardWork::Pay { amount, tip: None });
-    let CardAnswer::Approved { approval } = terminal.carry_out(&pay, TIME, "0.1.0") else {
+    let pay = card_request(number, CardOperation::Pay { amount, tip: None });
+    let CardResponse::Approved { approval } = terminal.execute(&pay, TIME, "0.1.0") else {
         panic!("the card is read");
     };
     assert!(approval.offline && approval.charge_at.is_some());
-    CardStored {
-        of: CardSource {
+    OfflineCardPayment {
+        source: CardTenderRef {
             receipt: format!("1-{number:06}"),
             tender: 1,
         },
-        card: CardPaid {
+        card: CardPayment {
             route: None,
             number,
             terminal: "POI-1".to_owned(),
@@ -269,41 +282,41 @@ fn stored(terminal: &Terminal, number: u64) -> CardStored {
             refund_of: None,
         },
         at: pay.at,
-        told: false,
+        reported: false,
     }
 }
 
 #[test]
-fn a_card_that_was_read_is_charged_once_whoever_asks() {
-    // What the terminal does with the payments after the two whose cards are read.
-    let told = [
-        Behaviour::DropBefore,
-        Behaviour::Unreachable,
-        Behaviour::DropAfter,
-        Behaviour::Decline,
+fn a_stored_card_is_charged_once_even_if_several_lanes_request_it() {
+    // The terminal's behavior for each payment after the first two, which only read the cards.
+    let behaviors = [
+        PaymentBehavior::DisconnectBeforeCharge,
+        PaymentBehavior::Unreachable,
+        PaymentBehavior::DisconnectAfterCharge,
+        PaymentBehavior::Decline,
     ];
     let script = move |asked: u64| {
         let place = usize::try_from(asked).expect("few");
-        told[place - 2]
+        behaviors[place - 2]
     };
     let simulator = Simulator::start(0, Box::new(script)).expect("a free port");
     simulator.set_unreachable(true);
     let own = terminal(&simulator);
-    let first = stored(&own, 7);
-    let second = stored(&own, 8);
-    // Another lane, which has a terminal of its own.
+    let first = offline_payment(&own, 7);
+    let second = offline_payment(&own, 8);
+    // A second lane with its own terminal.
     let other = Terminal::new(TerminalSettings {
         address: "127.0.0.1:9".parse().expect("an address"),
         sale_id: "Lane 2".to_owned(),
         poi_id: "POI-2".to_owned(),
-        connect_limit: Duration::from_secs(20),
-        answer_limit: Duration::from_secs(20),
-        doubt_limit: Duration::ZERO,
-        ask_again_every: Duration::from_millis(1),
+        connect_timeout: Duration::from_secs(20),
+        response_timeout: Duration::from_secs(20),
+        recovery_timeout: Duration::ZERO,
+        poll_interval: Duration::from_millis(1),
     });
     let in_doubt = |by: &Terminal| {
-        let answer = by.charge_later(&first, TIME, "0.1.0");
-        assert!(matches!(answer, CardAnswer::Doubtful { .. }), "{answer:?}");
+        let answer = by.charge_stored_card(&first, TIME, "0.1.0");
+        assert!(matches!(answer, CardResponse::Unknown { .. }), "{answer:?}");
     };
     in_doubt(&own);
     assert_eq!(simulator.charges(), []);
@@ -311,8 +324,9 @@ fn a_card_that_was_read_is_charged_once_whoever_asks() {
     in_doubt(&other);
     in_doubt(&own);
     let charged = |by: &Terminal| {
-        let CardAnswer::Approved { approval } = by.charge_later(&first, TIME, "0.1.0") else {
-            panic!("it was charged");
+        let CardResponse::Approved { approval } = by.charge_stored_card(&first, TIME, "0.1.0")
+        else {
+            panic!("expected the card to be charged");
         };
         assert_eq!((approval.amount, approval.charge_at), (usd(500), None));
         approval.transaction
@@ -322,32 +336,32 @@ fn a_card_that_was_read_is_charged_once_whoever_asks() {
     assert_eq!(charges.len(), 1);
     assert_eq!(charges[0].original.as_deref(), Some("read-1"));
     for by in [&other, &own] {
-        let answer = by.charge_later(&second, TIME, "0.1.0");
+        let answer = by.charge_stored_card(&second, TIME, "0.1.0");
         let reason = "the card was declined".to_owned();
-        assert_eq!(answer, CardAnswer::Declined { reason });
+        assert_eq!(answer, CardResponse::Declined { reason });
     }
     assert_eq!(simulator.charges().len(), 1);
 }
 
-/// Ten thousand payments with every loss at random: no customer is charged twice, none that was
-/// charged is told otherwise, and nothing stays in doubt while the terminal answers.
+/// Runs ten thousand payments with random failures. No customer is charged twice, no charge is reported as
+/// failed, and no outcome stays in doubt while the terminal is responding.
 #[test]
-fn lost_answers_charge_nobody_twice() {
+fn lost_responses_never_cause_a_double_charge() {
     const PAYMENTS: u64 = 10_000;
     const SEED: u64 = 0x5eed_cafe;
     println!("seed {SEED:#x}");
     let mut state = SEED;
-    let script: Script = Box::new(move |_| {
+    let script: PaymentScript = Box::new(move |_| {
         // Constants of Knuth's MMIX.
         state = state
             .wrapping_mul(6_364_136_223_846_793_005)
             .wrapping_add(1_442_695_040_888_963_407);
         match state >> 61 {
-            0 | 1 => Behaviour::DropBefore,
-            2 | 3 => Behaviour::DropAfter,
-            4 => Behaviour::Decline,
-            5 => Behaviour::Delay(Duration::from_micros(50)),
-            _ => Behaviour::Approve,
+            0 | 1 => PaymentBehavior::DisconnectBeforeCharge,
+            2 | 3 => PaymentBehavior::DisconnectAfterCharge,
+            4 => PaymentBehavior::Decline,
+            5 => PaymentBehavior::Delay(Duration::from_micros(50)),
+            _ => PaymentBehavior::Approve,
         }
     });
     let simulator = Simulator::start(0, script).expect("a free port");
@@ -362,7 +376,8 @@ fn lost_answers_charge_nobody_twice() {
                 approved.push((number.as_str().to_owned(), amount));
             }
             PaymentOutcome::NotCharged { .. } => {}
-            PaymentOutcome::Unreached { reason, .. } | PaymentOutcome::Doubtful { reason } => {
+            PaymentOutcome::AcquirerUnreachable { reason, .. }
+            | PaymentOutcome::InDoubt { reason } => {
                 panic!("payment {n}: {reason}")
             }
         }
@@ -384,50 +399,53 @@ fn lost_answers_charge_nobody_twice() {
 }
 
 #[test]
-fn a_terminal_asks_for_a_tip_where_the_store_wants_it_to() {
-    let simulator = Simulator::start(0, always(Behaviour::Tip(150))).expect("a free port");
+fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
+    let simulator = Simulator::start(0, always(PaymentBehavior::Tip(150))).expect("a free port");
     let terminal = terminal(&simulator);
-    let check = |number: u64, tips: bool, typed: Option<i64>, expected: (i64, Option<i64>)| {
-        let style = TerminalStyle {
-            tips,
-            ..TerminalStyle::default()
+    let check =
+        |number: u64, prompt_for_tip: bool, typed: Option<i64>, expected: (i64, Option<i64>)| {
+            let preferences = TerminalPreferences {
+                prompt_for_tip,
+                ..TerminalPreferences::default()
+            };
+            let work = CardOperation::Pay {
+                amount: usd(500),
+                tip: typed.map(usd),
+            };
+            let answer = terminal.with_preferences(preferences).execute(
+                &card_request(number, work),
+                TIME,
+                "0.1.0",
+            );
+            let CardResponse::Approved { approval } = answer else {
+                panic!("{answer:?}");
+            };
+            let got = (approval.amount.minor(), approval.tip.map(Money::minor));
+            assert_eq!(got, expected, "{prompt_for_tip} {typed:?}");
+            assert_eq!(approval.slip, ["MERCHANT COPY"]);
         };
-        let work = CardWork::Pay {
-            amount: usd(500),
-            tip: typed.map(usd),
-        };
-        let answer = terminal
-            .in_style(style)
-            .carry_out(&asked(number, work), TIME, "0.1.0");
-        let CardAnswer::Approved { approval } = answer else {
-            panic!("{answer:?}");
-        };
-        let got = (approval.amount.minor(), approval.tip.map(Money::minor));
-        assert_eq!(got, expected, "{tips} {typed:?}");
-        assert_eq!(approval.slip, ["MERCHANT COPY"]);
-    };
     check(1, true, None, (650, Some(150)));
     check(2, false, None, (500, None));
-    // The cashier was told how much, so nobody is asked.
+    // The cashier entered the tip, so the terminal does not prompt for one.
     check(3, true, Some(100), (600, Some(100)));
 }
 
 #[test]
-fn what_the_cardholder_signs_and_what_they_keep_is_printed() {
-    let check = |behaviour: Behaviour, customer: &[&str], signature: bool| {
-        let simulator = Simulator::start(0, always(behaviour)).expect("a free port");
-        let work = CardWork::Pay {
+fn an_approval_includes_the_slips_and_the_signature_flag() {
+    let check = |behavior: PaymentBehavior, customer: &[&str], signature: bool| {
+        let simulator = Simulator::start(0, always(behavior)).expect("a free port");
+        let work = CardOperation::Pay {
             amount: usd(500),
             tip: None,
         };
-        let answer = terminal(&simulator).carry_out(&asked(1, work), TIME, "0.1.0");
-        let CardAnswer::Approved { approval } = answer else {
+        let answer = terminal(&simulator).execute(&card_request(1, work), TIME, "0.1.0");
+        let CardResponse::Approved { approval } = answer else {
             panic!("{answer:?}");
         };
         assert_eq!(approval.slip, ["MERCHANT COPY"]);
         assert_eq!(approval.customer_slip, customer);
         assert_eq!(approval.signature, signature);
     };
-    check(Behaviour::Approve, &[], false);
-    check(Behaviour::Sign, &["CUSTOMER COPY"], true);
+    check(PaymentBehavior::Approve, &[], false);
+    check(PaymentBehavior::RequireSignature, &["CUSTOMER COPY"], true);
 }

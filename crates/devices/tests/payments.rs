@@ -1,5 +1,5 @@
-//! A register, its terminal and the network between them, with everything lost that can be: what the
-//! register's receipts say was paid by card is what the terminal charged.
+//! A randomized test of a register, its terminal and a lossy network between them. It checks that the card
+//! payments on the receipts match the terminal's charges.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -10,32 +10,35 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
     ItemCode, ItemId, OfflineCards, Reference, Role, Settings, TaxCategory, TaxId,
 };
-use devices::nexo::{Behaviour, Charge, Script, Simulator, Terminal, TerminalSettings};
+use devices::nexo::{
+    Charge, PaymentBehavior, PaymentScript, Simulator, Terminal, TerminalSettings,
+};
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    CardAnswer, CardAsk, CardOpen, CardStored, CardWork, CartPhase, Command, Context, Event,
-    LaneId, LocalTime, NoOtherLanes, PayWith, Pin, Receipt, Refusal, Register, Rights, StoreId,
-    Tender, Undecided, card_answered, card_charged, decide, evolve,
+    CardOperation, CardRequest, CardResponse, CartPhase, Command, Context, DecideError, Event,
+    LaneId, LocalTime, NoOtherLanes, OfflineCardPayment, PaymentMethod, PendingCardRequest, Pin,
+    Receipt, Refusal, Register, Reservations, StoreId, Tender, decide, evolve,
+    handle_card_response, handle_offline_charge,
 };
-use testkit::sums::assert_balances;
+use testkit::totals::assert_balances;
 
-/// By each of the tills.
+/// The number of payments per lane.
 const PAYMENTS: u64 = 1250;
-const TILLS: u64 = 8;
+const LANES: u64 = 8;
 const TIME: &str = "2026-11-27T09:00:00Z";
-/// After so many cards that were not charged, a customer pays cash.
+/// The number of failed card attempts after which a customer pays cash.
 const CARDS_TRIED_MAX: u32 = 3;
-/// The most cards that a till takes while the acquirer cannot be reached.
+/// The maximum number of cards that a lane accepts while the acquirer is unreachable.
 const OFFLINE_MAX: u32 = 5;
-/// The most questions that wait for a person before they are asked about again.
-const LEFT_MAX: usize = 50;
+/// The maximum number of abandoned requests that accumulate before their outcomes are queried.
+const ABANDONED_MAX: usize = 50;
 
-/// Random numbers from one seed, with the constants of Knuth's MMIX.
+/// A seeded linear congruential generator with the constants of Knuth's MMIX.
 #[derive(Clone)]
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn below(&mut self, limit: u64) -> u64 {
         self.0 = self
             .0
@@ -49,10 +52,10 @@ impl Dice {
     }
 }
 
-/// What the shop knows: soup, and two people.
-struct Books;
+/// Reference data with one item and two employees.
+struct TestReference;
 
-impl Reference for Books {
+impl Reference for TestReference {
     fn version(&self) -> BookVersion {
         BookVersion(1)
     }
@@ -127,29 +130,29 @@ impl Reference for Books {
     }
 }
 
-/// A register whose journal survives it, and its terminal.
-struct Till {
+/// A register and its terminal, with a journal that survives crashes.
+struct TestLane {
     register: Register,
     journal: Vec<Event>,
-    /// The register as it was folded last, and how many events that took.
-    folded: (Register, usize),
+    /// The register state after the last replay, and the number of events replayed.
+    replayed: (Register, usize),
     now: LocalTime,
     book: CompiledBook,
     terminal: Terminal,
-    /// The network to the terminal is down.
-    away: Arc<AtomicBool>,
-    /// Questions that the terminal may have heard.
-    heard: BTreeSet<u64>,
-    dice: Dice,
+    /// Whether the network to the terminal is down.
+    network_down: Arc<AtomicBool>,
+    /// The requests that the terminal may have received.
+    maybe_sent: BTreeSet<u64>,
+    rng: Rng,
     crashes: u32,
 }
 
-impl Till {
-    fn with<T>(&self, look: impl FnOnce(&Context<'_>) -> T) -> T {
-        look(&Context {
-            reference: &Books,
+impl TestLane {
+    fn with_context<T>(&self, read: impl FnOnce(&Context<'_>) -> T) -> T {
+        read(&Context {
+            reference: &TestReference,
             book: &self.book,
-            newest: &self.book,
+            latest_book: &self.book,
             in_training: false,
             now: self.now,
             store: StoreId([9; 16]),
@@ -158,14 +161,14 @@ impl Till {
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,
-            rights: Rights::SOLE,
+            reservations: Reservations::UNCONTENDED,
             terminal: Some("POI-1"),
             keyed_hash: &|_| 0,
             pin_matches: &|employee, pin| employee.pin_hash == pin.0,
         })
     }
 
-    fn keep(&mut self, events: Vec<Event>) {
+    fn append(&mut self, events: Vec<Event>) {
         self.now.unix_ms += 1000;
         for event in events {
             evolve(&mut self.register, &event);
@@ -174,61 +177,67 @@ impl Till {
     }
 
     fn submit(&mut self, command: &Command) -> Result<(), Refusal> {
-        let decided = self.with(|context| decide(&self.register, command, context));
-        let events = decided.map_err(Undecided::refusal)?;
-        self.keep(events);
+        let decided = self.with_context(|context| decide(&self.register, command, context));
+        let events = decided.map_err(DecideError::refusal)?;
+        self.append(events);
         Ok(())
     }
 
-    fn done(&mut self, command: &Command) {
+    fn submit_ok(&mut self, command: &Command) {
         if let Err(refusal) = self.submit(command) {
             panic!("{command:?}: {refusal}");
         }
     }
 
-    fn answered(&mut self, number: u64, answer: &CardAnswer) {
-        let events = self.with(|context| card_answered(&self.register, number, answer, context));
-        self.keep(events.expect("the question is open, or left"));
+    fn record_response(&mut self, number: u64, answer: &CardResponse) {
+        let events = self
+            .with_context(|context| handle_card_response(&self.register, number, answer, context));
+        self.append(events.expect("the request is pending or abandoned"));
     }
 
-    /// The lane's process dies, and another one begins with the journal.
+    /// Simulates a crash and a restart from the journal.
     fn crash(&mut self) {
-        let (mut register, from) = self.folded.clone();
+        let (mut register, from) = self.replayed.clone();
         for event in &self.journal[from..] {
             evolve(&mut register, event);
         }
         assert_eq!(register, self.register);
-        self.folded = (register, self.journal.len());
-        // Whatever is written down may have been heard.
+        self.replayed = (register, self.journal.len());
+        // Any journaled request may have reached the terminal.
         let cards = &self.register.cards;
-        let pending = cards.open.as_deref().into_iter().chain(cards.left.values());
-        self.heard.extend(pending.map(|open| open.ask.number));
+        let pending = cards
+            .in_flight
+            .as_deref()
+            .into_iter()
+            .chain(cards.deferred.values());
+        self.maybe_sent
+            .extend(pending.map(|open| open.request.number));
         self.crashes += 1;
     }
 
-    /// Has the terminal do what was never asked, and else asks what became of it.
-    fn ask(&mut self, ask: &CardAsk) -> CardAnswer {
-        match self.heard.insert(ask.number) {
-            true => self.terminal.carry_out(ask, TIME, "0.1.0"),
-            false => self.terminal.what_became_of(ask),
+    /// Executes a request that has never been sent. Otherwise, queries its outcome.
+    fn send(&mut self, request: &CardRequest) -> CardResponse {
+        match self.maybe_sent.insert(request.number) {
+            true => self.terminal.execute(request, TIME, "0.1.0"),
+            false => self.terminal.recover_outcome(request),
         }
     }
 
-    fn network_is_back(&mut self) {
-        self.away.store(false, Ordering::SeqCst);
+    fn restore_network(&mut self) {
+        self.network_down.store(false, Ordering::SeqCst);
     }
 
-    /// The question for which the sale waits comes a step further.
-    fn wait_for(&mut self, open: &CardOpen) {
-        let number = open.ask.number;
-        if open.doubt.is_some() {
-            match self.dice.percent(50) {
-                true => self.network_is_back(),
+    /// Advances the request that the sale is waiting for by one step.
+    fn advance_request(&mut self, open: &PendingCardRequest) {
+        let number = open.request.number;
+        if open.unknown_reason.is_some() {
+            match self.rng.percent(50) {
+                true => self.restore_network(),
                 false => {
-                    let left = Command::LeaveCard {
+                    let left = Command::DeferCard {
                         reason: "the customer has to go".to_owned(),
                     };
-                    self.done(&Command::Approved {
+                    self.submit_ok(&Command::Approved {
                         employee: "102".into(),
                         pin: Pin("1111".to_owned()),
                         command: Box::new(left),
@@ -237,82 +246,84 @@ impl Till {
                     return;
                 }
             }
-        } else if !open.cancelled && self.dice.percent(2) {
-            self.done(&Command::CancelCard);
-        } else if self.dice.percent(1) {
+        } else if !open.canceled && self.rng.percent(2) {
+            self.submit_ok(&Command::CancelCard);
+        } else if self.rng.percent(1) {
             self.crash();
         }
-        let answer = self.ask(&open.ask);
-        if self.dice.percent(1) {
-            // Nobody wrote the answer down.
+        let answer = self.send(&open.request);
+        if self.rng.percent(1) {
+            // Crash before the response is journaled.
             self.crash();
             return;
         }
-        self.answered(number, &answer);
+        self.record_response(number, &answer);
     }
 
-    /// Asks about everything that was left to a person.
-    fn ask_about_left(&mut self) {
-        self.network_is_back();
-        let left: Vec<CardAsk> = self
+    /// Queries the outcome of every abandoned request.
+    fn recover_abandoned(&mut self) {
+        self.restore_network();
+        let left: Vec<CardRequest> = self
             .register
             .cards
-            .left
+            .deferred
             .values()
-            .map(|o| o.ask.clone())
+            .map(|o| o.request.clone())
             .collect();
-        for ask in left {
-            let answer = self.ask(&ask);
-            self.answered(ask.number, &answer);
+        for request in left {
+            let answer = self.send(&request);
+            self.record_response(request.number, &answer);
         }
     }
 
-    /// Has the cards charged that were taken while the acquirer could not be reached.
+    /// Charges the cards that were accepted while the acquirer was unreachable.
     fn charge_stored(&mut self) {
-        let stored: Vec<CardStored> = self.register.cards.stored.values().cloned().collect();
+        let stored: Vec<OfflineCardPayment> =
+            self.register.cards.uncharged.values().cloned().collect();
         assert!(stored.len() <= usize::try_from(OFFLINE_MAX).expect("few"));
         for stored in stored {
-            let answer = self.terminal.charge_later(&stored, TIME, "0.1.0");
-            if self.dice.percent(10) {
-                // Nobody wrote the answer down.
+            let answer = self.terminal.charge_stored_card(&stored, TIME, "0.1.0");
+            if self.rng.percent(10) {
+                // Crash before the response is journaled.
                 self.crash();
                 continue;
             }
-            let events =
-                self.with(|context| card_charged(&self.register, &stored, &answer, context));
-            self.keep(events.expect("any answer is one"));
+            let events = self.with_context(|context| {
+                handle_offline_charge(&self.register, &stored, &answer, context)
+            });
+            self.append(events.expect("every response is accepted"));
         }
     }
 
     fn sell(&mut self) {
-        if self.dice.percent(70) {
-            self.network_is_back();
+        if self.rng.percent(70) {
+            self.restore_network();
         }
-        let pieces = 1 + self.dice.below(9);
-        self.done(&Command::Scan {
+        let pieces = 1 + self.rng.below(9);
+        self.submit_ok(&Command::Scan {
             code: "soup".to_owned(),
             quantity: Some(pieces.to_string()),
         });
         let mut tried = 0;
         while let Some(cart) = self.register.cart.clone() {
-            if let Some(open) = self.register.cards.open.clone() {
-                self.wait_for(&open);
+            if let Some(open) = self.register.cards.in_flight.clone() {
+                self.advance_request(&open);
                 continue;
             }
             let by_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
-            if cart.tenders.iter().any(by_card) && self.dice.percent(20) {
-                self.done(&Command::VoidTender { number: 1 });
+            if cart.tenders.iter().any(by_card) && self.rng.percent(20) {
+                self.submit_ok(&Command::VoidTender { number: 1 });
                 continue;
             }
             if tried == CARDS_TRIED_MAX {
-                self.done(&Command::TenderCash { amount: None });
+                self.submit_ok(&Command::TenderCash { amount: None });
                 continue;
             }
             tried += 1;
             let is_first = matches!(cart.phase, CartPhase::Selling);
-            let part = is_first && pieces > 1 && self.dice.percent(20);
-            self.done(&Command::Tender {
-                with: PayWith::Card { tip: None },
+            let part = is_first && pieces > 1 && self.rng.percent(20);
+            self.submit_ok(&Command::Tender {
+                with: PaymentMethod::Card { tip: None },
                 amount: part.then(|| "1.37".to_owned()),
             });
         }
@@ -320,107 +331,110 @@ impl Till {
 
     fn payments(&self) -> u64 {
         let asked = self.journal.iter().filter(|event| match event {
-            Event::CardAsked { ask } => matches!(ask.work, CardWork::Pay { .. }),
+            Event::CardRequested { request } => {
+                matches!(request.operation, CardOperation::Pay { .. })
+            }
             _ => false,
         });
         u64::try_from(asked.count()).expect("few")
     }
 }
 
-/// What a random payment meets; now and then the network is down once it was charged, or not.
-fn script(mut dice: Dice, away: Arc<AtomicBool>) -> Script {
-    let mut cut_off = false;
+/// Returns a script that picks a random behavior for each payment. A dropped connection, before or after the
+/// charge, sometimes also takes the network down.
+fn script(mut rng: Rng, network_down: Arc<AtomicBool>) -> PaymentScript {
+    let mut in_outage = false;
     Box::new(move |_| {
-        let lost = match dice.below(100) {
-            0..15 => Behaviour::DropBefore,
-            15..30 => Behaviour::DropAfter,
-            30..40 => return Behaviour::Decline,
-            // Most of the time it stays away for longer than one payment.
-            _ if std::mem::take(&mut cut_off) || dice.percent(8) => {
-                cut_off = dice.percent(60);
-                return Behaviour::Unreachable;
+        let lost = match rng.below(100) {
+            0..15 => PaymentBehavior::DisconnectBeforeCharge,
+            15..30 => PaymentBehavior::DisconnectAfterCharge,
+            30..40 => return PaymentBehavior::Decline,
+            // An acquirer outage usually lasts for more than one payment.
+            _ if std::mem::take(&mut in_outage) || rng.percent(8) => {
+                in_outage = rng.percent(60);
+                return PaymentBehavior::Unreachable;
             }
-            40..45 => return Behaviour::ApproveOffline,
-            45..50 => return Behaviour::Delay(Duration::from_micros(50)),
-            _ => return Behaviour::Approve,
+            40..45 => return PaymentBehavior::ApproveOffline,
+            45..50 => return PaymentBehavior::Delay(Duration::from_micros(50)),
+            _ => return PaymentBehavior::Approve,
         };
-        if dice.percent(30) {
-            away.store(true, Ordering::SeqCst);
+        if rng.percent(30) {
+            network_down.store(true, Ordering::SeqCst);
         }
         lost
     })
 }
 
-fn count(journal: &[Event], is_it: impl Fn(&Event) -> bool) -> usize {
-    journal.iter().filter(|event| is_it(event)).count()
+fn count(journal: &[Event], predicate: impl Fn(&Event) -> bool) -> usize {
+    journal.iter().filter(|event| predicate(event)).count()
 }
 
-/// What happened at tills.
+/// Statistics for one or more lanes.
 #[derive(Debug, Default)]
 struct Counts {
     payments: u64,
     charges: usize,
-    taken_back: usize,
+    reversed: usize,
     receipts: usize,
     crashes: u32,
     in_doubt: usize,
-    left: usize,
-    found_out: usize,
-    /// Which a person has to look at in the end.
-    told: usize,
-    /// Cards that were taken while the acquirer could not be reached, and how many of them were declined
-    /// later.
+    abandoned: usize,
+    resolved_late: usize,
+    /// The reversals that were flagged for manual review.
+    flagged: usize,
+    /// The cards accepted while the acquirer was unreachable. `unpaid` counts those that were later declined.
     offline: usize,
     unpaid: usize,
 }
 
-/// Ten thousand payments: no customer is charged twice, none for nothing, and no receipt is unpaid,
-/// except where a person was told.
+/// Runs ten thousand payments. No customer is charged twice or without a sale, and no receipt is unpaid,
+/// except in cases that were flagged for review.
 #[test]
-fn what_receipts_say_was_paid_by_card_is_what_was_charged() {
+fn card_payments_on_receipts_match_the_terminal_charges() {
     let seed = 0x0ff1_ce0f_cafe;
     println!("seeds {seed:#x} and after");
-    // Most of the time they wait for each other's terminals.
-    let tills: Vec<_> = (0..TILLS)
-        .map(|till| std::thread::spawn(move || work(seed + 3 * till)))
+    // Run the lanes in parallel, because they spend most of their time waiting for their terminals.
+    let lanes: Vec<_> = (0..LANES)
+        .map(|lane| std::thread::spawn(move || run_lane(seed + 3 * lane)))
         .collect();
     let mut sum = Counts::default();
-    for till in tills {
-        let counts = till.join().expect("the till's sums are right");
+    for lane in lanes {
+        let counts = lane.join().expect("the lane's totals are correct");
         sum.payments += counts.payments;
         sum.charges += counts.charges;
-        sum.taken_back += counts.taken_back;
+        sum.reversed += counts.reversed;
         sum.receipts += counts.receipts;
         sum.crashes += counts.crashes;
         sum.in_doubt += counts.in_doubt;
-        sum.left += counts.left;
-        sum.found_out += counts.found_out;
-        sum.told += counts.told;
+        sum.abandoned += counts.abandoned;
+        sum.resolved_late += counts.resolved_late;
+        sum.flagged += counts.flagged;
         sum.offline += counts.offline;
         sum.unpaid += counts.unpaid;
     }
     println!("{sum:#?}");
-    // All of it happened.
-    for happened in [sum.in_doubt, sum.left, sum.found_out, sum.taken_back] {
+    // Check that every kind of failure actually occurred.
+    for happened in [sum.in_doubt, sum.abandoned, sum.resolved_late, sum.reversed] {
         assert!(happened > 50, "{happened}");
     }
     assert!(sum.offline > 200 && sum.unpaid > 10);
-    assert!(sum.told > 0 && sum.crashes > 50 && sum.payments >= PAYMENTS * TILLS);
+    assert!(sum.flagged > 0 && sum.crashes > 50 && sum.payments >= PAYMENTS * LANES);
 }
 
-fn work(seed: u64) -> Counts {
-    let away = Arc::new(AtomicBool::new(false));
-    let simulator = Simulator::start(0, script(Dice(seed), away.clone())).expect("a free port");
-    let mut losses = Dice(seed ^ 1);
-    let is_away = away.clone();
-    simulator.set_losing(Box::new(move || {
-        is_away.load(Ordering::SeqCst) || losses.percent(5)
+fn run_lane(seed: u64) -> Counts {
+    let network_down = Arc::new(AtomicBool::new(false));
+    let simulator =
+        Simulator::start(0, script(Rng(seed), network_down.clone())).expect("a free port");
+    let mut losses = Rng(seed ^ 1);
+    let is_network_down = network_down.clone();
+    simulator.set_response_loss(Box::new(move || {
+        is_network_down.load(Ordering::SeqCst) || losses.percent(5)
     }));
     let file = PromotionFile::parse("schema = 1").expect("no promotions");
-    let mut till = Till {
+    let mut lane = TestLane {
         register: Register::default(),
         journal: Vec::new(),
-        folded: (Register::default(), 0),
+        replayed: (Register::default(), 0),
         now: LocalTime {
             unix_ms: 1_795_773_600_000,
             offset_minutes: 0,
@@ -430,74 +444,82 @@ fn work(seed: u64) -> Counts {
             address: simulator.address(),
             sale_id: "Lane 1".to_owned(),
             poi_id: "POI-1".to_owned(),
-            connect_limit: Duration::from_secs(20),
-            answer_limit: Duration::from_secs(20),
-            doubt_limit: Duration::from_millis(3),
-            ask_again_every: Duration::from_millis(1),
+            connect_timeout: Duration::from_secs(20),
+            response_timeout: Duration::from_secs(20),
+            recovery_timeout: Duration::from_millis(3),
+            poll_interval: Duration::from_millis(1),
         }),
-        away,
-        heard: BTreeSet::new(),
-        dice: Dice(seed ^ 2),
+        network_down,
+        maybe_sent: BTreeSet::new(),
+        rng: Rng(seed ^ 2),
         crashes: 0,
     };
-    till.done(&Command::SignIn {
+    lane.submit_ok(&Command::SignIn {
         employee: "101".into(),
         pin: Pin("1111".to_owned()),
     });
-    while till.payments() < PAYMENTS {
-        till.sell();
-        if till.dice.percent(3) || till.register.cards.left.len() > LEFT_MAX {
-            till.ask_about_left();
+    while lane.payments() < PAYMENTS {
+        lane.sell();
+        if lane.rng.percent(3) || lane.register.cards.deferred.len() > ABANDONED_MAX {
+            lane.recover_abandoned();
         }
-        if till.dice.percent(20) {
-            till.charge_stored();
+        if lane.rng.percent(20) {
+            lane.charge_stored();
         }
     }
-    simulator.set_losing(Box::new(|| false));
-    while !till.register.cards.left.is_empty() {
-        till.ask_about_left();
+    simulator.set_response_loss(Box::new(|| false));
+    while !lane.register.cards.deferred.is_empty() {
+        lane.recover_abandoned();
     }
-    while !till.register.cards.stored.is_empty() {
-        till.charge_stored();
+    while !lane.register.cards.uncharged.is_empty() {
+        lane.charge_stored();
     }
-    check(&till, &simulator)
+    check(&lane, &simulator)
 }
 
-/// By receipt and tender the charges of cards that had only been read; `None` where they were declined. Each
-/// is told once.
+/// Returns the store-and-forward charge for each receipt and tender, or `None` if it was declined. Asserts
+/// that each outcome is journaled only once.
 fn charged_later(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
     let mut later = BTreeMap::new();
     for event in journal {
-        let Event::CardCharged { stored, answer, .. } = event else {
+        let Event::CardCharged {
+            payment, response, ..
+        } = event
+        else {
             continue;
         };
-        let charge = match answer {
-            CardAnswer::Approved { approval } => Some(approval.transaction.at_terminal()),
-            CardAnswer::Declined { .. } => None,
-            CardAnswer::Doubtful { reason } => panic!("nobody waits for a day: {reason}"),
+        let charge = match response {
+            CardResponse::Approved { approval } => Some(approval.transaction.terminal_id()),
+            CardResponse::Declined { .. } => None,
+            CardResponse::Unknown { reason } => {
+                panic!("no charge stays in doubt for a day: {reason}")
+            }
         };
-        let before = later.insert((stored.of.receipt.as_str(), stored.of.tender), charge);
-        assert_eq!(before, None, "{:?}", stored.of);
+        let before = later.insert(
+            (payment.source.receipt.as_str(), payment.source.tender),
+            charge,
+        );
+        assert_eq!(before, None, "{:?}", payment.source);
     }
     later
 }
 
-/// The register's receipts against the terminal's charges.
-fn check(till: &Till, simulator: &Simulator) -> Counts {
+/// Compares the register's receipts with the terminal's charges.
+fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
     let charges = simulator.charges();
-    // What a person was told: a charge was to be taken back, and nobody knows whether it was.
-    let told: BTreeSet<String> = till
+    // Collect the reversals whose outcome is unknown, which were flagged for review.
+    let flagged: BTreeSet<String> = lane
         .journal
         .iter()
         .filter_map(|event| match event {
-            Event::CardLeft { ask, .. } => match &ask.work {
-                CardWork::Reverse { original, .. } => Some(original.at_terminal()),
+            Event::CardDeferred { request, .. } => match &request.operation {
+                CardOperation::Reverse { original, .. } => Some(original.terminal_id()),
                 _ => None,
             },
             _ => None,
         })
         .collect();
-    let receipts: Vec<&Receipt> = till
+    let receipts: Vec<&Receipt> = lane
         .journal
         .iter()
         .filter_map(|event| match event {
@@ -505,7 +527,7 @@ fn check(till: &Till, simulator: &Simulator) -> Counts {
             _ => None,
         })
         .collect();
-    let later = charged_later(&till.journal);
+    let later = charged_later(&lane.journal);
     let mut paid: BTreeMap<String, &str> = BTreeMap::new();
     let mut unpaid = 0;
     for receipt in &receipts {
@@ -514,11 +536,11 @@ fn check(till: &Till, simulator: &Simulator) -> Counts {
             let Tender::Card { amount, card } = tender else {
                 continue;
             };
-            let mut id = card.approval.transaction.at_terminal();
+            let mut id = card.approval.transaction.terminal_id();
             if card.approval.charge_at.is_some() {
                 match &later[&(receipt.id.as_str(), number)] {
                     Some(charge) => id.clone_from(charge),
-                    // A person was told.
+                    // The charge was declined and flagged for review.
                     None => {
                         let was_charged = |c: &Charge| c.original.as_ref() == Some(&id);
                         assert!(!charges.iter().any(was_charged), "{}", receipt.id);
@@ -531,34 +553,36 @@ fn check(till: &Till, simulator: &Simulator) -> Counts {
             let charge = &charges[place - 1];
             assert_eq!(charge.amount, amount.to_string(), "{}", receipt.id);
             assert!(
-                !charge.reversed || told.contains(&id),
+                !charge.reversed || flagged.contains(&id),
                 "{} is unpaid",
                 receipt.id
             );
             let before = paid.insert(id, &receipt.id);
-            assert_eq!(before, None, "{} counts it, too", receipt.id);
+            assert_eq!(before, None, "{} counts the same charge", receipt.id);
         }
     }
     for (number, charge) in (1..).zip(&charges) {
         let id = number.to_string();
-        let counts = paid.contains_key(&id) || charge.reversed || told.contains(&id);
-        assert!(counts, "{charge:?} paid for nothing");
+        let counts = paid.contains_key(&id) || charge.reversed || flagged.contains(&id);
+        assert!(counts, "{charge:?} belongs to no receipt");
     }
     Counts {
-        payments: till.payments(),
+        payments: lane.payments(),
         charges: charges.len(),
-        taken_back: charges.iter().filter(|charge| charge.reversed).count(),
+        reversed: charges.iter().filter(|charge| charge.reversed).count(),
         receipts: receipts.len(),
-        crashes: till.crashes,
-        in_doubt: count(&till.journal, |event| match event {
-            Event::CardAnswered { answer, .. } => matches!(answer, CardAnswer::Doubtful { .. }),
+        crashes: lane.crashes,
+        in_doubt: count(&lane.journal, |event| match event {
+            Event::CardResponded { response, .. } => {
+                matches!(response, CardResponse::Unknown { .. })
+            }
             _ => false,
         }),
-        left: count(&till.journal, |e| matches!(e, Event::CardLeft { .. })),
-        found_out: count(&till.journal, |event| {
-            matches!(event, Event::CardAnswered { late: true, .. })
+        abandoned: count(&lane.journal, |e| matches!(e, Event::CardDeferred { .. })),
+        resolved_late: count(&lane.journal, |event| {
+            matches!(event, Event::CardResponded { late: true, .. })
         }),
-        told: told.len(),
+        flagged: flagged.len(),
         offline: later.len(),
         unpaid,
     }

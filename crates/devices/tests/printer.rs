@@ -1,22 +1,22 @@
-//! Printing over real lines to a simulated printer: what comes out, what is said when nothing does,
-//! and that a paper comes out once.
+//! Tests printing to a simulated printer over real connections: the output, the errors reported, and that
+//! each job is printed exactly once.
 
 use std::time::Duration;
 
-use devices::printer::{PrintTrouble, Printer, PrinterAt, PrinterLimits, PrinterSimulator};
-use devices::{Document, text_of};
+use devices::printer::{PrintError, Printer, PrinterAddress, PrinterSimulator, PrinterTimeouts};
+use devices::{Document, render_text};
 
-const LIMITS: PrinterLimits = PrinterLimits {
+const SHORT_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
     connect: Duration::from_secs(2),
-    answer: Duration::from_millis(300),
+    status: Duration::from_millis(300),
     stall: Duration::from_secs(1),
     finish: Duration::from_secs(2),
 };
 
-/// For a printer that answers, however busy this machine is.
-const PATIENT: PrinterLimits = PrinterLimits {
+/// Generous timeouts, so that a responsive printer never times out on a busy machine.
+const LONG_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
     connect: Duration::from_secs(30),
-    answer: Duration::from_secs(30),
+    status: Duration::from_secs(30),
     stall: Duration::from_secs(30),
     finish: Duration::from_secs(30),
 };
@@ -31,27 +31,30 @@ fn document(rows: &[&str]) -> Document {
 }
 
 fn printer_at(simulator: &PrinterSimulator) -> Printer {
-    let at: PrinterAt = simulator.address().to_string().parse().unwrap();
-    Printer::new(at, PATIENT)
+    let address: PrinterAddress = simulator.address().to_string().parse().unwrap();
+    Printer::new(address, LONG_TIMEOUTS)
 }
 
-/// One that runs out, and the words that it is told by.
-type Trouble = (fn(&PrinterSimulator), fn(&PrinterSimulator), &'static str);
+/// A function that injects a fault, a function that clears it, and the expected error text.
+type FaultCase = (fn(&PrinterSimulator), fn(&PrinterSimulator), &'static str);
 
 #[test]
-fn a_paper_comes_out_as_it_was_laid_out() {
+fn the_printout_matches_the_layout() {
     let simulator = PrinterSimulator::start(0).unwrap();
     let mut printer = printer_at(&simulator);
-    let paper = document(&["Brötchen  2 €", "Total"]);
-    printer.print(1, &paper).unwrap();
-    printer.print(2, &paper).unwrap();
-    assert_eq!(simulator.papers(), [text_of(&paper), text_of(&paper)]);
-    assert_eq!(simulator.pulses(), 0);
+    let job = document(&["Brötchen  2 €", "Total"]);
+    printer.print(1, &job).unwrap();
+    printer.print(2, &job).unwrap();
+    assert_eq!(
+        simulator.printouts(),
+        [render_text(&job), render_text(&job)]
+    );
+    assert_eq!(simulator.drawer_pulses(), 0);
 }
 
 #[test]
-fn a_printer_that_cannot_print_says_why_and_prints_once_it_can() {
-    let troubles: [Trouble; 2] = [
+fn a_fault_is_reported_and_the_job_prints_once_it_is_cleared() {
+    let faults: [FaultCase; 2] = [
         (
             |printer| printer.set_rows_left(Some(0)),
             |printer| printer.set_rows_left(None),
@@ -63,117 +66,123 @@ fn a_printer_that_cannot_print_says_why_and_prints_once_it_can() {
             "cover is open",
         ),
     ];
-    for (breaks, mends, words) in troubles {
+    for (inject, repair, expected_text) in faults {
         let simulator = PrinterSimulator::start(0).unwrap();
         let mut printer = printer_at(&simulator);
-        breaks(&simulator);
+        inject(&simulator);
         for _ in 0..2 {
-            let told = printer
+            let error = printer
                 .print(1, &document(&["one"]))
                 .unwrap_err()
                 .to_string();
-            assert!(told.contains(words), "{told}");
+            assert!(error.contains(expected_text), "{error}");
         }
-        mends(&simulator);
+        repair(&simulator);
         printer.print(1, &document(&["one"])).unwrap();
-        assert_eq!(simulator.papers(), ["one\n"]);
+        assert_eq!(simulator.printouts(), ["one\n"]);
     }
 }
 
 #[test]
-fn a_paper_that_the_roll_ends_in_goes_on_where_it_was() {
+fn a_job_resumes_after_the_paper_runs_out() {
     let simulator = PrinterSimulator::start(0).unwrap();
     let mut printer = printer_at(&simulator);
-    let paper = document(&["one", "two", "three", "four"]);
+    let job = document(&["one", "two", "three", "four"]);
     simulator.set_rows_left(Some(2));
     for _ in 0..2 {
-        let told = printer.print(7, &paper).unwrap_err();
-        assert!(matches!(told, PrintTrouble::PaperOut), "{told}");
+        let error = printer.print(7, &job).unwrap_err();
+        assert!(matches!(error, PrintError::PaperOut), "{error}");
     }
-    assert_eq!(simulator.hanging(), "one\ntwo\n");
-    // Meanwhile the drawer opens.
+    assert_eq!(simulator.uncut_output(), "one\ntwo\n");
+    // The drawer still opens while the job is stalled.
     printer.open_drawer().unwrap();
     simulator.set_rows_left(None);
-    printer.print(7, &paper).unwrap();
-    assert_eq!(simulator.papers(), [text_of(&paper)]);
-    assert_eq!(simulator.pulses(), 1);
+    printer.print(7, &job).unwrap();
+    assert_eq!(simulator.printouts(), [render_text(&job)]);
+    assert_eq!(simulator.drawer_pulses(), 1);
 }
 
 #[test]
-fn what_a_printer_reports_by_itself_is_no_answer() {
+fn automatic_status_is_not_mistaken_for_completion() {
     let simulator = PrinterSimulator::start(0).unwrap();
-    simulator.set_reporting(true);
+    simulator.set_automatic_status(true);
     let mut printer = printer_at(&simulator);
-    let paper = document(&["one", "two", "three", "four"]);
+    let job = document(&["one", "two", "three", "four"]);
     simulator.set_rows_left(Some(2));
-    let told = printer.print(1, &paper).unwrap_err();
-    assert!(matches!(told, PrintTrouble::PaperOut), "{told}");
-    assert!(simulator.papers().is_empty());
+    let error = printer.print(1, &job).unwrap_err();
+    assert!(matches!(error, PrintError::PaperOut), "{error}");
+    assert!(simulator.printouts().is_empty());
     simulator.set_rows_left(None);
-    printer.print(1, &paper).unwrap();
-    assert_eq!(simulator.papers(), [text_of(&paper)]);
+    printer.print(1, &job).unwrap();
+    assert_eq!(simulator.printouts(), [render_text(&job)]);
 }
 
 #[test]
-fn a_line_that_is_lost_in_the_middle_of_a_paper_is_told() {
+fn a_connection_lost_during_a_job_is_reported() {
     let simulator = PrinterSimulator::start(0).unwrap();
     let mut printer = printer_at(&simulator);
-    let paper = document(&["one", "two", "three"]);
-    simulator.lose_line_after(2);
-    let told = printer.print(1, &paper).unwrap_err();
-    assert!(matches!(told, PrintTrouble::Lost { .. }), "{told}");
-    printer.print(1, &paper.as_reprint()).unwrap();
-    // It was not centred with spaces.
-    let expected = text_of(&paper.as_reprint()).trim_start().to_owned();
-    assert_eq!(simulator.papers(), [expected]);
+    let job = document(&["one", "two", "three"]);
+    simulator.disconnect_after(2);
+    let error = printer.print(1, &job).unwrap_err();
+    assert!(
+        matches!(error, PrintError::ConnectionLost { .. }),
+        "{error}"
+    );
+    printer.print(1, &job.as_reprint()).unwrap();
+    // The printer centers text itself, so there are no leading spaces.
+    let expected = render_text(&job.as_reprint()).trim_start().to_owned();
+    assert_eq!(simulator.printouts(), [expected]);
 }
 
 #[test]
-fn a_printer_that_answers_nothing_is_believed() {
+fn a_printer_without_status_responses_is_assumed_to_print() {
     let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = Printer::new(simulator.address().to_string().parse().unwrap(), LIMITS);
+    let mut printer = Printer::new(
+        simulator.address().to_string().parse().unwrap(),
+        SHORT_TIMEOUTS,
+    );
     simulator.set_silent(true);
     printer.print(1, &document(&["one"])).unwrap();
     printer.open_drawer().unwrap();
     printer.print(2, &document(&["two"])).unwrap();
-    assert_eq!(simulator.papers(), ["one\n", "two\n"]);
-    assert_eq!(simulator.pulses(), 1);
+    assert_eq!(simulator.printouts(), ["one\n", "two\n"]);
+    assert_eq!(simulator.drawer_pulses(), 1);
 }
 
 #[test]
-fn the_drawer_opens_at_a_printer_without_paper() {
+fn the_drawer_opens_while_the_printer_is_out_of_paper() {
     let simulator = PrinterSimulator::start(0).unwrap();
     let mut printer = printer_at(&simulator);
     printer.open_drawer().unwrap();
     simulator.set_rows_left(Some(0));
     printer.open_drawer().unwrap();
-    assert_eq!(simulator.pulses(), 2);
+    assert_eq!(simulator.drawer_pulses(), 2);
 }
 
 #[test]
-fn where_nothing_is_attached_it_is_said() {
-    let at = {
+fn an_unreachable_printer_is_reported_with_its_address() {
+    let address = {
         let simulator = PrinterSimulator::start(0).unwrap();
         simulator.address().to_string()
     };
-    let mut printer = Printer::new(at.parse().unwrap(), LIMITS);
-    for told in [
+    let mut printer = Printer::new(address.parse().unwrap(), SHORT_TIMEOUTS);
+    for error in [
         printer.print(1, &document(&["one"])).unwrap_err(),
         printer.open_drawer().unwrap_err(),
     ] {
-        assert!(matches!(told, PrintTrouble::Unreachable { .. }), "{told}");
-        assert!(told.to_string().contains(&at), "{told}");
+        assert!(matches!(error, PrintError::Unreachable { .. }), "{error}");
+        assert!(error.to_string().contains(&address), "{error}");
     }
 }
 
 #[test]
-fn papers_go_to_the_end_of_a_file() {
-    let folder = tempfile::tempdir().unwrap();
+fn jobs_are_appended_to_a_file() {
+    let dir = tempfile::tempdir().unwrap();
     let check = |name: &str, expected: fn(&[u8]) -> bool| {
-        let path = folder.path().join(name);
-        let at: PrinterAt = path.to_str().unwrap().parse().unwrap();
+        let path = dir.path().join(name);
+        let address: PrinterAddress = path.to_str().unwrap().parse().unwrap();
         for text in ["one", "two"] {
-            let mut printer = Printer::new(at.clone(), LIMITS);
+            let mut printer = Printer::new(address.clone(), SHORT_TIMEOUTS);
             printer.print(1, &document(&[text])).unwrap();
             printer.open_drawer().unwrap();
         }
@@ -186,10 +195,10 @@ fn papers_go_to_the_end_of_a_file() {
     });
 }
 
-/// A serial line, by a pair of pseudo terminals.
+/// Uses a pair of pseudoterminals as the serial port.
 #[cfg(unix)]
 #[test]
-fn papers_go_over_a_serial_line() {
+fn prints_over_a_serial_port() {
     use std::io::Read as _;
 
     use serialport::{SerialPort as _, TTYPort};
@@ -197,24 +206,27 @@ fn papers_go_over_a_serial_line() {
     let (mut far, mut near) = TTYPort::pair().unwrap();
     let name = near.name().unwrap();
     near.set_exclusive(false).unwrap();
-    // Kept open, so that the far end is not told of an end before there was a beginning.
+    // Keep the port open, so that the reader does not see end-of-file before the printer connects.
     let _held = std::fs::File::open(&name).unwrap();
     drop(near);
     far.set_timeout(Duration::from_secs(5)).unwrap();
     let reading = std::thread::spawn(move || {
-        let mut heard = Vec::new();
+        let mut received = Vec::new();
         let mut bytes = [0; 256];
-        while !heard.ends_with(b"\x1dVB\0") {
+        while !received.ends_with(b"\x1dVB\0") {
             match far.read(&mut bytes) {
-                Ok(count) => heard.extend(bytes.iter().take(count)),
-                Err(error) => panic!("{error} after {heard:?}"),
+                Ok(count) => received.extend(bytes.iter().take(count)),
+                Err(error) => panic!("{error} after {received:?}"),
             }
         }
-        heard
+        received
     });
-    let at: PrinterAt = format!("serial:{name}:19200").parse().unwrap();
-    let mut printer = Printer::new(at, LIMITS);
+    let address: PrinterAddress = format!("serial:{name}:19200").parse().unwrap();
+    let mut printer = Printer::new(address, SHORT_TIMEOUTS);
     printer.print(1, &document(&["one"])).unwrap();
-    let heard = reading.join().unwrap();
-    assert!(heard.windows(4).any(|part| part == b"one\n"), "{heard:?}");
+    let received = reading.join().unwrap();
+    assert!(
+        received.windows(4).any(|part| part == b"one\n"),
+        "{received:?}"
+    );
 }

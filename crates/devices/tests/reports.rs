@@ -1,22 +1,25 @@
-//! Reports on paper: what counts of drawers found, and the business day of a whole store.
+//! Tests printed reports: drawer counts, sales totals and the store-wide business day.
 
 use catalog::Language;
 use devices::{
-    Document, ReportHead, ReportKind, ReportNames, StoreLane, StoreReportHead, report,
-    store_report, text_of,
+    Document, ReportHeader, ReportKind, ReportNames, StoreReportHeader, StoreReportLane,
+    render_text, report, store_report,
 };
 use money::Currency;
-use sale::{Breakdown, BusinessDay, CountSum, LaneStands, LocalTime, Sum, Sums, TakenBack, Tally};
+use sale::{
+    Breakdown, BusinessDay, DrawerCountTotals, LaneDayStatus, LocalTime, ReturnTotals, Sum, Sums,
+    Tally,
+};
 
 const AT: LocalTime = LocalTime {
     unix_ms: 1_795_773_600_000,
     offset_minutes: -300,
 };
 
-/// The paper has these rows, whatever stands between their columns.
+/// Asserts that the document contains these rows, ignoring the spacing between columns.
 #[track_caller]
-fn check(paper: &Document, rows: &[&str]) {
-    let text = text_of(paper);
+fn check(document: &Document, rows: &[&str]) {
+    let text = render_text(document);
     let got = text.lines().map(|row| {
         let words: Vec<&str> = row.split_whitespace().collect();
         words.join(" ")
@@ -28,8 +31,8 @@ fn check(paper: &Document, rows: &[&str]) {
 }
 
 #[test]
-fn a_report_says_what_was_counted_of_each_kind_of_money() {
-    let counted = |expected, counted, dropped| CountSum {
+fn a_report_shows_the_count_for_each_currency_and_tender() {
+    let counted = |expected, counted, dropped| DrawerCountTotals {
         counts: 1,
         expected,
         counted,
@@ -38,12 +41,12 @@ fn a_report_says_what_was_counted_of_each_kind_of_money() {
     let tally = Tally {
         counts: [
             ("EUR".to_owned(), counted(1500, 1000, 500)),
-            ("cheque".to_owned(), counted(2000, 2000, 0)),
+            ("check".to_owned(), counted(2000, 2000, 0)),
         ]
         .into(),
         ..Tally::default()
     };
-    let head = |language| ReportHead {
+    let header = |language| ReportHeader {
         store_name: "Corner shop".to_owned(),
         kind: ReportKind::Z(7),
         lane_name: "Lane 1".to_owned(),
@@ -52,23 +55,26 @@ fn a_report_says_what_was_counted_of_each_kind_of_money() {
         language,
         names: ReportNames::default(),
     };
-    let paper = report(&head(Language::English), &tally, Currency::USD);
+    let document = report(&header(Language::English), &tally, Currency::USD);
     check(
-        &paper,
+        &document,
         &[
-            "EUR, should be 15.00",
+            "EUR, expected 15.00",
             "EUR, counted 10.00",
-            "EUR, over and short -5.00",
-            "EUR, dropped before 5.00",
-            "Cheque, over and short 0.00",
+            "EUR, over/short -5.00",
+            "EUR, earlier drops 5.00",
+            "Check, over/short 0.00",
         ],
     );
-    let paper = report(&head(Language::German), &tally, Currency::USD);
-    check(&paper, &["EUR, Differenz -5,00", "Scheck, gezählt 20,00"]);
+    let document = report(&header(Language::German), &tally, Currency::USD);
+    check(
+        &document,
+        &["EUR, Differenz -5,00", "Scheck, gezählt 20,00"],
+    );
 }
 
 #[test]
-fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
+fn a_report_separates_sales_from_returns_voids_and_liabilities() {
     let sum = |count, amount| Sum { count, amount };
     let sums = |of: &[(&str, u64, i64)]| -> Sums {
         let named = of.iter();
@@ -76,7 +82,7 @@ fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
             .map(|(id, count, amount)| ((*id).to_owned(), sum(*count, *amount)))
             .collect()
     };
-    // Sold for 100.00 less 10.00; 20.00 less 2.00 of it came back, and 30.00 was voided.
+    // Sales were 100.00 less 10.00 in discounts. Of that, 20.00 less 2.00 was returned and 30.00 was voided.
     let tally = Tally {
         receipts: sum(9, 10_700),
         gross: sum(9, 10_000 - 2000 - 3000 + 2500 + 4000),
@@ -85,12 +91,12 @@ fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
         promotions: sums(&[("p-1", 1, 800), ("gone", 1, 0)]),
         cashiers: sums(&[("101", 9, 10_700)]),
         breakdown: Breakdown {
-            returns: TakenBack {
+            returns: ReturnTotals {
                 count: 2,
                 gross: 2000,
                 discount: 200,
             },
-            voids: TakenBack {
+            voids: ReturnTotals {
                 count: 1,
                 gross: 3000,
                 discount: 0,
@@ -101,7 +107,7 @@ fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
         ..Tally::default()
     };
     let named = |id: &str, name: &str| [(id.to_owned(), name.to_owned())].into();
-    let head = ReportHead {
+    let header = ReportHeader {
         store_name: "Corner shop".to_owned(),
         kind: ReportKind::X,
         lane_name: "Lane 1".to_owned(),
@@ -114,17 +120,17 @@ fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
             promotions: named("p-1", "Yogurt week"),
         },
     };
-    let paper = report(&head, &tally, Currency::USD);
+    let document = report(&header, &tally, Currency::USD);
     check(
-        &paper,
+        &document,
         &[
             "Gross sales 100.00",
             "Discounts -10.00",
             "Returns (2) -18.00",
             "Receipts voided (1) -30.00",
             "Net sales 42.00",
-            "Loaded onto gift cards (1) 25.00",
-            "Paid on accounts (1) 40.00",
+            "Gift cards loaded (1) 25.00",
+            "Account payments (1) 40.00",
             "Receipts (9) 107.00",
             "Dairy & eggs (5) 42.00",
             "Yogurt week (1) 8.00",
@@ -132,7 +138,7 @@ fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
             "101 Ada (9) 107.00",
         ],
     );
-    let text = text_of(&paper);
+    let text = render_text(&document);
     assert!(
         !text.contains("\ncards") && !text.contains("\naccount"),
         "{text}"
@@ -140,48 +146,48 @@ fn a_report_tells_sales_from_what_came_back_and_what_is_owed() {
 }
 
 #[test]
-fn a_store_report_says_how_each_lane_stood_and_what_came_late() {
+fn a_store_report_shows_lane_status_and_late_receipts() {
     let day = BusinessDay("2026-11-27".to_owned());
     let by = "103".into();
     let sum = |count, amount| Sum { count, amount };
-    let lane = |name, stands, late| StoreLane {
+    let lane = |name, status, late| StoreReportLane {
         name,
-        stands,
+        status,
         receipts: sum(3, 1200),
         late,
     };
     let lanes = [
-        lane("Lane 1", LaneStands::Closed, Sum::default()),
-        lane("Lane 2", LaneStands::Missing, sum(1, 400)),
+        lane("Lane 1", LaneDayStatus::Closed, Sum::default()),
+        lane("Lane 2", LaneDayStatus::Missing, sum(1, 400)),
     ];
-    let head = StoreReportHead {
+    let header = StoreReportHeader {
         store_name: "Corner shop",
         day: &day,
         closed: Some((&by, AT)),
         at: AT,
         reprint: false,
         language: Language::English,
-        unshared_receipts: 2,
+        unreplicated_receipts: 2,
         names: &ReportNames::default(),
     };
-    let paper = store_report(&head, &lanes, &Tally::default(), Currency::USD);
+    let document = store_report(&header, &lanes, &Tally::default(), Currency::USD);
     check(
-        &paper,
+        &document,
         &[
             "Store Z report",
             "closed by 103, 2026-11-27 05:00",
             "Lane 1 (3) 12.00",
             "Lane 2, late (1) 4.00",
             "Lane 2: MISSING",
-            "Receipts not shared yet 2",
+            "Receipts not synced yet 2",
         ],
     );
-    let open = StoreReportHead {
+    let open = StoreReportHeader {
         closed: None,
-        unshared_receipts: 0,
-        ..head
+        unreplicated_receipts: 0,
+        ..header
     };
-    let paper = store_report(&open, &lanes[..1], &Tally::default(), Currency::USD);
-    check(&paper, &["Store X report", "Lane 1 (3) 12.00"]);
-    assert!(!text_of(&paper).contains("closed"));
+    let document = store_report(&open, &lanes[..1], &Tally::default(), Currency::USD);
+    check(&document, &["Store X report", "Lane 1 (3) 12.00"]);
+    assert!(!render_text(&document).contains("closed"));
 }

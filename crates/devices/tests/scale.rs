@@ -1,64 +1,65 @@
-//! A scale is asked for what is on it.
+//! Tests reading weights from a simulated scale.
 
 use std::net::TcpListener;
 use std::time::{Duration, Instant};
 
-use devices::scale::{OnIt, ScaleAt, ScaleSimulator, weigh};
+use devices::scale::{ScaleAddress, ScaleLoad, ScaleSimulator, weigh};
 
-const LIMIT: Duration = Duration::from_millis(300);
+const TIMEOUT: Duration = Duration::from_millis(300);
 
-fn at(address: std::net::SocketAddr) -> ScaleAt {
+fn scale_address(address: std::net::SocketAddr) -> ScaleAddress {
     address.to_string().parse().unwrap()
 }
 
 #[test]
-fn what_is_on_a_scale_is_weighed() {
+fn reports_the_weight_or_the_fault() {
     let scale = ScaleSimulator::start(0).unwrap();
-    let check = |on_it: &str, expected: &str| {
-        scale.put(on_it.parse::<OnIt>().unwrap());
-        // Only what moves is waited for to the end.
-        let limit = Duration::from_secs(if on_it == "moving" { 3 } else { 60 });
-        let said = match weigh(&at(scale.address()), limit) {
+    let check = |load: &str, expected: &str| {
+        scale.set_load(load.parse::<ScaleLoad>().unwrap());
+        // Only an unstable load uses up the whole timeout.
+        let limit = Duration::from_secs(if load == "moving" { 3 } else { 60 });
+        let result = match weigh(&scale_address(scale.address()), limit) {
             Ok(weight) => weight.to_string(),
-            Err(trouble) => trouble.to_string(),
+            Err(error) => error.to_string(),
         };
-        assert_eq!(said, expected, "{on_it}");
+        assert_eq!(result, expected, "{load}");
     };
     check("0.455", "0.455 kg");
     check("12.3", "12.300 kg");
     check("nothing", "nothing is on the scale");
-    check("too-much", "there is too much on the scale");
-    let before = scale.weighed();
-    check("moving", "what is on the scale does not come to rest");
-    assert!(scale.weighed() > before + 1, "it is asked again");
+    check("too-much", "the scale is overloaded");
+    let before = scale.request_count();
+    check("moving", "the weight on the scale is not stable");
+    assert!(
+        scale.request_count() > before + 1,
+        "the scale is polled repeatedly"
+    );
 }
 
 #[test]
-fn goods_are_weighed_once_they_rest() {
+fn waits_for_the_weight_to_stabilize() {
     let scale = ScaleSimulator::start(0).unwrap();
-    scale.put(OnIt::Moving);
+    scale.set_load(ScaleLoad::Unstable);
     std::thread::scope(|scope| {
-        let weighed = scope.spawn(|| weigh(&at(scale.address()), Duration::from_secs(20)));
-        while scale.weighed() == 0 {
+        let weighed =
+            scope.spawn(|| weigh(&scale_address(scale.address()), Duration::from_secs(20)));
+        while scale.request_count() == 0 {
             std::thread::yield_now();
         }
-        scale.put("0.250".parse().unwrap());
+        scale.set_load("0.250".parse().unwrap());
         assert_eq!(weighed.join().unwrap().unwrap().milli(), 250);
     });
 }
 
 #[test]
-fn a_scale_that_does_not_answer_holds_nobody_up() {
+fn an_unresponsive_scale_times_out() {
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let begun = Instant::now();
-    let trouble = weigh(&at(silent.local_addr().unwrap()), LIMIT).unwrap_err();
-    assert!(trouble.to_string().contains("does not answer"), "{trouble}");
-    assert!(begun.elapsed() < LIMIT * 20);
+    let started = Instant::now();
+    let error = weigh(&scale_address(silent.local_addr().unwrap()), TIMEOUT).unwrap_err();
+    assert!(error.to_string().contains("does not respond"), "{error}");
+    assert!(started.elapsed() < TIMEOUT * 20);
     let gone = silent.local_addr().unwrap();
     drop(silent);
-    let trouble = weigh(&at(gone), LIMIT).unwrap_err();
-    assert!(
-        trouble.to_string().contains("cannot be reached"),
-        "{trouble}"
-    );
+    let error = weigh(&scale_address(gone), TIMEOUT).unwrap_err();
+    assert!(error.to_string().contains("cannot be reached"), "{error}");
 }

@@ -1,6 +1,6 @@
-//! Head office over HTTP: the server, and a store's link to it.
+//! HTTP transport for head office: the server, and the client that stores use.
 //!
-//! What head office keeps and answers is `hq`'s; when a store asks is `sync`'s.
+//! The `hq` crate implements storage and queries, and the `sync` crate decides when a store sends requests.
 
 mod link;
 mod server;

@@ -1,7 +1,6 @@
-//! Head office over HTTP: CBOR batches and questions about receipts up, CBOR cursors, publications and answers down, a
-//! bearer token.
+//! The HTTP client for head office. Messages are CBOR, and requests are authenticated with a bearer token.
 //!
-//! `https` URLs are checked against the machine's own certificates. A token is never logged.
+//! `https` URLs are verified against the system's certificates. The token is never logged.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -13,69 +12,69 @@ use reqwest::{Client, RequestBuilder, Response, StatusCode, Url};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use wire::{
-    HoldReturn, HqAck, HqBatch, HqFound, HqNext, HqPublication, HqReceipt, HqRights,
-    HqRightsRequest, MESSAGE_BYTES_MAX, ReturnHeld,
+    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication, HqReceipt,
+    HqReceiptResponse, HqReservationRequest, HqReservationResponse, MESSAGE_BYTES_MAX,
 };
 
 use sync::{HqLink, HqLinkError};
 
-/// How long a request may take, answer included.
-const REQUEST_MAX: Duration = Duration::from_secs(10);
-const CONNECT_MAX: Duration = Duration::from_secs(3);
+/// The timeout for a request, including reading the response.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The largest answer to a batch that is read, in bytes: a cursor, or a few lines about what is wrong.
-const ANSWER_BYTES_MAX: usize = 64 * 1024;
+/// The maximum size in bytes of the response to a batch, which is only a cursor or a short error.
+const ACK_BYTES_MAX: usize = 64 * 1024;
 
-/// The largest part of an answer that is no JSON of head office's own which is shown, in characters.
+/// The maximum number of characters shown from an error response that is not in head office's JSON format.
 const SHOWN_CHARS_MAX: usize = 200;
 
-/// A head office at a URL.
+/// An [`HqLink`] that talks to head office over HTTP.
 pub struct HttpHqLink {
     client: Client,
     base: Url,
     token: String,
 }
 
-/// What head office says when it does not take a batch.
+/// The JSON body of an error response from head office.
 #[derive(Deserialize)]
 struct Problem {
     error: String,
 }
 
 impl HttpHqLink {
-    /// Prepares for the head office at `url` (`https://hq.example.com/lanemesh` or
-    /// `http://10.0.0.5:7800`), which knows the store by `token`. Connects to nothing yet.
+    /// Creates a client for the head office at `url`, such as `https://hq.example.com/lanemesh` or
+    /// `http://10.0.0.5:7800`, that authenticates with `token`. This does not open a connection.
     ///
-    /// Fails with [`HqLinkError::Refused`] when the URL or the token cannot be used.
+    /// Fails with [`HqLinkError::Refused`] if the URL or the token is invalid.
     pub fn new(url: &str, token: &str) -> Result<HttpHqLink, HqLinkError> {
         let unusable = |reason: &str| {
             HqLinkError::Refused(format!(
-                "{url} is not the address of a head office ({reason}): write it like \
+                "{url} is not a valid head office address ({reason}): use the form \
                  http://10.0.0.5:7800"
             ))
         };
         let mut base = Url::parse(url).map_err(|error| unusable(&error.to_string()))?;
         if !matches!(base.scheme(), "http" | "https") {
-            return Err(unusable("it begins with neither http: nor https:"));
+            return Err(unusable("it must start with http: or https:"));
         }
         if token.is_empty() || !token.bytes().all(|b| b.is_ascii_graphic()) {
-            let reason = "the token is empty or has odd characters: copy it from hq-token";
+            let reason = "the token is empty or contains invalid characters: copy it from hq-token";
             return Err(HqLinkError::Refused(reason.to_owned()));
         }
-        // Without it `join` would replace the last part of the path.
+        // Without a trailing slash, `join` would replace the last path segment.
         if !base.path().ends_with('/') {
             base.set_path(&format!("{}/", base.path()));
         }
         let mut client = Client::builder()
-            .connect_timeout(CONNECT_MAX)
-            .timeout(REQUEST_MAX);
+            .connect_timeout(CONNECT_TIMEOUT)
+            .timeout(REQUEST_TIMEOUT);
         if is_loopback(&base) {
             client = client.no_proxy();
         }
         Ok(HttpHqLink {
             client: client
                 .build()
-                .map_err(|error| HqLinkError::Refused(in_full(&error)))?,
+                .map_err(|error| HqLinkError::Refused(error_chain(&error)))?,
             base,
             token: token.to_owned(),
         })
@@ -88,10 +87,10 @@ impl HttpHqLink {
         joined.map_err(|error| HqLinkError::Refused(error.to_string()))
     }
 
-    async fn ask<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, HqLinkError> {
-        let asked = request.bearer_auth(&self.token).send().await;
-        let answer = asked.map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
-        self.read(answer, MESSAGE_BYTES_MAX).await
+    async fn send<T: DeserializeOwned>(&self, request: RequestBuilder) -> Result<T, HqLinkError> {
+        let result = request.bearer_auth(&self.token).send().await;
+        let response = result.map_err(|error| HqLinkError::Unreachable(error_chain(&error)))?;
+        self.read(response, MESSAGE_BYTES_MAX).await
     }
 
     async fn post<T: DeserializeOwned>(
@@ -102,32 +101,33 @@ impl HttpHqLink {
         let body =
             wire::encode(message).map_err(|error| HqLinkError::Refused(error.to_string()))?;
         let request = self.client.post(self.url(path)?);
-        self.ask(request.header(CONTENT_TYPE, "application/cbor").body(body))
+        self.send(request.header(CONTENT_TYPE, "application/cbor").body(body))
             .await
     }
 
-    /// The first publication for a store behind number `after`, without saying that the store has taken anything.
+    /// Fetches the first publication for a store after number `after`, without recording any progress for
+    /// that store.
     pub async fn history(
         &self,
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqPublication>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/history?after={after}"))?;
-        let next: HqNext = self.ask(self.client.get(url)).await?;
+        let next: HqNextPublication = self.send(self.client.get(url)).await?;
         Ok(next.publication)
     }
 
-    /// What an answer of at most `bytes_max` bytes says.
+    /// Reads and decodes a response of at most `bytes_max` bytes.
     async fn read<T: DeserializeOwned>(
         &self,
-        answer: Response,
+        response: Response,
         bytes_max: usize,
     ) -> Result<T, HqLinkError> {
-        let status = answer.status();
-        let bytes = read_bounded(answer, bytes_max).await?;
+        let status = response.status();
+        let bytes = read_bounded(response, bytes_max).await?;
         if status == StatusCode::OK {
             return wire::decode(&bytes).map_err(|error| {
-                HqLinkError::Unreachable(format!("{} answered oddly: {error}", self.base))
+                HqLinkError::Unreachable(format!("{} sent an invalid response: {error}", self.base))
             });
         }
         let problem = problem(status, &bytes);
@@ -146,10 +146,10 @@ fn is_loopback(url: &Url) -> bool {
 
 #[async_trait]
 impl HqLink for HttpHqLink {
-    /// Every HTTP answer carries the date, whatever its status.
+    /// Reads the `Date` header, which every HTTP response has regardless of its status.
     async fn time_ms(&self) -> Option<u64> {
-        let answer = self.client.head(self.base.clone()).send().await.ok()?;
-        let date = answer.headers().get(reqwest::header::DATE)?;
+        let response = self.client.head(self.base.clone()).send().await.ok()?;
+        let date = response.headers().get(reqwest::header::DATE)?;
         let time = jiff::fmt::rfc2822::DateTimeParser::new()
             .parse_timestamp(date)
             .ok()?;
@@ -159,7 +159,7 @@ impl HqLink for HttpHqLink {
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
         let url = self.url(&format!("v1/stores/{}/batches", batch.store))?;
         let body = wire::encode(&batch).map_err(|error| HqLinkError::Refused(error.to_string()))?;
-        let answer = self
+        let response = self
             .client
             .post(url)
             .bearer_auth(&self.token)
@@ -167,51 +167,51 @@ impl HqLink for HttpHqLink {
             .body(body)
             .send()
             .await
-            .map_err(|error| HqLinkError::Unreachable(in_full(&error)))?;
-        self.read(answer, ANSWER_BYTES_MAX).await
+            .map_err(|error| HqLinkError::Unreachable(error_chain(&error)))?;
+        self.read(response, ACK_BYTES_MAX).await
     }
 
-    async fn published(
+    async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqPublication>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/publications?after={after}"))?;
-        let next: HqNext = self.ask(self.client.get(url)).await?;
+        let next: HqNextPublication = self.send(self.client.get(url)).await?;
         Ok(next.publication)
     }
 
     async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
         let url = self.url(&format!("v1/stores/{store}/receipts/{code}"))?;
-        let found: HqFound = self.ask(self.client.get(url)).await?;
+        let found: HqReceiptResponse = self.send(self.client.get(url)).await?;
         Ok(found.receipt.map(|receipt| *receipt))
     }
 
     async fn hold_return(
         &self,
         store: StoreId,
-        keep: HoldReturn,
-    ) -> Result<ReturnHeld, HqLinkError> {
-        self.post(&format!("v1/stores/{store}/returns"), &keep)
+        request: HoldReturn,
+    ) -> Result<HoldReturnResponse, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/returns"), &request)
             .await
     }
 
-    async fn rights(
+    async fn reservations(
         &self,
         store: StoreId,
-        request: HqRightsRequest,
-    ) -> Result<HqRights, HqLinkError> {
-        self.post(&format!("v1/stores/{store}/rights"), &request)
+        request: HqReservationRequest,
+    ) -> Result<HqReservationResponse, HqLinkError> {
+        self.post(&format!("v1/stores/{store}/reservations"), &request)
             .await
     }
 }
 
-async fn read_bounded(mut answer: Response, bytes_max: usize) -> Result<Vec<u8>, HqLinkError> {
-    let unreachable = |error| HqLinkError::Unreachable(in_full(&error));
+async fn read_bounded(mut response: Response, bytes_max: usize) -> Result<Vec<u8>, HqLinkError> {
+    let unreachable = |error| HqLinkError::Unreachable(error_chain(&error));
     let mut bytes = Vec::new();
-    while let Some(chunk) = answer.chunk().await.map_err(unreachable)? {
+    while let Some(chunk) = response.chunk().await.map_err(unreachable)? {
         if bytes.len() + chunk.len() > bytes_max {
-            let reason = "its answer is too large to be head office's";
+            let reason = "the response is too large to be from head office";
             return Err(HqLinkError::Unreachable(reason.to_owned()));
         }
         bytes.extend_from_slice(&chunk);
@@ -225,15 +225,15 @@ fn problem(status: StatusCode, body: &[u8]) -> String {
         Err(_) => {
             let text = String::from_utf8_lossy(body);
             let shown: String = text.trim().chars().take(SHOWN_CHARS_MAX).collect();
-            format!("it answered {status} {shown}")
+            format!("it responded with {status} {shown}")
                 .trim_end()
                 .to_owned()
         }
     }
 }
 
-/// The error with its causes: reqwest's own text leaves out what a person needs.
-fn in_full(error: &reqwest::Error) -> String {
+/// Formats an error with its chain of causes, which reqwest's own message omits.
+fn error_chain(error: &reqwest::Error) -> String {
     let mut text = error.to_string();
     let mut cause = std::error::Error::source(error);
     while let Some(next) = cause {

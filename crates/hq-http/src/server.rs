@@ -1,8 +1,8 @@
-//! Head office over HTTP: CBOR batches and questions about receipts from stores and publications to them, JSON for
-//! everyone else, one bearer token.
+//! The head office HTTP server. Stores exchange batches, receipts and publications in CBOR, and all other
+//! clients use JSON.
 //!
-//! Every answer that is no success is JSON `{"error"}` in words that say what to do. Nothing but
-//! `/healthz` is answered without the token.
+//! Every error response is JSON of the form `{"error": …}`, with a message that says what to do. Every path
+//! except `/healthz` requires the bearer token.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -18,135 +18,140 @@ use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Json, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
-use hq::{ENTRIES_PAGE_MAX, HqError, HqStore, OpenedBooks, SqliteStore, TotalsFilter};
+use hq::{ENTRIES_PAGE_MAX, HqError, HqStore, OpenedStore, SqliteStore, TotalsFilter};
 use ledger::{LaneId, StoreId};
-use providers::{DiskError, SharedDisk, WorkerEnd};
+use providers::{DiskError, SharedDisk, WorkerHandle};
 use sale::BusinessDay;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use storage::{FileDisk, SetAside, StorageError};
+use storage::{FileDisk, QuarantinedFile, StorageError};
 use tokio::net::TcpListener;
 use tokio::sync::{broadcast, oneshot};
 use tokio::task::JoinHandle;
-use wire::{HoldReturn, HqBatch, HqFound, HqNext, HqPublish, HqRightsRequest, MESSAGE_BYTES_MAX};
+use wire::{
+    HoldReturn, HqBatch, HqNextPublication, HqPublish, HqReceiptResponse, HqReservationRequest,
+    MESSAGE_BYTES_MAX,
+};
 
 use crate::token::{self, Token};
 
-/// How long a request may take, its body included.
-const REQUEST_MAX: Duration = Duration::from_secs(30);
+/// The timeout for a request, including reading its body.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// How long requests that are under way may go on once head office is told to stop.
-const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
+/// How long in-flight requests may continue after shutdown starts.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Names a store that has something to give or take; `None` when head office stops.
-type Bell = broadcast::Sender<Option<StoreId>>;
+/// Wakes long polls. Each message is a store that has new transfers, or `None` when head office shuts down.
+type TransferNotifier = broadcast::Sender<Option<StoreId>>;
 
-/// The largest number of a publication that a store may name: what it names is believed, and the next
-/// one is numbered above it.
+/// The largest publication number that a store may report. The limit is needed because reported numbers are
+/// trusted, and new publications are numbered above them.
 const PUBLICATION_NUMBER_MAX: u64 = 1 << 40;
 
 #[derive(Clone, Debug)]
 pub struct HqConfig {
-    /// The folder for the books and the token; made where there is none.
+    /// The data directory for the database and the token. It is created if it does not exist.
     pub dir: PathBuf,
-    /// Where to listen; port 0 takes a free one.
+    /// The address to listen on. Port 0 picks a free port.
     pub listen: SocketAddr,
 }
 
-/// Why head office does not start, and what to do about it.
+/// An error starting head office. The messages say what to do.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
     #[error(
-        "another program listens on {address}: stop it, or choose another address for head office"
+        "another program is listening on {address}: stop it, or choose another address for \
+         head office"
     )]
     PortInUse { address: SocketAddr },
     #[error("head office cannot listen on {address}: {reason}")]
     Listen { address: SocketAddr, reason: String },
     #[error(
-        "the token in {file} cannot be used: {reason}. Put the old one back from a backup, or remove the file to get a new token, which every store must then be told"
+        "the token in {file} cannot be used: {reason}. Restore it from a backup, or remove \
+         the file to generate a new token, which every store will then need"
     )]
     BadToken { file: String, reason: String },
-    #[error("the machine gives no random numbers for a token: {0}")]
+    #[error("cannot get random numbers for a token: {0}")]
     NoRandomness(String),
     #[error("cannot {}", .0)]
     Disk(#[from] DiskError),
     #[error(transparent)]
-    Books(#[from] HqError),
+    Database(#[from] HqError),
 }
 
-/// A head office that is up. Dropping it stops it without waiting for requests under way.
+/// A running head office server. Dropping it stops the server without waiting for in-flight requests.
 pub struct RunningHq {
     local_addr: SocketAddr,
     token: String,
-    set_aside: Option<SetAside>,
+    quarantined: Option<QuarantinedFile>,
     stop: oneshot::Sender<()>,
     server: JoinHandle<()>,
-    closed: WorkerEnd,
+    closed: WorkerHandle,
 }
 
 impl RunningHq {
-    /// Where it listens, with the real port.
+    /// Returns the bound address, including the actual port.
     pub fn local_addr(&self) -> SocketAddr {
         self.local_addr
     }
 
-    /// What stores must show. It is in the folder's `hq-token`, too; never log it.
+    /// Returns the access token, which is also stored in the `hq-token` file. Never log it.
     pub fn token(&self) -> &str {
         &self.token
     }
 
-    /// Says that damaged books were set aside at this start, for a person to read.
-    pub fn set_aside(&self) -> Option<String> {
-        self.set_aside.as_ref().map(SetAside::to_string)
+    /// Returns a human-readable notice if a damaged database was quarantined at startup.
+    pub fn quarantined(&self) -> Option<String> {
+        self.quarantined.as_ref().map(QuarantinedFile::to_string)
     }
 
-    /// Stops taking requests, lets those under way finish for a few seconds, and closes the books.
+    /// Stops accepting requests, gives in-flight requests a few seconds to finish, and closes the database.
     pub async fn shutdown(self) {
-        // The server may have ended by itself; then there is nothing to stop.
+        // The server may already have stopped.
         let _ = self.stop.send(());
         let abort = self.server.abort_handle();
         let ended = async {
             let _ = self.server.await;
             self.closed.wait().await;
         };
-        if tokio::time::timeout(SHUTDOWN_MAX, ended).await.is_err() {
+        if tokio::time::timeout(SHUTDOWN_TIMEOUT, ended).await.is_err() {
             abort.abort();
         }
     }
 }
 
-/// Starts head office in a folder. It runs until it is shut down or dropped.
+/// Starts head office in a data directory. It runs until it is shut down or dropped.
 pub async fn serve(config: HqConfig) -> Result<RunningHq, ServeError> {
     let disk: SharedDisk = Arc::new(FileDisk::new(config.dir)?);
     let token = token::load_or_create(disk.as_ref())?;
     let listener = listen(config.listen).await?;
-    let OpenedBooks {
+    let OpenedStore {
         store,
-        set_aside,
+        quarantined,
         closed,
     } = SqliteStore::open(disk)?;
     let local_addr = listener.local_addr().map_err(|error| ServeError::Listen {
         address: config.listen,
         reason: error.to_string(),
     })?;
-    let bell = Bell::new(1024);
-    let router = router(Arc::new(store), Token::new(&token)).layer(Extension(bell.clone()));
+    let notifier = TransferNotifier::new(1024);
+    let router = router(Arc::new(store), Token::new(&token)).layer(Extension(notifier.clone()));
     let (stop, stopped) = oneshot::channel::<()>();
     let server = tokio::spawn(async move {
         let served = axum::serve(listener, router).with_graceful_shutdown(async move {
-            // A dropped sender means that nobody holds this head office any more.
+            // A dropped sender means that the `RunningHq` was dropped, which also stops the server.
             let _ = stopped.await;
-            let _ = bell.send(None);
+            let _ = notifier.send(None);
         });
         if let Err(error) = served.await {
-            tracing::error!("head office has ended: {error}");
+            tracing::error!("head office has stopped: {error}");
         }
     });
-    tracing::info!("head office listens on {local_addr}");
+    tracing::info!("head office is listening on {local_addr}");
     Ok(RunningHq {
         local_addr,
         token,
-        set_aside,
+        quarantined,
         stop,
         server,
         closed,
@@ -169,31 +174,31 @@ type Hq = State<Arc<dyn HqStore>>;
 
 fn router(store: Arc<dyn HqStore>, token: Token) -> Router {
     Router::new()
-        .route("/v1/stores/{store}/batches", post(take_batch))
-        .route("/v1/stores/{store}/publications", get(published))
+        .route("/v1/stores/{store}/batches", post(ingest_batch))
+        .route("/v1/stores/{store}/publications", get(next_publication))
         .route("/v1/stores/{store}/receipts/{code}", get(receipt))
         .route("/v1/stores/{store}/returns", post(hold_return))
-        .route("/v1/stores/{store}/rights", post(rights))
+        .route("/v1/stores/{store}/reservations", post(reservations))
         .route("/v1/stores/{store}/history", get(history))
         .route("/v1/publications", post(publish).get(publications))
         .route("/v1/stores", get(stores))
         .route("/v1/totals", get(totals))
         .route("/v1/lanes/{lane}/entries", get(lane_entries))
-        .route("/v1/set-aside", get(set_aside))
+        .route("/v1/quarantine", get(quarantined))
         .fallback(unknown_path)
         .layer(from_fn_with_state(token, require_token))
         .route("/healthz", get(healthy))
         .layer(DefaultBodyLimit::max(MESSAGE_BYTES_MAX))
-        .layer(from_fn(bound_time))
+        .layer(from_fn(enforce_timeout))
         .with_state(store)
 }
 
-async fn bound_time(request: Request, next: Next) -> Response {
-    match tokio::time::timeout(REQUEST_MAX, next.run(request)).await {
+async fn enforce_timeout(request: Request, next: Next) -> Response {
+    match tokio::time::timeout(REQUEST_TIMEOUT, next.run(request)).await {
         Ok(response) => response,
         Err(_) => problem(
             StatusCode::REQUEST_TIMEOUT,
-            format!("The request took longer than {REQUEST_MAX:?}: send it again."),
+            format!("The request took longer than {REQUEST_TIMEOUT:?}: send it again."),
         ),
     }
 }
@@ -202,8 +207,8 @@ async fn require_token(State(token): State<Token>, request: Request, next: Next)
     if offered_token(request.headers()).is_some_and(|offered| token.matches(offered)) {
         return next.run(request).await;
     }
-    let text = "The token is missing or wrong: send the text of head office's file hq-token as \
-                'Authorization: Bearer …'.";
+    let text = "The token is missing or wrong: send the contents of head office's hq-token file as \
+     'Authorization: Bearer …'.";
     let mut response = problem(StatusCode::UNAUTHORIZED, text.to_owned());
     let headers = response.headers_mut();
     headers.insert(
@@ -226,11 +231,11 @@ async fn healthy() -> Response {
 }
 
 async fn unknown_path() -> Response {
-    let text = "There is nothing here: head office's paths begin with /v1/.";
+    let text = "Not found: head office's paths begin with /v1/.";
     problem(StatusCode::NOT_FOUND, text.to_owned())
 }
 
-async fn take_batch(
+async fn ingest_batch(
     State(hq): Hq,
     Path(store): Path<String>,
     body: Result<Bytes, BytesRejection>,
@@ -245,11 +250,11 @@ async fn take_batch(
     })?;
     if batch.store != store {
         return Err(Problem::bad(format!(
-            "The batch is store {}'s, not store {store}'s.",
+            "The batch belongs to store {}, not to store {store}.",
             batch.store
         )));
     }
-    cbor(&hq.take(batch, now_ms()).await?)
+    cbor(&hq.ingest(batch, now_ms()).await?)
 }
 
 fn cbor<T: Serialize>(message: &T) -> Result<Response, Problem> {
@@ -262,34 +267,34 @@ async fn publish(State(hq): Hq, body: Result<Bytes, BytesRejection>) -> Result<R
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
     let publish: HqPublish = wire::decode(&body).map_err(|error| {
         Problem::bad(format!(
-            "What is to be published cannot be read ({error}). If it was made by a newer release, \
+            "The publication cannot be read ({error}). If it was made by a newer release, \
              upgrade head office."
         ))
     })?;
     let number = hq.publish(publish, now_ms()).await?;
-    tracing::info!("published {number}");
+    tracing::info!("stored publication {number}");
     Ok(Json(json!({ "number": number })).into_response())
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct PublishedQuery {
+struct PublicationQuery {
     after: u64,
 }
 
-async fn published(
+async fn next_publication(
     State(hq): Hq,
     Path(store): Path<String>,
-    query: Result<Query<PublishedQuery>, QueryRejection>,
+    query: Result<Query<PublicationQuery>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
     let store: StoreId = id(&store)?;
     if query.after > PUBLICATION_NUMBER_MAX {
-        let text = "No store has taken so many publications.";
+        let text = "The publication number is too large.";
         return Err(Problem::bad(text.to_owned()));
     }
-    let publication = hq.published(store, query.after, now_ms()).await?;
-    cbor(&HqNext { publication })
+    let publication = hq.next_publication(store, query.after, now_ms()).await?;
+    cbor(&HqNextPublication { publication })
 }
 
 async fn receipt(
@@ -297,12 +302,12 @@ async fn receipt(
     Path((store, code)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     let receipt = hq.receipt(id(&store)?, &code).await?;
-    cbor(&HqFound {
+    cbor(&HqReceiptResponse {
         receipt: receipt.map(Box::new),
     })
 }
 
-/// Keeps goods for a sale that takes them back.
+/// Holds receipt lines for a return.
 async fn hold_return(
     State(hq): Hq,
     Path(store): Path<String>,
@@ -310,68 +315,70 @@ async fn hold_return(
 ) -> Result<Response, Problem> {
     let store: StoreId = id(&store)?;
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
-    let keep: HoldReturn = wire::decode(&body).map_err(|error| {
+    let request: HoldReturn = wire::decode(&body).map_err(|error| {
         Problem::bad(format!(
-            "What comes back cannot be read ({error}). If this store runs a newer release, upgrade \
-             head office."
+            "The return request cannot be read ({error}). If this store runs a newer \
+             release, upgrade head office."
         ))
     })?;
-    cbor(&hq.hold_return(store, keep, now_ms()).await?)
+    cbor(&hq.hold_return(store, request, now_ms()).await?)
 }
 
-/// A store that asks for transfers is answered as soon as there is one.
-async fn rights(
+/// Handles a reservation request. An exchange is a long poll that responds as soon as the store has a
+/// transfer.
+async fn reservations(
     State(hq): Hq,
-    Extension(bell): Extension<Bell>,
+    Extension(notifier): Extension<TransferNotifier>,
     Path(store): Path<String>,
     body: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
     let store: StoreId = id(&store)?;
     let body = body.map_err(|rejection| unreadable_body(&rejection))?;
-    let request: HqRightsRequest = wire::decode(&body).map_err(|error| {
+    let request: HqReservationRequest = wire::decode(&body).map_err(|error| {
         Problem::bad(format!(
-            "The question cannot be read ({error}). If this store runs a newer release, upgrade head office."
+            "The request cannot be read ({error}). If this store runs a newer release, \
+             upgrade head office."
         ))
     })?;
-    let (waits, mut rung) = (
-        matches!(request, HqRightsRequest::Exchange { .. }),
-        bell.subscribe(),
+    let (waits, mut notifications) = (
+        matches!(request, HqReservationRequest::Exchange { .. }),
+        notifier.subscribe(),
     );
-    let (answer, concerned) = hq.rights(store, request, now_ms()).await?;
-    for other in concerned {
-        let _ = bell.send(Some(other));
+    let (response, affected) = hq.reservations(store, request, now_ms()).await?;
+    for other in affected {
+        let _ = notifier.send(Some(other));
     }
-    if !waits || answer.has_transfers() {
-        return cbor(&answer);
+    if !waits || response.has_transfers() {
+        return cbor(&response);
     }
-    let until = tokio::time::Instant::now() + wire::HQ_EXCHANGE_OPEN_FOR;
+    let until = tokio::time::Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
     loop {
-        match tokio::time::timeout_at(until, rung.recv()).await {
-            Err(_) | Ok(Ok(None)) => return cbor(&answer),
+        match tokio::time::timeout_at(until, notifications.recv()).await {
+            Err(_) | Ok(Ok(None)) => return cbor(&response),
             Ok(Ok(Some(other))) if other != store => continue,
             Ok(_) => {}
         }
-        let again = HqRightsRequest::Exchange {
-            given: Vec::new(),
-            taken: Vec::new(),
+        let again = HqReservationRequest::Exchange {
+            sent: Vec::new(),
+            received: Vec::new(),
         };
-        let (answer, _) = hq.rights(store, again, now_ms()).await?;
-        if answer.has_transfers() {
-            return cbor(&answer);
+        let (response, _) = hq.reservations(store, again, now_ms()).await?;
+        if response.has_transfers() {
+            return cbor(&response);
         }
     }
 }
 
-/// What a store was sent, for a preview of what comes next.
+/// Returns a store's publications without recording progress. This is used to preview a new publication.
 async fn history(
     State(hq): Hq,
     Path(store): Path<String>,
-    query: Result<Query<PublishedQuery>, QueryRejection>,
+    query: Result<Query<PublicationQuery>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
     let after = query.after.min(PUBLICATION_NUMBER_MAX);
     let publication = hq.publication_after(id(&store)?, after).await?;
-    cbor(&HqNext { publication })
+    cbor(&HqNextPublication { publication })
 }
 
 async fn publications(State(hq): Hq) -> Result<Response, Problem> {
@@ -383,14 +390,15 @@ fn unreadable_body(rejection: &BytesRejection) -> Problem {
         StatusCode::PAYLOAD_TOO_LARGE => Problem(
             StatusCode::PAYLOAD_TOO_LARGE,
             format!(
-                "A message has at most {MESSAGE_BYTES_MAX} bytes: send fewer entries, or records."
+                "A message can have at most {MESSAGE_BYTES_MAX} bytes: send fewer entries \
+                 or records."
             ),
         ),
         status => Problem(status, rejection.body_text()),
     }
 }
 
-/// Head office's own wall clock.
+/// Returns head office's wall-clock time in Unix milliseconds.
 fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     since.map_or(0, |since| {
@@ -447,17 +455,17 @@ async fn lane_entries(
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct SetAsideQuery {
+struct QuarantineQuery {
     store: Option<String>,
 }
 
-async fn set_aside(
+async fn quarantined(
     State(hq): Hq,
-    query: Result<Query<SetAsideQuery>, QueryRejection>,
+    query: Result<Query<QuarantineQuery>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
     let store = query.store.as_deref().map(id).transpose()?;
-    Ok(Json(json!({ "set_aside": hq.set_aside(store).await? })).into_response())
+    Ok(Json(json!({ "quarantined": hq.quarantined(store).await? })).into_response())
 }
 
 fn bad_query(rejection: &QueryRejection) -> Problem {
@@ -469,7 +477,7 @@ fn id<T: std::str::FromStr<Err = sale::IdError>>(text: &str) -> Result<T, Proble
         .map_err(|error: sale::IdError| Problem::bad(error.to_string()))
 }
 
-/// An answer that is no success.
+/// An error response.
 struct Problem(StatusCode, String);
 
 impl Problem {
@@ -482,7 +490,7 @@ impl From<HqError> for Problem {
     fn from(error: HqError) -> Problem {
         let status = match &error {
             HqError::BadBatch(_) | HqError::BadPublication(_) => StatusCode::BAD_REQUEST,
-            HqError::LeftBehind(_) => StatusCode::CONFLICT,
+            HqError::StaleEpoch(_) => StatusCode::CONFLICT,
             HqError::UnknownStore(_) | HqError::UnknownLane { .. } => StatusCode::NOT_FOUND,
             HqError::Closed | HqError::Storage(StorageError::NotDurable { .. }) => {
                 StatusCode::SERVICE_UNAVAILABLE

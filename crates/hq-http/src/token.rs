@@ -1,4 +1,4 @@
-//! The token that opens head office: made at the first start, kept in a file that its owner alone
+//! Head office's access token. It is generated at the first start and stored in a file that only its owner
 //! can read.
 
 use hq::TOKEN_FILE;
@@ -8,10 +8,10 @@ use crate::ServeError;
 
 const TOKEN_BYTES: usize = 32;
 
-/// Shorter ones could be guessed; ours has 64 characters.
+/// The minimum token length, because shorter tokens could be guessed. Generated tokens have 64 characters.
 const TOKEN_CHARS_MIN: usize = 16;
 
-/// Reads the token, or makes one where there is none.
+/// Reads the token, or generates one if none exists.
 pub fn load_or_create(disk: &dyn Disk) -> Result<String, ServeError> {
     let Some(bytes) = disk.read(TOKEN_FILE)? else {
         let mut random = [0; TOKEN_BYTES];
@@ -34,12 +34,12 @@ pub fn load_or_create(disk: &dyn Disk) -> Result<String, ServeError> {
         return Err(bad("it is too short"));
     }
     if !token.bytes().all(|b| b.is_ascii_graphic()) {
-        return Err(bad("it has spaces or odd characters"));
+        return Err(bad("it contains spaces or invalid characters"));
     }
     Ok(token.to_owned())
 }
 
-/// A token to compare others with. Takes the same time whichever characters differ.
+/// A token that can be compared in constant time.
 #[derive(Clone)]
 pub struct Token(blake3::Hash);
 
@@ -49,7 +49,7 @@ impl Token {
     }
 
     pub fn matches(&self, offered: &str) -> bool {
-        // Comparing hashes of BLAKE3 takes constant time.
+        // `blake3::Hash` comparison is constant-time.
         self.0 == blake3::hash(offered.as_bytes())
     }
 }
@@ -60,9 +60,9 @@ mod tests {
     use storage::FileDisk;
 
     #[test]
-    fn the_token_is_made_once_and_checked() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = FileDisk::new(folder.path()).unwrap();
+    fn the_token_is_generated_once_and_validated() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = FileDisk::new(dir.path()).unwrap();
         let token = load_or_create(&disk).unwrap();
         assert_eq!(token.len(), 2 * TOKEN_BYTES);
         assert_eq!(load_or_create(&disk).unwrap(), token);

@@ -1,4 +1,4 @@
-//! The HTTP way to head office against servers that answer well, oddly, or not at all.
+//! Tests the HTTP link against servers that respond correctly, incorrectly, or not at all.
 
 use std::time::Duration;
 
@@ -11,9 +11,12 @@ use axum::routing::{get, post};
 use hq_http::HttpHqLink;
 use ledger::{CartId, Epoch, LaneId, StoreId};
 use sync::{HqLink, HqLinkError};
-use wire::{HoldReturn, HqAck, HqBatch, HqFound, HqNext, HqPublication, ReturnHeld, ReturnedGoods};
+use wire::{
+    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqNextPublication, HqPublication,
+    HqReceiptResponse, ReturnedQuantity,
+};
 
-fn question() -> HqBatch {
+fn empty_batch() -> HqBatch {
     HqBatch {
         store: StoreId([0xab; 16]),
         store_name: "Corner shop".to_owned(),
@@ -32,16 +35,16 @@ async fn serve(router: Router) -> String {
 
 async fn deliver_to(url: &str) -> Result<HqAck, HqLinkError> {
     let link = HttpHqLink::new(url, "secret").unwrap();
-    link.deliver(question()).await
+    link.deliver(empty_batch()).await
 }
 
 #[tokio::test]
-async fn a_batch_goes_up_and_a_cursor_comes_down() {
+async fn delivers_a_batch_and_returns_the_cursor() {
     async fn take(Path(store): Path<String>, headers: HeaderMap, body: Bytes) -> Response {
         assert_eq!(store, "ab".repeat(16));
         assert_eq!(headers["authorization"], "Bearer secret");
         assert_eq!(headers["content-type"], "application/cbor");
-        assert_eq!(wire::decode::<HqBatch>(&body).unwrap(), question());
+        assert_eq!(wire::decode::<HqBatch>(&body).unwrap(), empty_batch());
         wire::encode(&HqAck {
             cursor: 42,
             published: 0,
@@ -58,7 +61,7 @@ async fn a_batch_goes_up_and_a_cursor_comes_down() {
             published: 0
         })
     );
-    // Head office may live under a path of a shared server.
+    // Head office may be served under a path prefix on a shared server.
     let nested = serve(Router::new().nest("/lanemesh", routes)).await;
     for url in [format!("{nested}/lanemesh"), format!("{nested}/lanemesh/")] {
         assert_eq!(
@@ -72,7 +75,7 @@ async fn a_batch_goes_up_and_a_cursor_comes_down() {
 }
 
 #[tokio::test]
-async fn answers_that_are_no_cursor_become_words() {
+async fn error_responses_become_readable_messages() {
     async fn check(status: u16, body: impl Into<Vec<u8>>, expected: &str) {
         let (status, body) = (StatusCode::from_u16(status).unwrap(), body.into());
         let url = serve(Router::new().fallback(move || async move { (status, body) })).await;
@@ -91,7 +94,7 @@ async fn answers_that_are_no_cursor_become_words() {
     check(
         404,
         "not here",
-        &format!("{refused} it answered 404 Not Found not here"),
+        &format!("{refused} it responded with 404 Not Found not here"),
     )
     .await;
     check(
@@ -103,43 +106,46 @@ async fn answers_that_are_no_cursor_become_words() {
     check(
         200,
         "<html>log in to the hotel's network</html>",
-        &format!("{unreachable} URL/ answered oddly:"),
+        &format!("{unreachable} URL/ sent an invalid response:"),
     )
     .await;
     check(
         200,
         vec![1; 100_000],
-        &format!("{unreachable} its answer is too large"),
+        &format!("{unreachable} the response is too large"),
     )
     .await;
 }
 
 #[tokio::test]
-async fn a_head_office_that_is_down_is_an_error_with_its_cause() {
+async fn a_connection_error_includes_its_cause() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
     drop(listener);
     let message = deliver_to(&url).await.unwrap_err().to_string();
     assert!(message.contains("cannot be reached"), "{message}");
-    assert!(message.contains("refused"), "the cause is told: {message}");
+    assert!(
+        message.contains("refused"),
+        "the cause is included: {message}"
+    );
 }
 
 #[tokio::test]
-async fn what_cannot_be_an_address_or_a_token_is_refused_at_once() {
+async fn rejects_an_invalid_url_or_token_immediately() {
     let check = |url: &str, token: &str, expected: &str| {
         let message = HttpHqLink::new(url, token).err().unwrap().to_string();
         assert!(message.contains(expected), "{message}");
     };
-    check("hq.example.com:7800", "t", "write it like http://");
-    check("ftp://hq.example.com", "t", "write it like http://");
-    check("", "t", "write it like http://");
+    check("hq.example.com:7800", "t", "use the form http://");
+    check("ftp://hq.example.com", "t", "use the form http://");
+    check("", "t", "use the form http://");
     check("http://hq.example.com", "", "copy it from hq-token");
     check("http://hq.example.com", "a b", "copy it from hq-token");
     HttpHqLink::new("https://hq.example.com/stores", "t").unwrap();
 }
 
 #[tokio::test]
-async fn https_is_spoken_where_it_is_asked_for() {
+async fn uses_tls_for_https_urls() {
     let url = serve(Router::new()).await.replace("http:", "https:");
     let answer = tokio::time::timeout(Duration::from_secs(20), deliver_to(&url)).await;
     let message = answer.unwrap().unwrap_err().to_string();
@@ -147,7 +153,7 @@ async fn https_is_spoken_where_it_is_asked_for() {
 }
 
 #[tokio::test]
-async fn head_office_is_asked_for_what_comes_next() {
+async fn requests_the_next_publication() {
     let after = |uri: Uri| async move {
         assert_eq!(uri.query(), Some("after=4"));
         let publication = HqPublication {
@@ -156,7 +162,7 @@ async fn head_office_is_asked_for_what_comes_next() {
             author: "Ada".to_owned(),
             records: Vec::new(),
         };
-        let next = HqNext {
+        let next = HqNextPublication {
             publication: Some(publication),
         };
         wire::encode(&next).unwrap().into_response()
@@ -164,7 +170,7 @@ async fn head_office_is_asked_for_what_comes_next() {
     let publishes = Router::new().route("/v1/stores/{store}/publications", get(after));
     let ask = async |routes| {
         let link = HttpHqLink::new(&serve(routes).await, "secret").unwrap();
-        let next = link.published(StoreId([0xab; 16]), 4).await;
+        let next = link.next_publication(StoreId([0xab; 16]), 4).await;
         next.map(|next| next.map(|publication| publication.number))
     };
     assert_eq!(ask(publishes).await, Ok(Some(7)));
@@ -172,13 +178,13 @@ async fn head_office_is_asked_for_what_comes_next() {
     assert!(matches!(ask(refuses).await, Err(HqLinkError::Refused(_))));
 }
 
-fn keep() -> HoldReturn {
+fn hold_request() -> HoldReturn {
     let lane = LaneId([1; 16]);
     HoldReturn {
         cart: CartId { lane, number: 17 },
         lane,
         after: 300,
-        goods: vec![ReturnedGoods {
+        items: vec![ReturnedQuantity {
             receipt: "1-000042-K7QF".to_owned(),
             line: 1,
             milli: 1000,
@@ -187,16 +193,16 @@ fn keep() -> HoldReturn {
 }
 
 #[tokio::test]
-async fn a_store_asks_about_receipts() {
+async fn looks_up_receipts_and_holds_returns() {
     async fn receipt(Path((store, code)): Path<(String, String)>) -> Response {
         assert_eq!((store, code.as_str()), ("ab".repeat(16), "1-000042-K7QF"));
-        let none = HqFound { receipt: None };
+        let none = HqReceiptResponse { receipt: None };
         wire::encode(&none).unwrap().into_response()
     }
     async fn goods(headers: HeaderMap, body: Bytes) -> Response {
         assert_eq!(headers["authorization"], "Bearer secret");
         let asked: HoldReturn = wire::decode(&body).unwrap();
-        let kept = ReturnHeld { goods: asked.goods };
+        let kept = HoldReturnResponse { items: asked.items };
         wire::encode(&kept).unwrap().into_response()
     }
     let store = StoreId([0xab; 16]);
@@ -205,22 +211,22 @@ async fn a_store_asks_about_receipts() {
         .route("/v1/stores/{store}/returns", post(goods));
     let link = HttpHqLink::new(&serve(routes).await, "secret").unwrap();
     assert_eq!(link.receipt(store, "1-000042-K7QF").await, Ok(None));
-    let goods = keep().goods;
+    let items = hold_request().items;
     assert_eq!(
-        link.hold_return(store, keep()).await,
-        Ok(ReturnHeld { goods })
+        link.hold_return(store, hold_request()).await,
+        Ok(HoldReturnResponse { items })
     );
 
     let elsewhere = Router::new().fallback(async || StatusCode::NOT_FOUND);
     let link = HttpHqLink::new(&serve(elsewhere).await, "secret").unwrap();
     let told = link.receipt(store, "1-000042-K7QF").await;
     assert!(matches!(told, Err(HqLinkError::Refused(_))), "{told:?}");
-    let kept = link.hold_return(store, keep()).await;
+    let kept = link.hold_return(store, hold_request()).await;
     assert!(matches!(kept, Err(HqLinkError::Refused(_))), "{kept:?}");
 }
 
 #[tokio::test]
-async fn the_time_is_read_from_any_answer() {
+async fn reads_the_time_from_any_response() {
     let date = [("date", "Fri, 27 Nov 2026 10:00:00 GMT")];
     let url =
         serve(Router::new().fallback(move || async move { (StatusCode::NOT_FOUND, date) })).await;

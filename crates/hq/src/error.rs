@@ -1,4 +1,4 @@
-//! What can go wrong at head office, and what to do about it.
+//! Head office errors, with messages that say what to do.
 
 use ledger::{LaneId, StoreId};
 use storage::StorageError;
@@ -7,20 +7,21 @@ use storage::StorageError;
 pub enum HqError {
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// A batch that no release of a store sends.
-    #[error("the batch cannot be taken: {0}")]
+    /// A malformed batch, which no correct store would send.
+    #[error("the batch was rejected: {0}")]
     BadBatch(String),
-    /// What nobody could take.
+    /// A publication that no store could apply.
     #[error("nothing was published: {0}")]
     BadPublication(String),
-    /// A batch of a part of the store that did not take part in its recovery.
+    /// A batch from a lane that did not take part in the store's recovery.
     #[error(
-        "store {0} was recovered on another of its lanes and goes on there: what is sold here is kept, and counts once this lane has joined again (`lanemesh join --again`)"
+        "store {0} was recovered on another of its lanes and continues there: sales made \
+         here are saved and will be counted once this lane rejoins (`lanemesh join --again`)"
     )]
-    LeftBehind(StoreId),
-    #[error("head office has heard nothing of store {0}: check the id")]
+    StaleEpoch(StoreId),
+    #[error("head office has no store {0}: check the id")]
     UnknownStore(StoreId),
-    #[error("store {store} has shown head office no lane {lane}: check the id")]
+    #[error("store {store} has no lane {lane}: check the id")]
     UnknownLane { store: StoreId, lane: LaneId },
     #[error("head office is shutting down: try again in a moment")]
     Closed,

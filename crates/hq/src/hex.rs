@@ -1,4 +1,4 @@
-//! Bytes as hexadecimal text, for JSON and tokens.
+//! Hexadecimal encoding of bytes, for JSON and tokens.
 
 use std::fmt::Write;
 
@@ -29,10 +29,10 @@ pub fn serialize<S: Serializer>(bytes: &[u8], serializer: S) -> Result<S::Ok, S:
 
 pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<u8>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    decode(&text).ok_or_else(|| de::Error::custom("not hexadecimal"))
+    decode(&text).ok_or_else(|| de::Error::custom("not valid hexadecimal"))
 }
 
-/// An entry's hash as text.
+/// Serializes an entry hash as hexadecimal text.
 pub mod hash {
     use ledger::EntryHash;
     use serde::{Deserializer, Serializer, de};
@@ -44,7 +44,7 @@ pub mod hash {
     pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<EntryHash, D::Error> {
         let bytes = super::deserialize(deserializer)?;
         let bytes = bytes.try_into().map(EntryHash);
-        bytes.map_err(|_| de::Error::custom("not a hash of 32 bytes"))
+        bytes.map_err(|_| de::Error::custom("not a 32-byte hash"))
     }
 }
 
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hexadecimal_is_read_back() {
+    fn hexadecimal_round_trips() {
         assert_eq!(encode(&[0, 0xab, 0xff]), "00abff");
         assert_eq!(decode("00abFF"), Some(vec![0, 0xab, 0xff]));
         for bad in ["0", "0g", "+f", "é0"] {

@@ -1,18 +1,18 @@
-//! Head office: takes the stores' journals in batches, keeps every entry once, answers cursors, and
-//! adds the receipts up by store, day and lane.
+//! Head office: ingests batches of the stores' journal entries, stores each entry once, acknowledges cursors,
+//! and totals receipts by store, day and lane.
 //!
-//! Invariant: what a cursor acknowledges is on disk, and the entries of a lane that are kept are its
-//! hash chain without a gap. An entry that does not fit is set aside with its reason and blocks no
-//! other lane. Head office never changes an entry and never sends one to a store.
+//! Invariants: acknowledged entries are on disk, and each lane's stored entries form a hash chain without
+//! gaps. An entry that does not fit is quarantined with a reason and does not block other lanes. Head office
+//! never modifies an entry or replicates one to a store.
 //!
-//! The other way it publishes reference data: a numbered list, for all stores or named ones, of which
-//! each store asks for what comes behind the number that it has taken. The number that it names is all
-//! that head office knows of what is in force there.
+//! In the other direction, head office publishes reference data as a numbered list. Each publication targets
+//! all stores or specific ones. A store requests the publication after the last one that it applied, and that
+//! number is all that head office knows about the store's reference data.
 //!
-//! Goods that one store sold come back in another: head office tells a store of the receipt, and keeps the goods for
-//! one sale at a time, so that no two stores pay them back.
+//! Items sold in one store can be returned in another. Head office serves the receipt and holds the items for
+//! one return at a time, so that two stores cannot both refund them.
 //!
-//! `HqStore` is the seam for another database; the server (`hq-http`) knows nothing else.
+//! `HqStore` abstracts the database, and the server (`hq-http`) depends only on that trait.
 
 mod error;
 mod hex;
@@ -22,12 +22,12 @@ mod store;
 
 pub use error::HqError;
 pub use offline::OfflineHq;
-pub use sqlite::{OpenedBooks, SqliteStore};
+pub use sqlite::{OpenedStore, SqliteStore};
 pub use store::{
-    ENTRIES_PAGE_MAX, HeldEntries, HeldEntry, HqStore, LaneSummary, PUBLICATIONS_LISTED_MAX,
-    PublicationSummary, Publications, SetAsideEntry, StoreSummary, TakenByStore, TotalRow,
-    TotalsFilter,
+    ENTRIES_PAGE_MAX, EntryPage, HqStore, LaneSummary, PUBLICATIONS_LISTED_MAX,
+    PublicationProgress, PublicationSummary, Publications, QuarantinedEntry, StoreSummary,
+    StoredEntry, TotalRow, TotalsFilter,
 };
 
-/// The file in head office's folder that holds the token, as text.
+/// The name of the text file in head office's data directory that holds the access token.
 pub const TOKEN_FILE: &str = "hq-token";

@@ -1,7 +1,7 @@
-//! Reading head office's books by plain path, for whoever checks or exports them.
+//! Read-only access to head office's database by path, for verification and export tools.
 //!
-//! Nothing here writes, takes the folder's lock or repairs anything; it works while head office
-//! runs, too. What it shows is one moment of the books.
+//! This module never writes, repairs, or locks the data directory, so it also works while head office is
+//! running. It reads a consistent snapshot of the database.
 
 use std::path::Path;
 
@@ -9,17 +9,17 @@ use ledger::{LaneId, Seq, StoreId};
 use storage::ReadOnlyDatabase;
 
 use crate::sqlite::{HQ_DATABASE, Reader};
-use crate::{HeldEntries, HqError, SetAsideEntry, StoreSummary, TotalRow, TotalsFilter};
+use crate::{EntryPage, HqError, QuarantinedEntry, StoreSummary, TotalRow, TotalsFilter};
 
-/// Head office's folder, opened for reading.
+/// Head office's database, opened read-only.
 pub struct OfflineHq {
     database: ReadOnlyDatabase,
 }
 
 impl OfflineHq {
-    /// Opens the books in `folder`.
-    pub fn open(folder: &Path) -> Result<OfflineHq, HqError> {
-        let database = ReadOnlyDatabase::open(folder, &HQ_DATABASE)?;
+    /// Opens the database in `dir`.
+    pub fn open(dir: &Path) -> Result<OfflineHq, HqError> {
+        let database = ReadOnlyDatabase::open(dir, &HQ_DATABASE)?;
         Ok(OfflineHq { database })
     }
 
@@ -30,34 +30,34 @@ impl OfflineHq {
         })
     }
 
-    /// Checks every page of the books' file.
+    /// Checks every page of the database file.
     pub fn check(&self) -> Result<(), HqError> {
         Ok(self.database.check()?)
     }
 
-    /// Every store that was ever heard of, with its lanes, cursor and counts, by id.
+    /// Returns every known store with its lanes, cursor and counts, in order of id.
     pub fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
         self.read(|reader| reader.stores())
     }
 
-    /// Totals by store, day and lane, in that order.
+    /// Returns totals ordered by store, day and lane.
     pub fn totals(&self, filter: &TotalsFilter) -> Result<Vec<TotalRow>, HqError> {
         self.read(|reader| reader.totals(filter))
     }
 
-    /// A page of a lane's entries from a sequence number on, like `HqStore::lane_entries`.
+    /// Returns a page of a lane's entries starting at `from`, like `HqStore::lane_entries`.
     pub fn lane_entries(
         &self,
         store: StoreId,
         lane: LaneId,
         from: Seq,
         limit: usize,
-    ) -> Result<HeldEntries, HqError> {
+    ) -> Result<EntryPage, HqError> {
         self.read(|reader| reader.lane_entries(store, lane, from, limit))
     }
 
-    /// What was set aside, oldest first, of one store or of all; at most 1,000.
-    pub fn set_aside(&self, store: Option<StoreId>) -> Result<Vec<SetAsideEntry>, HqError> {
-        self.read(|reader| reader.set_aside(store))
+    /// Returns up to 1,000 quarantined entries of one store or of all stores, oldest first.
+    pub fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.read(|reader| reader.quarantined(store))
     }
 }

@@ -1,41 +1,40 @@
-//! The books on embedded SQLite: one worker owns the database, requests queue up to it.
+//! Head office storage on embedded SQLite. One worker owns the database and processes requests from a queue.
 //!
-//! Invariant: an answer is sent after the commit it speaks of, and a commit returns once it is on
-//! disk. A database found damaged at the start is set aside, never overwritten; the stores then
-//! send everything again.
+//! Invariant: a response is sent only after its commit is on disk. A database found damaged at startup is
+//! quarantined, never overwritten, and the stores then upload everything again.
 
+mod ingest;
 mod publish;
 mod read;
 mod receipts;
-mod rights;
-mod take;
+mod reservations;
 
 use async_trait::async_trait;
 use ledger::{LaneId, Seq, StoreId};
-use providers::{SharedDisk, WorkerEnd};
+use providers::{SharedDisk, WorkerHandle};
 use rusqlite::Connection;
 use storage::{
-    Attached, Database, DatabaseKind, Durability, Limits, SetAside, nothing_to_verify,
-    open_database, transact,
+    Database, DatabaseConnection, DatabaseKind, Durability, Limits, QuarantinedFile,
+    nothing_to_verify, open_database, transact,
 };
 use tokio::sync::{mpsc, oneshot};
 use wire::{
-    HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, HqRights, HqRightsRequest,
-    ReturnHeld,
+    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,
+    HqReservationRequest, HqReservationResponse,
 };
 
 use crate::{
-    HeldEntries, HqError, HqStore, Publications, SetAsideEntry, StoreSummary, TotalRow,
+    EntryPage, HqError, HqStore, Publications, QuarantinedEntry, StoreSummary, TotalRow,
     TotalsFilter,
 };
 
 pub(crate) use read::Reader;
 
-/// Requests that may wait for the database; more wait in their own tasks.
+/// The capacity of the request queue. When it is full, callers wait.
 const QUEUE_MAX: usize = 64;
 
-/// Lanes are numbered within this database, so that an entry's row carries no long ids. A lane of
-/// one store and a lane of another are different rows, whatever they call themselves.
+/// The head office schema. Lanes get local integer ids, so that entry rows do not repeat long ids. Lanes of
+/// different stores are separate rows even if they have the same lane id.
 pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     file: "hq.db",
     application_id: 0x4c4d_4851,
@@ -46,8 +45,8 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             store BLOB NOT NULL UNIQUE,
             name TEXT NOT NULL,
             cursor INTEGER NOT NULL,
-            heard_ms INTEGER NOT NULL,
-            -- The newest epoch that was heard of: ledger::Epoch.
+            last_seen_ms INTEGER NOT NULL,
+            -- The latest ledger::Epoch seen for this store.
             epoch INTEGER NOT NULL,
             epoch_mark INTEGER NOT NULL
         ) STRICT;
@@ -57,7 +56,7 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             lane BLOB NOT NULL,
             number INTEGER NOT NULL,
             name TEXT NOT NULL,
-            -- The end of the chain that is held.
+            -- The head of the stored hash chain.
             next_seq INTEGER NOT NULL,
             hash BLOB NOT NULL,
             UNIQUE (store, lane)
@@ -77,14 +76,14 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             total BLOB NOT NULL,
             PRIMARY KEY (lane, day)
         ) STRICT, WITHOUT ROWID;
-        CREATE TABLE set_aside (
+        CREATE TABLE quarantine (
             id INTEGER PRIMARY KEY,
             lane INTEGER NOT NULL REFERENCES lane (id),
             seq INTEGER NOT NULL,
             global INTEGER NOT NULL,
             hash BLOB NOT NULL,
             reason TEXT NOT NULL,
-            held INTEGER NOT NULL,
+            is_stored INTEGER NOT NULL,
             bytes BLOB NOT NULL,
             UNIQUE (lane, seq, hash)
         ) STRICT;
@@ -93,8 +92,8 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             author TEXT NOT NULL,
             published_ms INTEGER NOT NULL,
             records INTEGER NOT NULL,
-            -- Whether it is for the stores in publication_store alone.
-            named INTEGER NOT NULL,
+            -- Whether it targets only the stores listed in publication_store.
+            is_targeted INTEGER NOT NULL,
             -- A wire::HqPublication as CBOR.
             body BLOB NOT NULL
         ) STRICT;
@@ -103,43 +102,43 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
             store BLOB NOT NULL,
             PRIMARY KEY (number, store)
         ) STRICT, WITHOUT ROWID;
-        -- What a store says it has taken.
-        CREATE TABLE taken (
+        -- The last publication that each store reports having applied.
+        CREATE TABLE publication_progress (
             store BLOB PRIMARY KEY,
             number INTEGER NOT NULL,
-            asked_ms INTEGER NOT NULL
+            requested_ms INTEGER NOT NULL
         ) STRICT, WITHOUT ROWID;
         CREATE TABLE receipt (
             store INTEGER NOT NULL REFERENCES store (id),
-            -- Its number, such as 1-000042.
+            -- The receipt number, such as 1-000042.
             id TEXT NOT NULL,
             lane INTEGER NOT NULL REFERENCES lane (id),
             seq INTEGER NOT NULL,
             PRIMARY KEY (store, id)
         ) STRICT, WITHOUT ROWID;
-        -- What came back of receipts, by the store where it did.
+        -- Returns and refunds against each receipt, by the store that processed them.
         CREATE TABLE returned (
-            -- What its barcode says, such as 1-000042-K7QF.
+            -- The receipt barcode, such as 1-000042-K7QF.
             receipt TEXT NOT NULL,
             store BLOB NOT NULL,
-            -- Whether number and amount are a tender's, in minor units, or a line's, in thousandths.
+            -- If set, number and amount refer to a tender, in minor units. Otherwise a line, in thousandths.
             is_tender INTEGER NOT NULL,
             number INTEGER NOT NULL,
             amount INTEGER NOT NULL,
             PRIMARY KEY (receipt, store, is_tender, number)
         ) STRICT, WITHOUT ROWID;
-        -- What is kept for open sales that take it back.
-        CREATE TABLE kept (
+        -- Receipt lines held for returns in progress.
+        CREATE TABLE return_hold (
             store BLOB NOT NULL,
-            -- The lane that opened the sale, and its number there.
+            -- The id of the lane that opened the sale, followed by the cart number.
             cart BLOB NOT NULL,
             receipt TEXT NOT NULL,
             line INTEGER NOT NULL,
             milli INTEGER NOT NULL,
-            kept_ms INTEGER NOT NULL,
+            held_ms INTEGER NOT NULL,
             PRIMARY KEY (store, cart, receipt, line)
         ) STRICT, WITHOUT ROWID;
-        -- The stores that have ever had a part of a gift card or of somebody's points.
+        -- The stores that have ever held part of a gift card or points balance.
         CREATE TABLE holder (
             balance TEXT NOT NULL,
             store BLOB NOT NULL,
@@ -147,23 +146,23 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
         ) STRICT, WITHOUT ROWID;
         CREATE TABLE transfer (
             balance TEXT NOT NULL,
-            taker BLOB NOT NULL,
-            giver BLOB NOT NULL,
-            -- When the taker asked; 0 once the giver has answered.
-            wanted_ms INTEGER NOT NULL,
-            -- All that was ever given, and how much of that has arrived.
+            receiver BLOB NOT NULL,
+            sender BLOB NOT NULL,
+            -- When the receiver requested the balance, or 0 once the sender has responded.
+            requested_ms INTEGER NOT NULL,
+            -- The cumulative amount sent, and how much of it has been received.
             total INTEGER NOT NULL,
-            taken INTEGER NOT NULL,
-            PRIMARY KEY (balance, taker, giver)
+            received INTEGER NOT NULL,
+            PRIMARY KEY (balance, receiver, sender)
         ) STRICT, WITHOUT ROWID;
-        CREATE INDEX to_give ON transfer (giver) WHERE wanted_ms > 0;
-        CREATE INDEX to_take ON transfer (taker) WHERE total > taken;
-        -- Single-use coupons that a store has used, or asked to be kept for it.
+        CREATE INDEX transfer_to_send ON transfer (sender) WHERE requested_ms > 0;
+        CREATE INDEX transfer_to_receive ON transfer (receiver) WHERE total > received;
+        -- Single-use coupons that a store has used, or reserved.
         CREATE TABLE coupon (
             code TEXT NOT NULL,
             store BLOB NOT NULL,
             receipt TEXT,
-            kept_ms INTEGER NOT NULL,
+            held_ms INTEGER NOT NULL,
             PRIMARY KEY (code, store)
         ) STRICT, WITHOUT ROWID",
     durability: Durability::EachCommit,
@@ -172,67 +171,67 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     verify: nothing_to_verify,
 };
 
-type Job = Box<dyn FnOnce(&Books) + Send>;
+type Job = Box<dyn FnOnce(&WorkerState) + Send>;
 
-/// The database as its worker has it.
-struct Books {
+/// The database and connection owned by the worker.
+struct WorkerState {
     database: Database,
-    connection: Attached,
+    connection: DatabaseConnection,
 }
 
-/// The books of head office in one SQLite file.
+/// An [`HqStore`] backed by a single SQLite file.
 pub struct SqliteStore {
     jobs: mpsc::Sender<Job>,
 }
 
-/// Books that were opened.
-pub struct OpenedBooks {
+/// The result of [`SqliteStore::open`].
+pub struct OpenedStore {
     pub store: SqliteStore,
-    /// Damaged books that were set aside; the store is new.
-    pub set_aside: Option<SetAside>,
-    /// Comes once the store is gone, its worker has ended and the folder is free again.
-    pub closed: WorkerEnd,
+    /// The damaged database that was quarantined, if any. In that case `store` is empty.
+    pub quarantined: Option<QuarantinedFile>,
+    /// Completes once `store` has been dropped, the worker has exited and the data directory is unlocked.
+    pub closed: WorkerHandle,
 }
 
 impl SqliteStore {
-    /// Opens the books in a folder, or begins new ones where there are none or damaged ones.
-    pub fn open(disk: SharedDisk) -> Result<OpenedBooks, HqError> {
-        let (database, connection, set_aside) =
+    /// Opens the database in a data directory, creating a new one if it is missing or damaged.
+    pub fn open(disk: SharedDisk) -> Result<OpenedStore, HqError> {
+        let (database, connection, quarantined) =
             open_database(&disk, &HQ_DATABASE, Limits::default())?;
-        let books = Books {
+        let state = WorkerState {
             database,
             connection,
         };
         let (jobs, queue) = mpsc::channel(QUEUE_MAX);
-        let closed = disk.spawn_worker(HQ_DATABASE.file, Box::pin(work(books, queue)));
-        Ok(OpenedBooks {
+        let closed = disk.spawn_worker(HQ_DATABASE.file, Box::pin(work(state, queue)));
+        Ok(OpenedStore {
             store: SqliteStore { jobs },
-            set_aside,
+            quarantined,
             closed,
         })
     }
 
     async fn run<T: Send + 'static>(
         &self,
-        job: impl FnOnce(&Books) -> Result<T, HqError> + Send + 'static,
+        job: impl FnOnce(&WorkerState) -> Result<T, HqError> + Send + 'static,
     ) -> Result<T, HqError> {
         let (answer, answered) = oneshot::channel();
-        let job: Job = Box::new(move |books| {
-            // Whoever asked may be gone by now; what was committed stays.
-            let _ = answer.send(job(books));
+        let job: Job = Box::new(move |state| {
+            // The caller may be gone by now, but the commit stands.
+            let _ = answer.send(job(state));
         });
         self.jobs.send(job).await.map_err(|_| HqError::Closed)?;
         answered.await.map_err(|_| HqError::Closed)?
     }
 
-    /// Writes in one transaction.
+    /// Runs `write` in a single transaction.
     async fn write<T: Send + 'static>(
         &self,
         write: impl FnOnce(&Connection) -> rusqlite::Result<T> + Send + 'static,
     ) -> Result<T, HqError> {
-        self.run(move |books| {
-            transact(&books.database, &books.connection, |connection| {
-                let failed = |error| HqError::from(books.database.error("write", &error));
+        self.run(move |state| {
+            transact(&state.database, &state.connection, |connection| {
+                let failed = |error| HqError::from(state.database.error("write", &error));
                 write(connection).map_err(failed)
             })
         })
@@ -243,10 +242,10 @@ impl SqliteStore {
         &self,
         read: impl FnOnce(&Reader<'_>) -> Result<T, HqError> + Send + 'static,
     ) -> Result<T, HqError> {
-        self.run(move |books| {
-            let error = |error: &rusqlite::Error| books.database.error("read", error);
+        self.run(move |state| {
+            let error = |error: &rusqlite::Error| state.database.error("read", error);
             read(&Reader {
-                connection: &books.connection,
+                connection: &state.connection,
                 error: &error,
             })
         })
@@ -254,24 +253,24 @@ impl SqliteStore {
     }
 }
 
-async fn work(books: Books, mut queue: mpsc::Receiver<Job>) {
+async fn work(state: WorkerState, mut queue: mpsc::Receiver<Job>) {
     while let Some(job) = queue.recv().await {
-        job(&books);
+        job(&state);
     }
 }
 
 #[async_trait]
 impl HqStore for SqliteStore {
-    async fn take(&self, batch: HqBatch, heard_ms: u64) -> Result<HqAck, HqError> {
-        take::check(&batch)?;
-        self.run(move |books| {
-            transact(&books.database, &books.connection, |connection| {
-                let failed = |error| books.database.error("write", &error);
-                let known = take::epoch(connection, batch.store).map_err(failed)?;
-                if known.is_some_and(|known| take::is_left_behind(batch.epoch, known)) {
-                    return Err(HqError::LeftBehind(batch.store));
+    async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError> {
+        ingest::check(&batch)?;
+        self.run(move |state| {
+            transact(&state.database, &state.connection, |connection| {
+                let failed = |error| state.database.error("write", &error);
+                let known = ingest::epoch(connection, batch.store).map_err(failed)?;
+                if known.is_some_and(|known| ingest::is_stale_epoch(batch.epoch, known)) {
+                    return Err(HqError::StaleEpoch(batch.store));
                 }
-                let cursor = take::take(connection, &batch, heard_ms).map_err(failed)?;
+                let cursor = ingest::ingest(connection, &batch, now_ms).map_err(failed)?;
                 let published = publish::last_for(connection, batch.store).map_err(failed)?;
                 Ok::<_, HqError>(HqAck { cursor, published })
             })
@@ -293,13 +292,13 @@ impl HqStore for SqliteStore {
         lane: LaneId,
         from: Seq,
         limit: usize,
-    ) -> Result<HeldEntries, HqError> {
+    ) -> Result<EntryPage, HqError> {
         self.read(move |reader| reader.lane_entries(store, lane, from, limit))
             .await
     }
 
-    async fn set_aside(&self, store: Option<StoreId>) -> Result<Vec<SetAsideEntry>, HqError> {
-        self.read(move |reader| reader.set_aside(store)).await
+    async fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.read(move |reader| reader.quarantined(store)).await
     }
 
     async fn publish(&self, publish: HqPublish, now_ms: u64) -> Result<u64, HqError> {
@@ -308,14 +307,14 @@ impl HqStore for SqliteStore {
             .await
     }
 
-    async fn published(
+    async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
         now_ms: u64,
     ) -> Result<Option<HqPublication>, HqError> {
         self.write(move |connection| {
-            publish::note_taken(connection, store, after, now_ms)?;
+            publish::record_progress(connection, store, after, now_ms)?;
             publish::next(connection, store, after)
         })
         .await
@@ -331,19 +330,21 @@ impl HqStore for SqliteStore {
         store: StoreId,
         keep: HoldReturn,
         now_ms: u64,
-    ) -> Result<ReturnHeld, HqError> {
+    ) -> Result<HoldReturnResponse, HqError> {
         self.write(move |connection| receipts::hold_return(connection, store, &keep, now_ms))
             .await
     }
 
-    async fn rights(
+    async fn reservations(
         &self,
         store: StoreId,
-        request: HqRightsRequest,
+        request: HqReservationRequest,
         now_ms: u64,
-    ) -> Result<(HqRights, Vec<StoreId>), HqError> {
-        self.write(move |connection| rights::answer(connection, store, &request, now_ms))
-            .await
+    ) -> Result<(HqReservationResponse, Vec<StoreId>), HqError> {
+        self.write(move |connection| {
+            reservations::handle_request(connection, store, &request, now_ms)
+        })
+        .await
     }
 
     async fn publication_after(

@@ -1,148 +1,150 @@
-//! What head office keeps and answers, whatever database it is kept in.
+//! The storage interface of head office, independent of any particular database.
 
 use async_trait::async_trait;
 use ledger::{DayTotal, Entry, EntryHash, LaneId, Seq, StoreId};
 use sale::BusinessDay;
 use serde::{Deserialize, Serialize};
 use wire::{
-    HoldReturn, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt, HqRights, HqRightsRequest,
-    ReturnHeld,
+    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,
+    HqReservationRequest, HqReservationResponse,
 };
 
 use crate::{HqError, hex};
 
-/// The most entries of one page of a lane's journal.
+/// The maximum number of entries in one page of a lane's journal.
 pub const ENTRIES_PAGE_MAX: usize = 1_000;
 
-/// The books of head office. Embedded SQLite today; the seam for PostgreSQL.
+/// Head office's storage. It is currently implemented on embedded SQLite and is designed to allow a
+/// PostgreSQL backend.
 #[async_trait]
 pub trait HqStore: Send + Sync + 'static {
-    /// Takes a batch whole or not at all, and answers up to where the store's entries are held
-    /// durably. A batch that begins behind a gap changes nothing and is answered the same way.
-    /// `heard_ms` is head office's wall clock, milliseconds since the Unix epoch.
+    /// Atomically ingests a batch and returns the cursor up to which the store's entries are durable. A batch
+    /// that starts after a gap is ignored, and the current cursor is returned. `now_ms` is head office's
+    /// wall-clock time in Unix milliseconds.
     ///
-    /// Fails with [`HqError::BadBatch`] on a batch whose entries are not in order.
-    async fn take(&self, batch: HqBatch, heard_ms: u64) -> Result<HqAck, HqError>;
-    /// Every store that was ever heard of, by id.
+    /// Fails with [`HqError::BadBatch`] if the entries are not in order.
+    async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError>;
+    /// Returns every known store, in order of id.
     async fn stores(&self) -> Result<Vec<StoreSummary>, HqError>;
-    /// Totals by store, day and lane, in that order.
+    /// Returns totals ordered by store, day and lane.
     async fn totals(&self, filter: TotalsFilter) -> Result<Vec<TotalRow>, HqError>;
-    /// A lane's entries from a sequence number on, in order, at most `limit` and at most
-    /// [`ENTRIES_PAGE_MAX`].
+    /// Returns a lane's entries in order, starting at `from`. The page holds at most `limit` entries, capped
+    /// at [`ENTRIES_PAGE_MAX`].
     ///
-    /// Fails with [`HqError::UnknownStore`] and [`HqError::UnknownLane`].
+    /// Fails with [`HqError::UnknownStore`] or [`HqError::UnknownLane`] if either id is unknown.
     async fn lane_entries(
         &self,
         store: StoreId,
         lane: LaneId,
         from: Seq,
         limit: usize,
-    ) -> Result<HeldEntries, HqError>;
-    /// What was set aside, oldest first, of one store or of all; at most 1,000.
-    async fn set_aside(&self, store: Option<StoreId>) -> Result<Vec<SetAsideEntry>, HqError>;
-    /// Publishes reference data and answers its number once it is durable: above every number that was
-    /// given out, and above every one that a store says it has taken, so that a head office restored
-    /// from a backup gives none out twice. `now_ms` is head office's wall clock, Unix milliseconds.
+    ) -> Result<EntryPage, HqError>;
+    /// Returns up to 1,000 quarantined entries of one store or of all stores, oldest first.
+    async fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError>;
+    /// Publishes reference data and returns its number once it is durable. The number is greater than any
+    /// issued before and any that a store has reported applying, so numbers are not reused after a restore
+    /// from a backup. `now_ms` is head office's wall-clock time in Unix milliseconds.
     ///
-    /// Fails with [`HqError::BadPublication`] on one that no store could take.
+    /// Fails with [`HqError::BadPublication`] if no store could apply the publication.
     async fn publish(&self, publish: HqPublish, now_ms: u64) -> Result<u64, HqError>;
-    /// The first publication for a store behind number `after`, which is what it says it has taken.
-    async fn published(
+    /// Returns the first publication for a store after number `after`, and records that the store has applied
+    /// everything up to `after`.
+    async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
         now_ms: u64,
     ) -> Result<Option<HqPublication>, HqError>;
-    /// A receipt by what its barcode says, with what of it came back in other stores than the one that asks.
-    /// `None` where no store has sent it.
+    /// Looks up a receipt by its barcode, including the returns made in stores other than `store`. Returns
+    /// `None` if no store has uploaded it.
     async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError>;
-    /// Keeps goods for a sale of a store that takes them back, as much of each as is left, and answers once that
-    /// is durable. `now_ms` is head office's wall clock, Unix milliseconds.
+    /// Holds receipt lines for a return, limited to what is still returnable, and responds once the hold is
+    /// durable. `now_ms` is head office's wall-clock time in Unix milliseconds.
     async fn hold_return(
         &self,
         store: StoreId,
-        keep: HoldReturn,
+        request: HoldReturn,
         now_ms: u64,
-    ) -> Result<ReturnHeld, HqError>;
-    /// Answers a store about gift cards, points and coupons, and names the stores that now have something to give
-    /// or take. `now_ms` is head office's wall clock, Unix milliseconds.
-    async fn rights(
+    ) -> Result<HoldReturnResponse, HqError>;
+    /// Handles a request about gift cards, points or coupons. Also returns the stores that now have transfers
+    /// to process. `now_ms` is head office's wall-clock time in Unix milliseconds.
+    async fn reservations(
         &self,
         store: StoreId,
-        request: HqRightsRequest,
+        request: HqReservationRequest,
         now_ms: u64,
-    ) -> Result<(HqRights, Vec<StoreId>), HqError>;
-    /// Like [`HqStore::published`], for somebody who only looks.
+    ) -> Result<(HqReservationResponse, Vec<StoreId>), HqError>;
+    /// Like [`HqStore::next_publication`], but does not record the store's progress.
     async fn publication_after(
         &self,
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqPublication>, HqError>;
-    /// The newest publications, oldest first, at most [`PUBLICATIONS_LISTED_MAX`]; and what each store
-    /// has taken.
+    /// Returns the last [`PUBLICATIONS_LISTED_MAX`] publications, oldest first, and each store's progress.
     async fn publications(&self) -> Result<Publications, HqError>;
 }
 
-/// The most publications of one listing.
+/// The maximum number of publications in one listing.
 pub const PUBLICATIONS_LISTED_MAX: usize = 200;
 
-/// What was published, and how far each store has come.
+/// The recent publications and each store's progress through them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Publications {
     pub publications: Vec<PublicationSummary>,
-    /// Every store that was ever heard of, by id.
-    pub stores: Vec<TakenByStore>,
+    /// Every known store, in order of id.
+    pub stores: Vec<PublicationProgress>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublicationSummary {
     pub number: u64,
     pub author: String,
-    /// By head office's clock, Unix milliseconds.
+    /// The time of publication by head office's clock, in Unix milliseconds.
     pub published_ms: u64,
     pub records: u64,
-    /// The stores that it is for; `None`: all of them.
+    /// The target stores, or `None` for all stores.
     pub stores: Option<Vec<StoreId>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TakenByStore {
+pub struct PublicationProgress {
     pub store: StoreId,
-    /// Empty for a store that has sent nothing yet.
+    /// The store's name, which is empty until it has uploaded a batch.
     pub name: String,
-    /// The number of the last publication for it.
+    /// The number of the latest publication for this store.
     pub last: u64,
-    /// The number of the last one that it has taken; 0: none.
-    pub taken: u64,
-    /// When it last asked, by head office's clock, Unix milliseconds; 0: never.
-    pub asked_ms: u64,
+    /// The number of the last publication that the store has applied, or 0 if there is none.
+    pub applied: u64,
+    /// The time of the store's last request by head office's clock, in Unix milliseconds, or 0 if it has made
+    /// none.
+    pub requested_ms: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreSummary {
     pub store: StoreId,
     pub name: String,
-    /// The store's own count of committed entries, up to which everything is here.
+    /// The global sequence number up to which head office has received all of the store's entries.
     pub cursor: u64,
-    /// Entries held.
+    /// The number of stored entries.
     pub entries: u64,
-    /// Entries that did not fit or could not be read.
-    pub set_aside: u64,
-    /// When the store last sent anything, by head office's clock, Unix milliseconds.
-    pub last_heard_ms: u64,
-    /// By lane number.
+    /// The number of quarantined entries.
+    pub quarantined: u64,
+    /// The time of the store's last upload by head office's clock, in Unix milliseconds.
+    pub last_seen_ms: u64,
+    /// The store's lanes, in order of lane number.
     pub lanes: Vec<LaneSummary>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneSummary {
     pub lane: LaneId,
-    /// 0 for a lane of which only entries were ever sent.
+    /// The lane number, or 0 if the store has sent only entries for this lane and never its details.
     pub number: u32,
     pub name: String,
-    /// Entries held: 1 up to this number, without a gap.
+    /// The number of stored entries. Their sequence numbers run from 1 to this value without gaps.
     pub entries: u64,
-    /// Hash of the last of them.
+    /// The hash of the last stored entry.
     #[serde(with = "hex::hash")]
     pub hash: EntryHash,
 }
@@ -153,7 +155,7 @@ pub struct TotalsFilter {
     pub day: Option<BusinessDay>,
 }
 
-/// What a lane took on a day.
+/// A lane's sales totals for one business day.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TotalRow {
     pub store: StoreId,
@@ -164,21 +166,21 @@ pub struct TotalRow {
     pub total: DayTotal,
 }
 
-/// An entry as it was sent.
+/// A journal entry exactly as the store uploaded it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HeldEntry {
+pub struct StoredEntry {
     pub seq: Seq,
-    /// Its place in the store's own order when it was first taken.
+    /// The entry's global sequence number when it was first ingested.
     pub global: u64,
-    /// BLAKE3 over `bytes`, as computed when the entry was taken.
+    /// The BLAKE3 hash of `bytes`, computed when the entry was ingested.
     #[serde(with = "hex::hash")]
     pub hash: EntryHash,
     #[serde(with = "hex")]
     pub bytes: Vec<u8>,
 }
 
-impl HeldEntry {
-    /// The same entry with the lane's label, to be checked or decoded.
+impl StoredEntry {
+    /// Converts this to an [`Entry`] of `lane`, so that it can be verified or decoded.
     pub fn entry(&self, lane: LaneId) -> Entry {
         Entry {
             lane,
@@ -190,21 +192,21 @@ impl HeldEntry {
 
 /// A page of a lane's journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HeldEntries {
-    pub entries: Vec<HeldEntry>,
-    /// Where the next page begins; `None` at the end.
+pub struct EntryPage {
+    pub entries: Vec<StoredEntry>,
+    /// The first sequence number of the next page, or `None` if this is the last page.
     pub next: Option<Seq>,
 }
 
-/// An entry that a person has to look at.
+/// An entry that needs manual review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SetAsideEntry {
+pub struct QuarantinedEntry {
     pub store: StoreId,
     pub lane: LaneId,
     pub seq: Seq,
     pub global: u64,
     pub reason: String,
-    /// Whether the entry is held in its lane's journal all the same: it fits the chain, and only
-    /// its content could not be used.
-    pub held: bool,
+    /// Whether the entry is also stored in its lane's journal. This is the case if it continues the hash
+    /// chain and only its content is a problem.
+    pub stored: bool,
 }

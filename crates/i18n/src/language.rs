@@ -1,9 +1,9 @@
-//! The languages of papers and messages.
+//! The supported languages.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A language in which papers are written and a lane answers, with its numbers and dates, by its
+/// A language for printed documents and messages, including its number and date formats. Serialized as its
 /// ISO 639-1 code.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub enum Language {
@@ -26,7 +26,7 @@ impl Language {
         Language::Spanish,
     ];
 
-    /// Its ISO 639-1 code.
+    /// Returns the ISO 639-1 code.
     pub fn code(self) -> &'static str {
         match self {
             Language::English => "en",
@@ -36,16 +36,16 @@ impl Language {
         }
     }
 
-    /// A number that is written with a point.
-    pub fn decimal(self, number: &str) -> String {
+    /// Localizes a number that is written with a decimal point.
+    pub fn format_decimal(self, number: &str) -> String {
         match self {
             Language::English => number.to_owned(),
             Language::German | Language::French | Language::Spanish => number.replace('.', ","),
         }
     }
 
-    /// A day that is written as ISO 8601 says; what is no day stays as it is.
-    pub fn day(self, iso: &str) -> String {
+    /// Localizes an ISO 8601 date. Any other text is returned unchanged.
+    pub fn format_date(self, iso: &str) -> String {
         let parts: Vec<&str> = iso.split('-').collect();
         let is_day = parts.iter().map(|part| part.len()).eq([4, 2, 2]);
         match (self, parts.as_slice()) {
@@ -57,16 +57,16 @@ impl Language {
         }
     }
 
-    /// A value as the language writes it: a day or a decimal number; anything else stays as it is.
-    pub fn value(self, text: &str) -> String {
+    /// Localizes a date or a decimal number. Any other text is returned unchanged.
+    pub fn format_value(self, text: &str) -> String {
         let digits = text.strip_prefix('-').unwrap_or(text);
         let is_number = digits.split_once('.').is_some_and(|(whole, part)| {
             let mut parts = [whole, part].into_iter();
             parts.all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()))
         });
         match is_number {
-            true => self.decimal(text),
-            false => self.day(text),
+            true => self.format_decimal(text),
+            false => self.format_date(text),
         }
     }
 

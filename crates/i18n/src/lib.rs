@@ -1,14 +1,15 @@
-//! Every text that the lane has for a person, in the languages of stores: one Fluent file a language in `texts`.
+//! The lane's user-facing messages in every supported language, with one Fluent file per language in `texts`.
 //!
-//! A text is said by the type that the build makes of it (`generate.rs`), so that a wrong name or argument does
-//! not compile: `paper::Slip { number }.said(language)`. What is called by a name that only the running program
-//! knows, such as the code of a refusal, is said by its id: `TEXTS.fill(language, "refusal-no-sale", [])`. Numbers,
-//! amounts and dates come in as text, as [`Language`] writes them. Does no I/O and knows no clock.
+//! The build script generates a type for each message (see `generate.rs`), so a wrong name or argument is a
+//! compile error: `paper::Slip { number }.localize(language)`. A message whose id is only known at run time,
+//! such as a refusal, is formatted by id: `TEXTS.format(language, "refusal-no-sale", [])`. Numbers, amounts
+//! and dates are passed as strings, already formatted by [`Language`]. This crate does no I/O and uses no
+//! clock.
 //!
-//! # Texts of another crate
+//! # Messages in other crates
 //!
-//! A crate with texts of its own, as the window has, keeps the four files in its folder `texts` and reads them
-//! with [`Texts`]:
+//! A crate with its own messages, such as the window, keeps its four Fluent files in its own `texts`
+//! directory and loads them with [`Texts`]:
 //!
 //! ```ignore
 //! static TEXTS: i18n::Texts = i18n::Texts::new([
@@ -17,7 +18,7 @@
 //!     include_str!("../texts/fr.ftl"),
 //!     include_str!("../texts/es.ftl"),
 //! ]);
-//! // For a type of each text as well:
+//! // To also generate a type for each message:
 //! include!(concat!(env!("OUT_DIR"), "/texts.rs"));
 //! ```
 //!
@@ -32,8 +33,8 @@
 //! }
 //! ```
 //!
-//! `tests/texts.rs` finds every such folder by itself. It holds the languages to each other, and fails where a text
-//! is missing or said nowhere in the `src` beside it.
+//! `tests/texts.rs` discovers these directories automatically. It compares the languages with each other, and
+//! fails if a message is missing or is not used in the crate's `src`.
 
 extern crate self as i18n;
 
@@ -46,7 +47,7 @@ pub use language::Language;
 pub use note::Note;
 pub use texts::{Text, Texts, number, text};
 
-/// The texts of the lane: refusals, papers, and what it answers over its API.
+/// The lane's messages: refusals, printed documents and API responses.
 pub static TEXTS: Texts = Texts::new([
     include_str!("../texts/en.ftl"),
     include_str!("../texts/de.ftl"),

@@ -1,4 +1,4 @@
-//! Texts that are kept, and whose language is chosen only when they are read.
+//! Messages that are stored in a language-neutral form and localized when they are read.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Language, TEXTS, text};
 
-/// Sentences for a person, as the ids of their texts and what is filled in. So everybody reads them in their own
-/// language, and what a store keeps does not depend on the words of a release.
+/// A human-readable message, stored as Fluent message ids and arguments. Each reader sees it in their own
+/// language, and stored data does not depend on the wording of any release.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Note(Vec<Sentence>);
@@ -21,35 +21,39 @@ struct Sentence {
 }
 
 impl Note {
-    /// A sentence with its arguments. Amounts are written with a point, days as ISO 8601 dates.
-    pub fn new(id: &str, with: impl IntoIterator<Item = (&'static str, String)>) -> Note {
-        let with = with.into_iter();
+    /// Creates a note with one sentence. Amounts must use a decimal point, and dates must be in ISO 8601
+    /// format.
+    pub fn new(id: &str, arguments: impl IntoIterator<Item = (&'static str, String)>) -> Note {
+        let arguments = arguments.into_iter();
         Note(vec![Sentence {
             text: id.to_owned(),
-            with: with.map(|(name, value)| (name.to_owned(), value)).collect(),
+            with: arguments
+                .map(|(name, value)| (name.to_owned(), value))
+                .collect(),
         }])
     }
 
-    /// Adds what another note says.
+    /// Appends the sentences of another note.
     #[must_use]
     pub fn and(mut self, more: Note) -> Note {
         self.0.extend(more.0);
         self
     }
 
-    pub fn said(&self, language: Language) -> String {
-        let said = self.0.iter().map(|sentence| {
+    pub fn localize(&self, language: Language) -> String {
+        let sentences = self.0.iter().map(|sentence| {
             let with = sentence.with.iter();
-            let with = with.map(|(name, value)| (name.as_str(), text(language.value(value))));
-            TEXTS.fill(language, &sentence.text, with)
+            let with =
+                with.map(|(name, value)| (name.as_str(), text(language.format_value(value))));
+            TEXTS.format(language, &sentence.text, with)
         });
-        said.collect::<Vec<_>>().join(" ")
+        sentences.collect::<Vec<_>>().join(" ")
     }
 }
 
 impl fmt::Display for Note {
-    /// In English.
+    /// Formats the note in English.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.said(Language::English))
+        f.write_str(&self.localize(Language::English))
     }
 }

@@ -1,4 +1,4 @@
-//! Fluent files as they are said: each language is read when it is first spoken, once in a process.
+//! Run-time lookup of Fluent messages. Each language is parsed once per process, on first use.
 
 use std::borrow::Cow;
 use std::fmt::Display;
@@ -11,43 +11,44 @@ use crate::{Language, Note, Number};
 
 type Bundle = FluentBundle<FluentResource>;
 
-/// The same texts in every language.
+/// A set of messages in every supported language.
 pub struct Texts {
-    /// In the order of [`Language::ALL`].
+    /// The Fluent sources, in the order of [`Language::ALL`].
     sources: [&'static str; 4],
-    read: [OnceLock<Bundle>; 4],
+    bundles: [OnceLock<Bundle>; 4],
 }
 
 impl Texts {
-    /// Of Fluent files in the order of [`Language::ALL`].
+    /// Creates the set from Fluent sources in the order of [`Language::ALL`].
     pub const fn new(sources: [&'static str; 4]) -> Texts {
         Texts {
             sources,
-            read: [const { OnceLock::new() }; 4],
+            bundles: [const { OnceLock::new() }; 4],
         }
     }
 
-    /// The Fluent file of a language.
+    /// Returns the Fluent source for a language.
     pub fn source(&self, language: Language) -> &'static str {
         self.sources[language as usize]
     }
 
     fn bundle(&self, language: Language) -> &Bundle {
-        let place = language as usize;
-        self.read[place].get_or_init(|| {
-            // What cannot be read is left out here, and fails a test.
-            let resource = FluentResource::try_new(self.sources[place].to_owned());
+        let index = language as usize;
+        self.bundles[index].get_or_init(|| {
+            // Skip messages that fail to parse. A test catches them.
+            let resource = FluentResource::try_new(self.sources[index].to_owned());
             let resource = resource.unwrap_or_else(|(read, _)| read);
             let locales = language.code().parse().into_iter().collect();
             let mut bundle = FluentBundle::new_concurrent(locales);
-            // Marks around what is filled in would be printed as signs.
+            // Printers would render Unicode isolation marks around arguments as garbage.
             bundle.set_use_isolating(false);
             bundle.add_resource_overriding(resource);
             bundle
         })
     }
 
-    /// A text with nothing to fill in. `id.hint` is what is said along with it under that name.
+    /// Looks up a message that has no arguments. An id such as `id.hint` refers to the message's `hint`
+    /// attribute.
     pub fn find(&'static self, language: Language, id: &str) -> Option<&'static str> {
         let bundle = self.bundle(language);
         let pattern = match id.split_once('.') {
@@ -56,32 +57,32 @@ impl Texts {
         };
         match bundle.format_pattern(pattern, None, &mut Vec::new()) {
             Cow::Borrowed(text) => Some(text),
-            // Only what has something to fill in is put together.
+            // Only messages with arguments need an allocation.
             Cow::Owned(_) => None,
         }
     }
 
-    /// A text with what is filled in; its id where there is no such text.
-    pub fn fill<'w>(
+    /// Formats a message with arguments. Returns the id if there is no such message.
+    pub fn format<'w>(
         &self,
         language: Language,
         id: &str,
-        with: impl IntoIterator<Item = (&'w str, FluentValue<'w>)>,
+        arguments: impl IntoIterator<Item = (&'w str, FluentValue<'w>)>,
     ) -> String {
         let bundle = self.bundle(language);
         let message = bundle.get_message(id);
         let Some(pattern) = message.and_then(|message| message.value()) else {
             return id.to_owned();
         };
-        let with: FluentArgs<'_> = with.into_iter().collect();
+        let arguments: FluentArgs<'_> = arguments.into_iter().collect();
         let mut missing = Vec::new();
-        let text = bundle.format_pattern(pattern, Some(&with), &mut missing);
+        let text = bundle.format_pattern(pattern, Some(&arguments), &mut missing);
         debug_assert!(missing.is_empty(), "{id}: {missing:?}");
         text.into_owned()
     }
 }
 
-/// A text with nothing to fill in.
+/// A message without arguments.
 #[derive(Clone, Copy)]
 pub struct Text {
     texts: &'static Texts,
@@ -93,12 +94,12 @@ impl Text {
         Text { texts, id }
     }
 
-    /// To be kept, and read in any language.
+    /// Converts the message to a [`Note`], which can be stored and localized later.
     pub fn note(self) -> Note {
         Note::new(self.id, [])
     }
 
-    pub fn said(self, language: Language) -> &'static str {
+    pub fn localize(self, language: Language) -> &'static str {
         self.texts.find(language, self.id).unwrap_or(self.id)
     }
 }
@@ -117,12 +118,12 @@ impl PartialEq for Text {
 
 impl Eq for Text {}
 
-/// Something to be filled in as it is displayed.
+/// Converts a value to a string argument using `Display`.
 pub fn text(value: impl Display) -> FluentValue<'static> {
     FluentValue::from(value.to_string())
 }
 
-/// A number on which the words depend.
+/// Converts a value to a numeric argument, which can select a plural form.
 pub fn number(value: impl Into<Number>) -> FluentValue<'static> {
     FluentValue::Number(value.into())
 }

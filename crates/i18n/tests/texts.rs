@@ -1,5 +1,5 @@
-//! The languages say the same things, everything is said somewhere, and nothing is missing: for the texts of this
-//! crate and of every other that has a folder `texts`.
+//! Checks that all languages have the same messages and that every message is used, for this crate and every
+//! other crate with a `texts` directory.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use fluent_syntax::ast::{Entry, Expression, InlineExpression, Message, Pattern, PatternElement};
 use i18n::Language;
 
-#[expect(dead_code, reason = "only build scripts write code")]
+#[expect(dead_code, reason = "only build scripts generate code")]
 #[path = "../generate.rs"]
 mod generate;
 
-/// What a text fills in, and under which names more is said along with it.
+/// The arguments and attributes of a message.
 #[derive(Debug, PartialEq, Eq)]
 struct Shape {
     arguments: BTreeSet<String>,
@@ -20,15 +20,15 @@ struct Shape {
 
 type Shapes = BTreeMap<String, Shape>;
 
-/// The crates of the workspace that have texts.
+/// Returns the workspace crates that have a `texts` directory.
 fn crates() -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let folders = [root.join("crates"), root]
+    let dirs = [root.join("crates"), root]
         .into_iter()
-        .flat_map(|folder| std::fs::read_dir(folder).expect("folders can be listed"))
+        .flat_map(|dir| std::fs::read_dir(dir).expect("the directory is readable"))
         .flatten()
         .map(|entry| entry.path());
-    let found: Vec<PathBuf> = folders
+    let found: Vec<PathBuf> = dirs
         .filter(|path| path.join("texts/en.ftl").exists())
         .collect();
     assert!(!found.is_empty());
@@ -36,8 +36,8 @@ fn crates() -> Vec<PathBuf> {
 }
 
 #[track_caller]
-fn shapes(folder: &Path, language: Language) -> Shapes {
-    let path = folder.join(format!("texts/{}.ftl", language.code()));
+fn shapes(dir: &Path, language: Language) -> Shapes {
+    let path = dir.join(format!("texts/{}.ftl", language.code()));
     let file = path.display();
     let source = std::fs::read_to_string(&path).expect("every language has a file");
     let resource = fluent_syntax::parser::parse(source.as_str());
@@ -48,19 +48,19 @@ fn shapes(folder: &Path, language: Language) -> Shapes {
             let id = message.id.name.to_owned();
             let shape = shape(&message).unwrap_or_else(|wrong| panic!("{file}: {id}{wrong}"));
             let before = shapes.insert(id.clone(), shape);
-            assert!(before.is_none(), "{file}: {id} stands there twice");
+            assert!(before.is_none(), "{file}: {id} is defined twice");
         }
     }
     shapes
 }
 
-/// What is wrong stands behind the id.
+/// Validates a message and returns its shape. The error text is meant to be appended to the message id.
 fn shape(message: &Message<&str>) -> Result<Shape, String> {
     let value = message.value.as_ref().ok_or(" is empty")?;
     let mut arguments = BTreeSet::new();
-    fill_ins(value, &mut arguments)?;
+    collect_arguments(value, &mut arguments)?;
     if arguments.is_empty() && value.elements.len() != 1 {
-        return Err(" takes more than one row".to_owned());
+        return Err(" spans more than one line".to_owned());
     }
     let mut attributes = BTreeSet::new();
     for attribute in &message.attributes {
@@ -69,7 +69,7 @@ fn shape(message: &Message<&str>) -> Result<Shape, String> {
             attribute.value.elements.as_slice(),
             [PatternElement::TextElement { .. }]
         ) {
-            return Err(format!(".{name} is not one row of text"));
+            return Err(format!(".{name} is not a single line of plain text"));
         }
         attributes.insert(name.to_owned());
     }
@@ -79,14 +79,14 @@ fn shape(message: &Message<&str>) -> Result<Shape, String> {
     })
 }
 
-fn fill_ins(pattern: &Pattern<&str>, found: &mut BTreeSet<String>) -> Result<(), String> {
+fn collect_arguments(pattern: &Pattern<&str>, found: &mut BTreeSet<String>) -> Result<(), String> {
     let mut name = |expression: &InlineExpression<&str>| match expression {
         InlineExpression::VariableReference { id } => {
             found.insert(id.name.to_owned());
             Ok(())
         }
         other => Err(format!(
-            " fills in something else than arguments: {other:?}"
+            " has a placeable that is not an argument: {other:?}"
         )),
     };
     let mut all_variants = Vec::new();
@@ -103,74 +103,75 @@ fn fill_ins(pattern: &Pattern<&str>, found: &mut BTreeSet<String>) -> Result<(),
         }
     }
     let mut values = all_variants.into_iter().map(|variant| &variant.value);
-    values.try_for_each(|value| fill_ins(value, found))
+    values.try_for_each(|value| collect_arguments(value, found))
 }
 
 #[test]
-fn every_language_says_everything_with_the_same_arguments() {
-    for folder in crates() {
-        let english = shapes(&folder, Language::English);
+fn all_languages_have_the_same_messages_and_arguments() {
+    for dir in crates() {
+        let english = shapes(&dir, Language::English);
         for language in Language::ALL {
-            let other = shapes(&folder, language);
+            let other = shapes(&dir, language);
             let code = language.code();
             for (id, shape) in &english {
                 assert_eq!(other.get(id), Some(shape), "{code}: {id}");
             }
             let mut ids = other.keys();
             let surplus = ids.find(|id| !english.contains_key(*id));
-            assert_eq!(surplus, None, "{code} alone has it");
+            assert_eq!(surplus, None, "the message exists only in {code}");
         }
     }
 }
 
 #[test]
-fn every_text_is_said_somewhere() {
+fn every_message_is_used() {
     let own = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let mut silent = Vec::new();
-    for folder in crates() {
-        // Everybody says the texts of the lane.
-        let said_in = match folder.ends_with("i18n") {
+    let mut unused = Vec::new();
+    for dir in crates() {
+        // The lane's messages can be used from any crate.
+        let source_dirs = match dir.ends_with("i18n") {
             true => ["..", "../../node", "../../ui"]
                 .map(|all| own.join(all))
                 .to_vec(),
-            false => vec![folder.join("src")],
+            false => vec![dir.join("src")],
         };
         let mut sources = String::new();
-        for folder in said_in {
-            read_sources(&folder, &mut sources);
+        for dir in source_dirs {
+            read_sources(&dir, &mut sources);
         }
-        let said = Said::of(&sources);
-        for (id, shape) in shapes(&folder, Language::English) {
-            if !said.has(&id, !shape.arguments.is_empty()) {
-                silent.push(id);
+        let index = SourceIndex::of(&sources);
+        for (id, shape) in shapes(&dir, Language::English) {
+            if !index.has(&id, !shape.arguments.is_empty()) {
+                unused.push(id);
             }
         }
     }
-    assert!(silent.is_empty(), "nobody says {silent:?}");
+    assert!(unused.is_empty(), "unused messages: {unused:?}");
 }
 
-/// What sources name, so that each text is looked up and not searched for.
-struct Said<'s> {
-    /// The last two names of each path.
+/// An index of the paths and string literals in the source code, for fast lookup of each message.
+struct SourceIndex<'s> {
+    /// The last two segments of each path.
     paths: BTreeSet<&'s str>,
-    /// What stands between two quotes, and also what stands around them.
+    /// The source split at double quotes, which yields the string literals and the code between them.
     strings: BTreeSet<&'s str>,
 }
 
-impl Said<'_> {
-    fn of(sources: &str) -> Said<'_> {
+impl SourceIndex<'_> {
+    fn of(sources: &str) -> SourceIndex<'_> {
         let is_path = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
         let paths = sources.split(|c| !is_path(c)).map(|path| {
             let before = path.rmatch_indices("::").nth(1);
             before.map_or(path, |(at, colons)| &path[at + colons.len()..])
         });
-        Said {
+        SourceIndex {
             paths: paths.collect(),
             strings: sources.split('"').collect(),
         }
     }
 
-    /// By its type, by its id, or by a name that only the running program knows and puts behind the family's.
+    /// Whether a message is referenced by its generated type, by its id, or by an id built at run time from
+    /// its prefix.
     fn has(&self, id: &str, has_arguments: bool) -> bool {
         let (family, name) = generate::path(id, has_arguments);
         let path = match family {
@@ -186,9 +187,9 @@ impl Said<'_> {
     }
 }
 
-/// Adds all Rust in a folder, but for tests.
-fn read_sources(folder: &Path, sources: &mut String) {
-    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+/// Appends all non-test Rust sources in a directory.
+fn read_sources(dir: &Path, sources: &mut String) {
+    for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
         let path = entry.path();
         if path.is_dir() && !path.ends_with("tests") {
             read_sources(&path, sources);
@@ -199,23 +200,29 @@ fn read_sources(folder: &Path, sources: &mut String) {
 }
 
 #[test]
-fn numbers_choose_the_words_and_no_marks_are_printed() {
-    let said = Language::ALL.map(|language| {
-        [1_usize, 3].map(|count| i18n::unsent::Papers { count, lane: "2" }.said(language))
+fn selects_plural_forms_without_isolation_marks() {
+    let messages = Language::ALL.map(|language| {
+        [1_usize, 3].map(|count| i18n::unsent::Redirected { count, lane: "2" }.localize(language))
     });
     assert_eq!(
-        said,
+        messages,
         [
             [
-                "1 paper will come out at 2.",
-                "3 papers will come out at 2."
+                "1 document will print at 2.",
+                "3 documents will print at 2."
             ],
             [
-                "1 Ausdruck kommt an 2 heraus.",
-                "3 Ausdrucke kommen an 2 heraus."
+                "1 Beleg wird an 2 gedruckt.",
+                "3 Belege werden an 2 gedruckt."
             ],
-            ["1 document sortira à 2.", "3 documents sortiront à 2."],
-            ["1 documento saldrá en 2.", "3 documentos saldrán en 2."],
+            [
+                "1 document sera imprimé à 2.",
+                "3 documents seront imprimés à 2."
+            ],
+            [
+                "1 documento se imprimirá en 2.",
+                "3 documentos se imprimirán en 2."
+            ],
         ]
         .map(|texts| texts.map(str::to_owned))
     );

@@ -1,15 +1,18 @@
-//! A client of a running lane's local API, for the commands, the robots and the tests.
+//! A client for a running lane's local API, used by the CLI, the robot cashiers and the tests.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use api::{API_FILE, ApiAddress, CommandRequest, Done, LaneStatus, LaneView, Problem, TOKEN_FILE};
+use api::{
+    API_FILE, ApiAddress, CommandOutput, CommandRequest, LaneProblem, LaneStatus, LaneView,
+    TOKEN_FILE,
+};
 use catalog::EmployeeId;
 use futures::StreamExt;
-use lane::{Authorization, PapersSent};
+use lane::{Authorization, RedirectedJobs};
 use ledger::LaneId;
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
-use sale::{ApprovalAsked, Command, Pin, PriceCheck};
+use sale::{ApprovalRequest, Command, Pin, PriceCheck};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -17,7 +20,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) const MANAGER_HEADER: &str = "lanemesh-manager";
 pub(crate) const PIN_HEADER: &str = "lanemesh-pin";
 pub(crate) const TOKEN_HEADER: &str = "lanemesh-token";
-const CONNECT_LIMIT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
@@ -29,14 +32,14 @@ pub enum ClientError {
     Unreachable(String),
     #[error("the lane answered {status}: {message}")]
     Failed { status: StatusCode, message: String },
-    /// An import ended before the whole file was in the store.
+    /// An import ended before the whole file was committed.
     #[error("it was not imported: {0}")]
     Import(String),
     #[error("the lane's answer was not understood: {0}")]
-    Answer(String),
+    BadResponse(String),
 }
 
-/// A lane's API.
+/// A client for one lane's API.
 #[derive(Clone)]
 pub struct LaneClient {
     http: reqwest::Client,
@@ -46,8 +49,8 @@ pub struct LaneClient {
 }
 
 impl LaneClient {
-    /// The lane whose data folder this is. Does not connect yet.
-    pub fn of_folder(folder: &Path) -> Result<LaneClient, ClientError> {
+    /// Creates a client for the lane with this data directory, without connecting yet.
+    pub fn from_dir(folder: &Path) -> Result<LaneClient, ClientError> {
         let read = |file: &str| {
             let path = folder.join(file);
             match std::fs::read_to_string(&path) {
@@ -66,7 +69,7 @@ impl LaneClient {
         let http = reqwest::Client::builder()
             .no_proxy()
             .tcp_nodelay(true)
-            .connect_timeout(CONNECT_LIMIT)
+            .connect_timeout(CONNECT_TIMEOUT)
             .build()
             .map_err(|error| ClientError::Unreachable(error.to_string()))?;
         Ok(LaneClient {
@@ -77,7 +80,8 @@ impl LaneClient {
         })
     }
 
-    /// The same client, which imports and invites as a manager or a program.
+    /// Returns a client that sends these manager or program credentials, which imports and invitations
+    /// require.
     pub fn authorized(self, authorization: Authorization) -> LaneClient {
         LaneClient {
             authorization,
@@ -97,7 +101,7 @@ impl LaneClient {
         }
     }
 
-    /// Posts JSON to a path and reads its answer.
+    /// Posts JSON to a path and returns the response.
     pub async fn post(
         &self,
         path: &str,
@@ -118,29 +122,29 @@ impl LaneClient {
         self.get("/v1/status").await
     }
 
-    /// Reads what a path answers in JSON.
+    /// Fetches a path and returns the JSON response.
     pub async fn json(&self, path: &str) -> Result<serde_json::Value, ClientError> {
         self.get(path).await
     }
 
-    /// Reads what a path answers as text, such as a document on paper.
-    pub async fn paper(&self, path: &str) -> Result<String, ClientError> {
-        let answer = send(self.request(Method::GET, path)).await?;
-        if !answer.status().is_success() {
-            return Err(failed(answer).await);
+    /// Fetches a path and returns the response as text, such as a rendered document.
+    pub async fn text(&self, path: &str) -> Result<String, ClientError> {
+        let response = send(self.request(Method::GET, path)).await?;
+        if !response.status().is_success() {
+            return Err(failed(response).await);
         }
-        let text = answer.text().await;
+        let text = response.text().await;
         text.map_err(|error| ClientError::Unreachable(error.to_string()))
     }
 
-    /// What one of what a code stands for costs, or why it is not sold.
-    pub async fn price(&self, code: &str) -> Result<Result<PriceCheck, Problem>, ClientError> {
+    /// Returns the unit price of the item with this code, or the reason it cannot be sold.
+    pub async fn price(&self, code: &str) -> Result<Result<PriceCheck, LaneProblem>, ClientError> {
         let code: String = code.bytes().map(|byte| format!("%{byte:02X}")).collect();
-        let answer = send(self.request(Method::GET, &format!("/v1/prices/{code}"))).await?;
-        match answer.status() {
-            StatusCode::OK => Ok(Ok(body(answer).await?)),
-            StatusCode::CONFLICT => Ok(Err(body(answer).await?)),
-            _ => Err(failed(answer).await),
+        let response = send(self.request(Method::GET, &format!("/v1/prices/{code}"))).await?;
+        match response.status() {
+            StatusCode::OK => Ok(Ok(body(response).await?)),
+            StatusCode::CONFLICT => Ok(Err(body(response).await?)),
+            _ => Err(failed(response).await),
         }
     }
 
@@ -148,56 +152,59 @@ impl LaneClient {
         self.get("/v1/totals").await
     }
 
-    /// Carries out a command. The outer error is of the connection, after which the command may or
-    /// may not have been carried out: send it again under the same id.
+    /// Executes a command. The outer error is a connection error, after which the command may or may not have
+    /// been executed. In that case, resend it with the same id.
     pub async fn command(
         &self,
         request: &CommandRequest,
-    ) -> Result<Result<Done, Problem>, ClientError> {
-        self.ask("/v1/commands", request).await
+    ) -> Result<Result<CommandOutput, LaneProblem>, ClientError> {
+        self.post_refusable("/v1/commands", request).await
     }
 
-    /// Asks for the approval of a command, here and at every lane in reach.
-    pub async fn ask_approval(
+    /// Requests approval of a command at this lane and every reachable one.
+    pub async fn request_approval(
         &self,
         command: &Command,
         reason: &str,
-    ) -> Result<Result<ApprovalAsked, Problem>, ClientError> {
-        let asking = serde_json::json!({ "command": command, "reason": reason });
-        self.ask("/v1/approvals", &asking).await
+    ) -> Result<Result<ApprovalRequest, LaneProblem>, ClientError> {
+        let payload = serde_json::json!({ "command": command, "reason": reason });
+        self.post_refusable("/v1/approvals", &payload).await
     }
 
-    /// Approves what is asked for under an id, here or at another lane.
+    /// Approves the request with the given id, from this lane or another.
     pub async fn approve(
         &self,
         id: &str,
         employee: &EmployeeId,
         pin: &Pin,
-    ) -> Result<Result<Done, Problem>, ClientError> {
-        let approving = serde_json::json!({ "employee": employee, "pin": pin });
-        self.ask(&format!("/v1/approvals/{id}"), &approving).await
+    ) -> Result<Result<CommandOutput, LaneProblem>, ClientError> {
+        let payload = serde_json::json!({ "employee": employee, "pin": pin });
+        self.post_refusable(&format!("/v1/approvals/{id}"), &payload)
+            .await
     }
 
-    /// Asks for something that the lane may have reasons not to do.
-    async fn ask<T: DeserializeOwned>(
+    /// Posts a request that the lane may refuse.
+    async fn post_refusable<T: DeserializeOwned>(
         &self,
         path: &str,
-        asking: &impl Serialize,
-    ) -> Result<Result<T, Problem>, ClientError> {
-        let answer = send(self.request(Method::POST, path).json(asking)).await?;
-        match answer.status() {
-            StatusCode::OK => Ok(Ok(body(answer).await?)),
-            StatusCode::CONFLICT | StatusCode::SERVICE_UNAVAILABLE => Ok(Err(body(answer).await?)),
-            _ => Err(failed(answer).await),
+        payload: &impl Serialize,
+    ) -> Result<Result<T, LaneProblem>, ClientError> {
+        let response = send(self.request(Method::POST, path).json(payload)).await?;
+        match response.status() {
+            StatusCode::OK => Ok(Ok(body(response).await?)),
+            StatusCode::CONFLICT | StatusCode::SERVICE_UNAVAILABLE => {
+                Ok(Err(body(response).await?))
+            }
+            _ => Err(failed(response).await),
         }
     }
 
-    /// Waits until the store has applied the lane's journal up to `seq`, ten seconds at most.
-    /// Answers how far it has.
-    pub async fn shared(&self, seq: u64) -> Result<u64, ClientError> {
-        let answer: serde_json::Value = self.get(&format!("/v1/shared?seq={seq}")).await?;
-        let applied = answer["applied_seq"].as_u64();
-        applied.ok_or_else(|| ClientError::Answer(answer.to_string()))
+    /// Waits up to ten seconds for the lane's journal to be committed through `seq`, and returns the last
+    /// committed sequence number.
+    pub async fn wait_committed(&self, seq: u64) -> Result<u64, ClientError> {
+        let response: serde_json::Value = self.get(&format!("/v1/committed?seq={seq}")).await?;
+        let applied = response["applied_seq"].as_u64();
+        applied.ok_or_else(|| ClientError::BadResponse(response.to_string()))
     }
 
     /// Opens an invitation.
@@ -205,14 +212,14 @@ impl LaneClient {
         read(send(self.request(Method::POST, "/v1/invitations")).await?).await
     }
 
-    /// Takes a lane out of the store.
+    /// Removes a lane from the store.
     pub async fn retire(&self, lane: LaneId, manager: &str, pin: &str) -> Result<(), ClientError> {
         let path = format!("/v1/lanes/{lane}/retire");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        self.tell(&path, &body).await
+        self.post_no_content(&path, &body).await
     }
 
-    /// Gives an employee another PIN.
+    /// Changes an employee's PIN.
     pub async fn change_pin(
         &self,
         employee: &EmployeeId,
@@ -221,11 +228,11 @@ impl LaneClient {
     ) -> Result<(), ClientError> {
         let path = format!("/v1/employees/{employee}/pin");
         let body = serde_json::json!({ "pin": pin, "new_pin": new_pin });
-        self.tell(&path, &body).await
+        self.post_no_content(&path, &body).await
     }
 
-    /// Notes that an employee has left, on a manager's word.
-    pub async fn leave(
+    /// Records that an employee has left, as confirmed by a manager.
+    pub async fn deactivate_employee(
         &self,
         employee: &EmployeeId,
         manager: &EmployeeId,
@@ -233,41 +240,50 @@ impl LaneClient {
     ) -> Result<(), ClientError> {
         let path = format!("/v1/employees/{employee}/leave");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        self.tell(&path, &body).await
+        self.post_no_content(&path, &body).await
     }
 
-    /// Has something done that is answered with nothing.
-    async fn tell(&self, path: &str, body: &serde_json::Value) -> Result<(), ClientError> {
-        let answer = send(self.request(Method::POST, path).json(body)).await?;
-        match answer.status().is_success() {
+    /// Posts a request whose response has no content.
+    async fn post_no_content(
+        &self,
+        path: &str,
+        body: &serde_json::Value,
+    ) -> Result<(), ClientError> {
+        let response = send(self.request(Method::POST, path).json(body)).await?;
+        match response.status().is_success() {
             true => Ok(()),
-            false => Err(failed(answer).await),
+            false => Err(failed(response).await),
         }
     }
 
-    /// Has a paper printed, as the API's description says it; answers its number.
-    pub async fn print(&self, paper: &serde_json::Value) -> Result<u64, ClientError> {
-        let request = self.request(Method::POST, "/v1/printer/papers");
-        let answer: serde_json::Value = read(send(request.json(paper)).await?).await?;
-        let number = answer["number"].as_u64();
-        number.ok_or_else(|| ClientError::Answer(answer.to_string()))
+    /// Queues a document for printing and returns the job number. See the OpenAPI description for the request
+    /// format.
+    pub async fn print(&self, document: &serde_json::Value) -> Result<u64, ClientError> {
+        let request = self.request(Method::POST, "/v1/printer/jobs");
+        let response: serde_json::Value = read(send(request.json(document)).await?).await?;
+        let number = response["number"].as_u64();
+        number.ok_or_else(|| ClientError::BadResponse(response.to_string()))
     }
 
-    /// Has what waits for the printer printed at another lane; answers which.
-    pub async fn print_elsewhere(&self, lane: Option<u32>) -> Result<PapersSent, ClientError> {
-        let request = self.request(Method::POST, "/v1/printer/papers/elsewhere");
+    /// Redirects the queued print jobs to another lane and returns which lane accepted them.
+    pub async fn redirect_print_jobs(
+        &self,
+        lane: Option<u32>,
+    ) -> Result<RedirectedJobs, ClientError> {
+        let request = self.request(Method::POST, "/v1/printer/jobs/redirect");
         let body = serde_json::json!({ "lane": lane });
         read(send(request.json(&body)).await?).await
     }
 
-    /// Takes a paper that waits for the printer back.
-    pub async fn cancel_paper(&self, number: u64) -> Result<(), ClientError> {
-        let path = format!("/v1/printer/papers/{number}/cancel");
+    /// Cancels a queued print job.
+    pub async fn cancel_print_job(&self, number: u64) -> Result<(), ClientError> {
+        let path = format!("/v1/printer/jobs/{number}/cancel");
         let _: serde_json::Value = read(send(self.request(Method::POST, &path)).await?).await?;
         Ok(())
     }
 
-    /// Imports a file; `progress` is told how many records took effect. Answers the report.
+    /// Imports a file and returns the report. `progress` is called with the number of records imported so
+    /// far.
     pub async fn import(
         &self,
         kind: Option<&str>,
@@ -282,7 +298,7 @@ impl LaneClient {
         .await
     }
 
-    /// The same with any of the options `kind`, `map` and `dry_run`.
+    /// Like [`LaneClient::import`], but accepts any of the options `kind`, `map` and `dry_run`.
     pub async fn import_with(
         &self,
         options: &[(&str, &str)],
@@ -292,18 +308,18 @@ impl LaneClient {
         let url =
             reqwest::Url::parse_with_params("http://lane", options).expect("a literal address");
         let path = format!("/v1/import?{}", url.query().unwrap_or_default());
-        let answer = send(self.request(Method::POST, &path).body(bytes)).await?;
-        if !answer.status().is_success() {
-            return Err(failed(answer).await);
+        let response = send(self.request(Method::POST, &path).body(bytes)).await?;
+        if !response.status().is_success() {
+            return Err(failed(response).await);
         }
-        let mut stream = answer.bytes_stream();
+        let mut stream = response.bytes_stream();
         let mut rest = Vec::new();
         while let Some(chunk) = stream.next().await {
             rest.extend(chunk.map_err(|e| ClientError::Unreachable(e.to_string()))?);
             while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
                 let line: Vec<u8> = rest.drain(..=end).collect();
                 let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)
-                    .map_err(|error| ClientError::Answer(error.to_string()))?;
+                    .map_err(|error| ClientError::BadResponse(error.to_string()))?;
                 match line {
                     ImportLine::Progress(done) => progress(done),
                     ImportLine::Report(report) => return Ok(report),
@@ -318,26 +334,26 @@ impl LaneClient {
     }
 }
 
-/// A line of the answer to an import.
+/// One line of an import's response.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "ImportLine")]
 pub(crate) enum ImportLine<R> {
-    /// How many records took effect so far.
+    /// The number of records imported so far.
     Progress(u64),
-    /// What became of the file. It comes last.
+    /// The final report. This is the last line.
     Report(R),
-    /// Why the import ended before the whole file was in the store.
+    /// The reason the import ended before the whole file was committed.
     Error(String),
 }
 
 /// An invitation for one lane to join the store.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Invitation {
-    /// It can be used once.
+    /// The invitation code, which can be used once.
     pub code: String,
     pub valid_minutes: u32,
-    /// For networks without multicast: what to give `lanemesh join --peer`.
+    /// The addresses to pass to `lanemesh join --peer` on networks without multicast.
     pub addresses: Vec<String>,
 }
 
@@ -348,24 +364,24 @@ async fn send(request: RequestBuilder) -> Result<Response, ClientError> {
         .map_err(|error| ClientError::Unreachable(error.to_string()))
 }
 
-async fn read<T: DeserializeOwned>(answer: Response) -> Result<T, ClientError> {
-    match answer.status().is_success() {
-        true => body(answer).await,
-        false => Err(failed(answer).await),
+async fn read<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
+    match response.status().is_success() {
+        true => body(response).await,
+        false => Err(failed(response).await),
     }
 }
 
-async fn body<T: DeserializeOwned>(answer: Response) -> Result<T, ClientError> {
-    let bytes = answer
+async fn body<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
+    let bytes = response
         .bytes()
         .await
         .map_err(|error| ClientError::Unreachable(error.to_string()))?;
-    serde_json::from_slice(&bytes).map_err(|error| ClientError::Answer(error.to_string()))
+    serde_json::from_slice(&bytes).map_err(|error| ClientError::BadResponse(error.to_string()))
 }
 
-async fn failed(answer: Response) -> ClientError {
-    let status = answer.status();
-    let text = answer.text().await.unwrap_or_default();
+async fn failed(response: Response) -> ClientError {
+    let status = response.status();
+    let text = response.text().await.unwrap_or_default();
     let message = serde_json::from_str::<serde_json::Value>(&text)
         .ok()
         .and_then(|value| value["message"].as_str().map(str::to_owned))

@@ -1,10 +1,9 @@
-//! What is changed of employees besides importing them: that somebody chooses another PIN, and that
-//! somebody has left.
+//! Changes to employees other than imports: changing a PIN and recording that an employee has left.
 //!
-//! The store agrees on both, as on everything that is imported, so they need the lanes to be together.
-//! Nobody is taken out of the books: what they did stays theirs.
+//! Like imports, both are committed through Raft and need a quorum. Employees are never deleted, so their
+//! past actions stay attributed to them.
 
-use api::Problem;
+use api::LaneProblem;
 use catalog::{Employee, EmployeeId, Record, Role};
 use lane::Lane;
 use ledger::{Outcome, Proposal, StoreView};
@@ -12,32 +11,32 @@ use sale::{Pin, Refusal};
 
 use crate::pins;
 
-/// Gives somebody another PIN, who proves the one they have.
+/// Changes an employee's PIN after verifying the current one.
 pub async fn change_pin(
     lane: &Lane,
     number: &EmployeeId,
     pin: &Pin,
     new_pin: &Pin,
-) -> Result<(), Problem> {
-    let employee = lane.prove(number, pin, Role::Cashier).await?;
-    if !Employee::may_have_pin(&new_pin.0) {
+) -> Result<(), LaneProblem> {
+    let employee = lane.authenticate(number, pin, Role::Cashier).await?;
+    if !Employee::is_valid_pin(&new_pin.0) {
         return Err(refused(lane, Refusal::BadPin));
     }
     let changed = Employee {
         pin_hash: pins::hash(&new_pin.0, lane.providers().random.as_ref()),
         ..employee
     };
-    keep(lane, number, changed).await
+    save(lane, number, changed).await
 }
 
-/// Notes that somebody has left, on a manager's word. The last manager stays.
-pub async fn leave(
+/// Records that an employee has left, as confirmed by a manager. The last manager cannot leave.
+pub async fn deactivate(
     lane: &Lane,
     number: &EmployeeId,
     manager: &EmployeeId,
     pin: &Pin,
-) -> Result<(), Problem> {
-    let manager = &lane.prove(manager, pin, Role::Manager).await?.id;
+) -> Result<(), LaneProblem> {
+    let manager = &lane.authenticate(manager, pin, Role::Manager).await?.id;
     let employees = lane.read(|tables| StoreView::new(tables).employees());
     let employees = employees.map_err(|error| unavailable(&error))?;
     let Some(employee) = employees.iter().find(|known| known.id == *number) else {
@@ -46,7 +45,7 @@ pub async fn leave(
     };
     if employees
         .iter()
-        .filter(|known| known.manages())
+        .filter(|known| known.is_active_manager())
         .all(|known| known.id == *number)
     {
         return Err(refused(lane, Refusal::LastManager));
@@ -56,26 +55,26 @@ pub async fn leave(
         ..employee.clone()
     };
     // Otherwise the old badge would work again if they were rehired.
-    lane.revoke(
+    lane.revoke_credential(
         manager.clone(),
         ledger::CredentialHolder::Employee(number.clone()),
     )
     .await?;
-    keep(lane, manager, left).await
+    save(lane, manager, left).await
 }
 
-fn refused(lane: &Lane, refusal: Refusal) -> Problem {
-    Problem::refused(refusal, lane.view().borrow().language)
+fn refused(lane: &Lane, refusal: Refusal) -> LaneProblem {
+    LaneProblem::refused(refusal, lane.view().borrow().language)
 }
 
-fn unavailable(error: &dyn std::fmt::Display) -> Problem {
-    Problem::Unavailable {
+fn unavailable(error: &dyn std::fmt::Display) -> LaneProblem {
+    LaneProblem::Unavailable {
         message: error.to_string(),
     }
 }
 
-/// Has the store agree on what is known of an employee.
-async fn keep(lane: &Lane, by: &EmployeeId, employee: Employee) -> Result<(), Problem> {
+/// Commits an employee's updated record.
+async fn save(lane: &Lane, by: &EmployeeId, employee: Employee) -> Result<(), LaneProblem> {
     let record = Record::Employee(employee);
     let command = Proposal::Reference {
         at_ms: lane.providers().clock.wall_ms(),

@@ -1,8 +1,8 @@
-//! Brings reference data into a running store: CSV, promotions and settings files become committed
+//! Imports reference data into a running store by turning CSV, promotion and settings files into committed
 //! changes.
 //!
-//! Good rows are not lost for a bad one: what is wrong is reported with its row and column, the
-//! rest takes effect.
+//! A bad row does not prevent good rows from being imported. Each problem is reported with its row and
+//! column, and the other rows take effect.
 
 use std::collections::BTreeSet;
 use std::io::{Cursor, Read};
@@ -14,7 +14,7 @@ use catalog::{
 };
 use flate2::read::MultiGzDecoder;
 use futures::stream::{FuturesOrdered, StreamExt};
-use lane::vet;
+use lane::validation;
 use lane::{Lane, LaneError, ProposeFailure};
 use ledger::{Outcome, Proposal, StoreView};
 use money::Currency;
@@ -25,58 +25,60 @@ use serde::Serialize;
 
 use crate::pins;
 
-/// Records in one committed change.
+/// The number of records per committed change.
 const RECORDS_PER_CHANGE: usize = 500;
-/// Problems reported; more are only counted.
+/// The maximum number of problems listed in a report. Further problems are only counted.
 const PROBLEMS_MAX: usize = 1000;
-/// The largest file once it is unpacked, so that a gzip bomb ends early.
+/// The maximum decompressed file size, which protects against gzip bombs.
 const UNPACKED_BYTES_MAX: u64 = 512 * 1024 * 1024;
-/// The same for settings and promotions, which are read whole.
+/// The maximum decompressed size of a settings or promotion file, which is read into memory whole.
 const TEXT_BYTES_MAX: u64 = 8 * 1024 * 1024;
 
 /// A file to import.
 #[derive(Default)]
 pub struct ImportSource {
     pub map: ColumnMap,
-    /// Only say what would change.
+    /// If true, only reports what would change.
     pub dry_run: bool,
-    /// `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `promotions` or
-    /// `settings`; by
-    /// the header where it is left out.
+    /// One of `items`, `departments`, `taxes`, `employees`, `customers`, `recalls`, `promotions` or
+    /// `settings`. If omitted, the kind is detected from the header row.
     pub kind: Option<String>,
     pub author: String,
-    /// The file, gzip or plain.
+    /// The file's contents, plain or gzip-compressed.
     pub bytes: Bytes,
 }
 
-/// What became of a file.
+/// The result of an import.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 pub struct ImportReport {
-    /// What the file held.
+    /// The kind of data in the file.
     pub kind: String,
-    /// Rows that took effect; for promotions and settings, files.
+    /// The number of rows imported. For promotions and settings, this counts files.
     pub imported: u64,
-    /// The book version since which all of it holds.
+    /// The price book version from which the whole import is in effect.
     pub version: u64,
     pub problems: Vec<ImportProblem>,
-    /// Rows that did not take effect.
-    pub rows_left_out: u64,
-    /// Problems found, several of one row included, more than `problems` holds where there are very many.
+    /// The number of rows that were not imported.
+    pub rows_skipped: u64,
+    /// The total number of problems. A row can have several, and the total can exceed the length of
+    /// `problems`.
     pub problem_count: u64,
     pub ignored_columns: Vec<String>,
-    /// How each column was read.
+    /// How each column was interpreted.
     pub columns: Vec<ColumnUse>,
     pub summary: ImportSummary,
-    /// Letters in the names of items that receipts cannot show: no font on the lane's computer has them.
-    pub missing_letters: String,
-    /// What took effect but is probably a mistake, such as a name in a promotion that matches nothing.
+    /// Characters in item names that cannot be printed on receipts, because no font on the lane's computer
+    /// has them.
+    pub missing_characters: String,
+    /// Warnings about data that was imported but is probably a mistake, such as a name in a promotion that
+    /// matches nothing.
     pub warnings: Vec<String>,
     #[serde(skip)]
-    last_left_out: Option<u64>,
+    last_skipped_row: Option<u64>,
 }
 
 impl ImportReport {
-    fn count(&mut self, (rows, outcome): Changed) -> Result<(), ImportError> {
+    fn count(&mut self, (rows, outcome): BatchResult) -> Result<(), ImportError> {
         let imported = self.imported;
         match outcome.map_err(|failure| ImportError::Failed { failure, imported })? {
             Outcome::Refused { reason } => return Err(ImportError::Refused { reason, imported }),
@@ -117,7 +119,7 @@ pub enum ImportError {
     },
 }
 
-/// Imports a file. `progress` is called with the number of records that took effect so far.
+/// Imports a file. `progress` is called with the number of records imported so far.
 pub async fn import(
     lane: &Lane,
     source: ImportSource,
@@ -126,14 +128,14 @@ pub async fn import(
     let report = match source.kind.as_deref() {
         Some("promotions") => import_promotions(lane, &source).await,
         Some("settings") => import_settings(lane, &source).await,
-        Some(name) => import_rows(lane, &source, Some(rows_called(name)?), progress).await,
+        Some(name) => import_rows(lane, &source, Some(parse_kind(name)?), progress).await,
         None => import_rows(lane, &source, None, progress).await,
     }?;
-    lane.book_shown(report.version).await;
+    lane.wait_for_book_version(report.version).await;
     Ok(report)
 }
 
-/// Fails at its limit, where `Take` would end in the middle of a row.
+/// A reader that fails at its limit, unlike `Receive`, which would silently end in the middle of a row.
 struct Bounded<R>(std::io::Take<R>);
 
 impl<R: Read> Read for Bounded<R> {
@@ -145,7 +147,7 @@ impl<R: Read> Read for Bounded<R> {
     }
 }
 
-/// The content of a file, unpacked where it is gzip.
+/// Opens a file's contents, decompressing them if they are gzip.
 fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     let reader = Cursor::new(bytes.clone());
@@ -169,12 +171,12 @@ async fn import_rows(
     })?;
     let (rows, report) = open_rows(source, kind, currency, lane.providers().random.clone());
     let kind = rows.kind();
-    // The next rows are read while the store agrees on these.
+    // Read the next batch of rows while the current one is being committed.
     let (sender, mut batches) = tokio::sync::mpsc::channel(1);
     let (reader, rows) = (lane.clone(), rows.with_taxes(taxes));
     let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));
     let mut done = ImportReport::default();
-    // Each item stands in a file once, so the order of their batches does not matter.
+    // Each item appears only once in a file, so batches of items can be committed in any order.
     let in_flight = if kind == Some(ImportKind::Items) {
         2
     } else {
@@ -184,7 +186,7 @@ async fn import_rows(
     loop {
         tokio::select! {
             Some(records) = batches.recv(), if changes.len() < in_flight => {
-                changes.push_back(change(lane, source, kind, records));
+                changes.push_back(commit_batch(lane, source, kind, records));
             }
             Some(changed) = changes.next() => {
                 done.count(changed)?;
@@ -207,24 +209,24 @@ fn read_batches(
     mut report: ImportReport,
     batches: &tokio::sync::mpsc::Sender<Vec<Record>>,
 ) -> Result<ImportReport, LaneError> {
-    let mut letters = BTreeSet::new();
+    let mut characters = BTreeSet::new();
     loop {
         let records = lane.read(|tables| {
             let store = StoreView::new(tables);
             let records = next_records(|| rows.next_for(&store), &mut report);
             store.check().map(|()| records)
         })?;
-        letters.extend(records.iter().flat_map(foreign_letters));
+        characters.extend(records.iter().flat_map(non_ascii_characters));
         if records.is_empty() || batches.blocking_send(records).is_err() {
-            report.missing_letters = devices::missing_letters(&String::from_iter(letters));
+            report.missing_characters = devices::missing_characters(&String::from_iter(characters));
             report.summary = rows.summary();
             return Ok(report);
         }
     }
 }
 
-/// The letters of an item's name that not every printer has.
-fn foreign_letters(record: &Record) -> impl Iterator<Item = char> {
+/// Returns the non-ASCII characters in an item's name, which some printers may not support.
+fn non_ascii_characters(record: &Record) -> impl Iterator<Item = char> {
     let name = match record {
         Record::Item(item) => item.description.as_str(),
         _ => "",
@@ -239,7 +241,7 @@ fn open_rows(
     random: SharedRandom,
 ) -> (Import<Box<dyn Read + Send>>, ImportReport) {
     let map_pin = Box::new(move |pin: &str| pins::hash(pin, random.as_ref()));
-    let rows = Import::mapped(open(&source.bytes), kind, currency, map_pin, &source.map);
+    let rows = Import::with_column_map(open(&source.bytes), kind, currency, map_pin, &source.map);
     let mut report = ImportReport::new(rows.kind().map_or("unknown", ImportKind::name));
     report.ignored_columns = rows.ignored_columns();
     report.columns = rows.columns().to_vec();
@@ -255,9 +257,9 @@ fn next_records(
         match next() {
             Some(Ok(record)) => records.push(record),
             Some(Err(problem)) => {
-                // All problems of a row come one after the other.
-                if report.last_left_out.replace(problem.row) != Some(problem.row) {
-                    report.rows_left_out += 1;
+                // A row's problems are reported consecutively.
+                if report.last_skipped_row.replace(problem.row) != Some(problem.row) {
+                    report.rows_skipped += 1;
                 }
                 report.problem_count += 1;
                 if report.problems.len() < PROBLEMS_MAX {
@@ -270,22 +272,22 @@ fn next_records(
     records
 }
 
-/// How many rows were proposed, and what the store said.
-type Changed = (u64, Result<Outcome, ProposeFailure>);
+/// The number of rows proposed and the outcome of the proposal.
+type BatchResult = (u64, Result<Outcome, ProposeFailure>);
 
-async fn change(
+async fn commit_batch(
     lane: &Lane,
     source: &ImportSource,
     kind: Option<ImportKind>,
     records: Vec<Record>,
-) -> Changed {
-    let is_row = |record: &&Record| kind.is_none_or(|kind| kind.is(record));
+) -> BatchResult {
+    let is_row = |record: &&Record| kind.is_none_or(|kind| kind.matches(record));
     let (rows, author) = (
         records.iter().filter(is_row).count() as u64,
         source.author.clone(),
     );
     match source.dry_run {
-        true => match lane.read(|tables| StoreView::new(tables).no_manager_left(&records)) {
+        true => match lane.read(|tables| StoreView::new(tables).last_manager_refusal(&records)) {
             Ok(Some(reason)) => (rows, Ok(Outcome::Refused { reason })),
             _ => (rows, Ok(Outcome::Done)),
         },
@@ -310,7 +312,7 @@ fn read_text(source: &ImportSource) -> Result<String, ImportError> {
     }
 }
 
-/// A promotion file takes effect whole or not at all.
+/// Imports a promotion file, which takes effect either completely or not at all.
 async fn import_promotions(
     lane: &Lane,
     source: &ImportSource,
@@ -321,15 +323,16 @@ async fn import_promotions(
         report
             .warnings
             .extend(crate::unknown_names::in_promotions(lane, &text).await?);
-        report.summary =
-            lane.read(|tables| vet::promotions_replaced(&StoreView::new(tables), &text))?;
+        report.summary = lane.read(|tables| {
+            validation::summarize_promotion_changes(&StoreView::new(tables), &text)
+        })?;
         let records = vec![Record::Promotions(text)];
-        report.count(change(lane, source, None, records).await)?;
+        report.count(commit_batch(lane, source, None, records).await)?;
     }
     Ok(report)
 }
 
-/// A promotion file's text, unless the report says why it cannot be used.
+/// Reads and validates a promotion file. The text is `None` if the report lists errors.
 fn read_promotions(
     source: &ImportSource,
     currency: Currency,
@@ -338,7 +341,7 @@ fn read_promotions(
     let mut report = ImportReport::new("promotions");
     let checked = PromotionFile::parse(&text).and_then(|file| {
         report.warnings.extend(
-            promotions::slips(&file, currency)
+            promotions::likely_mistakes(&file, currency)
                 .iter()
                 .map(ToString::to_string),
         );
@@ -348,7 +351,7 @@ fn read_promotions(
         return Ok((Some(text), report));
     };
     report.problem_count = problems.len() as u64;
-    report.rows_left_out = report.problem_count;
+    report.rows_skipped = report.problem_count;
     report.problems = problems
         .into_iter()
         .take(PROBLEMS_MAX)
@@ -371,20 +374,21 @@ async fn import_settings(lane: &Lane, source: &ImportSource) -> Result<ImportRep
         ..ImportReport::new("settings")
     };
     let records = vec![Record::Settings(settings)];
-    report.count(change(lane, source, None, records).await)?;
+    report.count(commit_batch(lane, source, None, records).await)?;
     Ok(report)
 }
 
 fn read_settings(old: &Settings, text: &str) -> Result<(Settings, ImportSummary), ImportError> {
-    let (settings, summary) = vet::merged_settings(old, text).map_err(ImportError::Settings)?;
-    match vet::unsound(&settings) {
+    let (settings, summary) =
+        validation::merged_settings(old, text).map_err(ImportError::Settings)?;
+    match validation::settings_error(&settings) {
         Some(wrong) => Err(ImportError::Settings(wrong)),
         None => Ok((settings, summary)),
     }
 }
 
-/// Reads a whole file where there is no lane, for head office to publish: `report.imported` says how
-/// many rows. Each store merges them with what it holds.
+/// Reads a whole file without a lane, so that head office can publish it. `report.imported` is the number of
+/// rows. Each store merges the rows with its own data.
 pub fn read_records(
     source: &ImportSource,
     currency: Currency,
@@ -401,9 +405,9 @@ pub fn read_records(
             report.imported = 1;
             let text = read_text(source)?;
             read_settings(&Settings::default(), &text)?;
-            return Ok((vec![Record::SomeSettings(text)], report));
+            return Ok((vec![Record::SettingsPatch(text)], report));
         }
-        Some(name) => Some(rows_called(name)?),
+        Some(name) => Some(parse_kind(name)?),
         None => None,
     };
     let (mut rows, mut report) = open_rows(source, kind, currency, random);
@@ -419,7 +423,7 @@ pub fn read_records(
     }
 }
 
-fn rows_called(name: &str) -> Result<ImportKind, ImportError> {
+fn parse_kind(name: &str) -> Result<ImportKind, ImportError> {
     let mut kinds = ImportKind::ALL.into_iter();
     let kind = kinds.find(|kind| kind.name() == name);
     kind.ok_or_else(|| ImportError::UnknownKind(name.to_owned()))

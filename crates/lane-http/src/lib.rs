@@ -1,5 +1,5 @@
-//! The local API of a lane: what its window can do, over HTTP and JSON on loopback, for robots, tests
-//! and a shop's own kiosk. The server, a client of it, and the imports that come in over it.
+//! A lane's local API, which offers everything its window can do as JSON over HTTP on loopback. It is meant
+//! for scripts, tests and a store's own kiosk. This crate contains the server, a client and the file imports.
 
 mod client;
 mod employees;

@@ -1,4 +1,4 @@
-//! PINs: hashed with argon2id when they are set, compared when someone signs in.
+//! Hashes PINs with argon2id and verifies them at sign-in.
 
 use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
 use argon2::{Algorithm, Argon2, Params, Version};
@@ -6,12 +6,13 @@ use catalog::Employee;
 use providers::Random;
 use sale::Pin;
 
-/// Parameters of the OWASP password storage cheat sheet: 19 MiB, two passes, one lane.
+/// Uses the parameters from the OWASP password storage cheat sheet: 19 MiB, two passes and a parallelism of
+/// one.
 fn argon2() -> Argon2<'static> {
     Argon2::new(Algorithm::Argon2id, Version::V0x13, Params::DEFAULT)
 }
 
-/// The PIN's hash as a PHC string.
+/// Hashes a PIN and returns the hash as a PHC string.
 pub fn hash(pin: &str, random: &dyn Random) -> String {
     let salt = SaltString::encode_b64(&random.id()).expect("sixteen bytes are a salt");
     argon2()
@@ -20,10 +21,10 @@ pub fn hash(pin: &str, random: &dyn Random) -> String {
         .to_string()
 }
 
-/// Whether the PIN is the employee's. Takes some 20 ms, right or wrong.
+/// Whether the PIN is the employee's. This takes about 20 ms whether or not it matches.
 pub fn matches(employee: &Employee, pin: &Pin) -> bool {
     let Ok(hash) = PasswordHash::new(&employee.pin_hash) else {
-        // An unknown employee has no hash, and must not be answered any faster.
+        // An unknown employee has no hash. Hash anyway, so that the timing does not reveal that.
         let mut unused = [0; 32];
         let _ = argon2().hash_password_into(pin.0.as_bytes(), &[0; 16], &mut unused);
         std::hint::black_box(unused);
@@ -37,7 +38,7 @@ mod tests {
     use super::*;
     use catalog::{EmployeeId, Role};
 
-    /// The salt is of no interest here.
+    /// Provides a fixed salt.
     struct Fixed;
 
     impl Random for Fixed {

@@ -1,9 +1,9 @@
-//! The local API: what the window can do, over HTTP and JSON on loopback, for robots, tests and a
-//! shop's own kiosk.
+//! The local API server, which offers everything the window can do as JSON over HTTP on loopback. It is meant
+//! for scripts, tests and a store's own kiosk.
 //!
-//! Every request carries the token of the lane's data folder, so only who may read that folder may
-//! drive the lane. `GET /v1/openapi.json` answers a description of it, which is made from the routes and the types
-//! of their handlers.
+//! Every request must carry the token from the lane's data directory, so only users who can read that
+//! directory can control the lane. `GET /v1/openapi.json` returns an OpenAPI description generated from the
+//! routes and their handlers' types.
 
 mod access;
 mod approvals;
@@ -11,20 +11,22 @@ mod customers;
 mod day;
 mod description;
 mod employees;
-mod paper;
 mod prices;
 mod printer;
 mod receipts;
-mod slips;
+mod render;
 mod stock;
 mod store_day;
+mod tickets;
 
 use std::convert::Infallible;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use api::{Answer, CommandRequest, Done, ItemFound, LaneStatus, LaneView, Problem};
+use api::{
+    CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
+};
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::handler::Handler;
@@ -51,112 +53,112 @@ use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 use crate::client::{ImportLine, Invitation};
 use crate::import::{self, ImportReport, ImportSource};
 use access::Author;
-use description::{Answered, Described, Operation};
+use description::{DescribeHandler, DescribeResponse, Operation};
 
-/// The largest body of a command, in bytes.
+/// The maximum size of a command's request body.
 const COMMAND_BYTES_MAX: usize = 64 * 1024;
-/// The largest file that can be imported, in bytes: a catalog of a million items.
+/// The maximum size of an imported file, which is enough for a catalog of a million items.
 const IMPORT_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// How long one question about what is shared may wait.
-const SHARED_LIMIT: Duration = Duration::from_secs(10);
-/// Progress messages that a slow reader may fall behind.
+/// How long a request to `/v1/committed` may wait.
+const COMMIT_WAIT_TIMEOUT: Duration = Duration::from_secs(10);
+/// How many progress messages a slow reader may fall behind.
 const PROGRESS_MAX: usize = 64;
 
-/// Where the description is: the one path that needs no token.
+/// The path of the OpenAPI description, which is the only path that needs no token.
 const DESCRIPTION_PATH: &str = "/v1/openapi.json";
 static DESCRIPTION: LazyLock<Value> = LazyLock::new(|| description::describe(&routes()));
 
-struct Local {
+struct ServerState {
     lane: Lane,
     token: String,
 }
 
-impl Local {
-    /// The store's, in which its people are answered.
+impl ServerState {
+    /// Returns the store's language, which is used for messages.
     fn language(&self) -> Language {
         self.lane.view().borrow().language
     }
 }
 
-type Shared = State<Arc<Local>>;
+type Shared = State<Arc<ServerState>>;
 
-/// An error answer: what happened and what to do.
-struct Failure(StatusCode, Problem);
+/// An error response that says what happened and what to do.
+struct ApiError(StatusCode, LaneProblem);
 
-impl IntoResponse for Failure {
+impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         (self.0, Json(self.1)).into_response()
     }
 }
 
-fn unavailable(error: impl ToString) -> Failure {
+fn unavailable(error: impl ToString) -> ApiError {
     let message = error.to_string();
-    Failure(
+    ApiError(
         StatusCode::SERVICE_UNAVAILABLE,
-        Problem::Unavailable { message },
+        LaneProblem::Unavailable { message },
     )
 }
 
-/// A refusal, in the words of the store's language.
-fn refused(local: &Local, status: StatusCode, refusal: Refusal) -> Failure {
-    Failure(status, Problem::refused(refusal, local.language()))
+/// Builds a localized error response for a refusal.
+fn refused(local: &ServerState, status: StatusCode, refusal: Refusal) -> ApiError {
+    ApiError(status, LaneProblem::refused(refusal, local.language()))
 }
 
-fn not_found(local: &Local, missing: Text) -> Failure {
-    let message = missing.said(local.language()).to_owned();
-    Failure(StatusCode::NOT_FOUND, Problem::Unavailable { message })
+fn not_found(local: &ServerState, missing: Text) -> ApiError {
+    let message = missing.localize(local.language()).to_owned();
+    ApiError(StatusCode::NOT_FOUND, LaneProblem::Unavailable { message })
 }
 
-/// Binds the API to loopback; port 0 takes any free one.
+/// Binds the API to loopback. Port 0 picks any free port.
 pub async fn bind(port: u16) -> std::io::Result<TcpListener> {
     TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, port))).await
 }
 
-/// One way into the lane.
+/// An API endpoint.
 struct Route {
-    /// As the description names it, in small letters.
+    /// The HTTP method in lowercase, as OpenAPI spells it.
     method: &'static str,
     path: &'static str,
-    /// What it does, for the description.
-    about: &'static str,
-    handler: MethodRouter<Arc<Local>>,
+    /// The summary for the OpenAPI description.
+    summary: &'static str,
+    handler: MethodRouter<Arc<ServerState>>,
     body_bytes_max: usize,
     describe: fn(&mut Operation<'_>),
 }
 
 impl Route {
-    fn get<H, T, P>(path: &'static str, about: &'static str, handler: H) -> Route
+    fn get<H, T, P>(path: &'static str, summary: &'static str, handler: H) -> Route
     where
-        H: Handler<T, Arc<Local>> + Described<P>,
+        H: Handler<T, Arc<ServerState>> + DescribeHandler<P>,
         T: 'static,
     {
         Route {
             method: "get",
             path,
-            about,
+            summary,
             handler: routing::get(handler),
             body_bytes_max: COMMAND_BYTES_MAX,
-            describe: <H as Described<P>>::describe,
+            describe: <H as DescribeHandler<P>>::describe,
         }
     }
 
-    fn post<H, T, P>(path: &'static str, about: &'static str, handler: H) -> Route
+    fn post<H, T, P>(path: &'static str, summary: &'static str, handler: H) -> Route
     where
-        H: Handler<T, Arc<Local>> + Described<P>,
+        H: Handler<T, Arc<ServerState>> + DescribeHandler<P>,
         T: 'static,
     {
         Route {
             method: "post",
             path,
-            about,
+            summary,
             handler: routing::post(handler),
             body_bytes_max: COMMAND_BYTES_MAX,
-            describe: <H as Described<P>>::describe,
+            describe: <H as DescribeHandler<P>>::describe,
         }
     }
 }
 
-/// Every route that needs the token.
+/// Returns all routes that require the token.
 fn routes() -> Vec<Route> {
     let parts = [
         register_routes(),
@@ -169,7 +171,7 @@ fn routes() -> Vec<Route> {
         prices::routes(),
         printer::routes(),
         receipts::routes(),
-        slips::routes(),
+        tickets::routes(),
         stock::routes(),
     ];
     parts.into_iter().flatten().collect()
@@ -179,33 +181,34 @@ fn register_routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/view",
-            "Answers everything that the window shows, with the effect of every command that was \
-             answered before.",
+            "Returns everything the window displays, including the effects of all commands \
+             that have already received a response.",
             view,
         ),
         Route::get(
             "/v1/status",
-            "Answers the state of the lane, of its siblings and of head office.",
+            "Returns the status of the lane, its peers and head office.",
             status,
         ),
         Route::get(
             "/v1/events",
-            "Sends what changes as server-sent events: `event` with a LaneEvent for each event \
-             that became durable, `view` with a LaneView whenever what is shown changes, and \
-             `missed` if the reader was too slow and has to read /v1/view.",
+            "Streams changes as server-sent events: `event` carries a LaneEvent for each \
+             event that becomes durable, `view` carries a LaneView whenever the view \
+             changes, and `missed` means that the reader was too slow and must fetch \
+             /v1/view again.",
             events,
         ),
         Route::post(
             "/v1/commands",
-            "Carries out a command. If its answer was lost, send it again under the same id: it \
-             is answered as the first time and carried out once.",
+            "Executes a command. If the response is lost, resend the command with the same \
+             id: it is executed only once and returns the same response.",
             command,
         ),
         Route::get(
-            "/v1/shared",
-            "Answers once the store has applied the lane's journal up to an entry, or after ten \
-             seconds.",
-            shared,
+            "/v1/committed",
+            "Waits until the store has applied the lane's journal up to the given entry, or \
+             for ten seconds at most.",
+            committed,
         ),
     ]
 }
@@ -214,28 +217,29 @@ fn store_routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/items",
-            "Finds items by the words of their description, 30 at most.",
+            "Searches for items by description and returns up to 30.",
             search,
         ),
         Route::get(
             "/v1/items/{code}",
-            "Looks up an item by a GTIN, a PLU, a store code or its number.",
+            "Looks up an item by GTIN, PLU, store code or item number.",
             item,
         ),
         Route::get(
             "/v1/totals",
-            "Answers the totals of each lane and business day, as the store has applied them. \
-             Those by tender are only for someone who may read an X report.",
+            "Returns the committed totals for each lane and business day. Totals by tender \
+             are included only if the signed-in employee may read an X report.",
             totals,
         ),
         Route::get(
             "/v1/exceptions",
-            "Answers what no rule settled and a person has to look at, the oldest first.",
+            "Returns the exceptions that no rule could settle and that need manual review, \
+             oldest first.",
             exceptions,
         ),
         Route::post(
             "/v1/exceptions/{number}/settle",
-            "Records what a manager did about an exception. The first decision stands.",
+            "Records a manager's decision on an exception. Only the first decision counts.",
             settle,
         ),
         Route::post(
@@ -245,29 +249,29 @@ fn store_routes() -> Vec<Route> {
         ),
         Route::post(
             "/v1/lanes/{lane}/retire",
-            "Removes a lane from the store for good. A manager has to confirm it.",
+            "Permanently removes a lane from the store. A manager must confirm this.",
             retire,
         ),
         Route {
             body_bytes_max: IMPORT_BYTES_MAX,
             ..Route::post(
                 "/v1/import",
-                "Imports reference data: a CSV file, plain or gzip, or a TOML file of promotions \
-                 or settings, at most 256 MiB. Answers lines of JSON: progress while it works, \
-                 the report last.",
+                "Imports reference data of up to 256 MiB: a CSV file (plain or gzip), or a \
+                 TOML file of promotions or settings. The response is newline-delimited \
+                 JSON, with progress updates followed by the report.",
                 import,
             )
         },
     ]
 }
 
-/// Serves until the listener's task is ended.
+/// Serves the API until the task is aborted.
 pub async fn serve(listener: TcpListener, lane: Lane, token: String) -> std::io::Result<()> {
-    let local = Arc::new(Local { lane, token });
+    let local = Arc::new(ServerState { lane, token });
     let routes = routes()
         .into_iter()
         .fold(Router::new(), |router, route| {
-            tracing::debug!(route.method, route.path, "the local API takes");
+            tracing::debug!(route.method, route.path, "registered a local API route");
             let limit = DefaultBodyLimit::max(route.body_bytes_max);
             router.route(route.path, route.handler.layer(limit))
         })
@@ -276,13 +280,13 @@ pub async fn serve(listener: TcpListener, lane: Lane, token: String) -> std::io:
         .with_state(local);
     let listener = axum::serve::ListenerExt::tap_io(listener, |stream| {
         if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!(%error, "answers may be delayed");
+            tracing::debug!(%error, "failed to set TCP_NODELAY; responses may be delayed");
         }
     });
     axum::serve(listener, routes).await
 }
 
-/// A request without the right token.
+/// The response to a request without a valid token.
 #[derive(Serialize, JsonSchema)]
 #[serde(tag = "problem", rename_all = "kebab-case")]
 enum TokenProblem {
@@ -290,18 +294,18 @@ enum TokenProblem {
 }
 
 async fn authorize(State(local): Shared, request: Request, next: Next) -> Response {
-    let given = request
+    let credentials = request
         .headers()
         .get(header::AUTHORIZATION)
         .and_then(|value| value.to_str().ok())
         .and_then(|value| value.strip_prefix("Bearer "));
     let expected = blake3::hash(local.token.as_bytes());
-    // Hashes compare in constant time.
-    if given.is_some_and(|given| blake3::hash(given.as_bytes()) == expected) {
+    // Compare hashes, because their comparison is constant-time.
+    if credentials.is_some_and(|credentials| blake3::hash(credentials.as_bytes()) == expected) {
         return next.run(request).await;
     }
-    let message =
-        "Send the token of the lane's folder (file api-token) as 'Authorization: Bearer'.";
+    let message = "Send the token from the file api-token in the lane's data directory as \
+         'Authorization: Bearer'.";
     let problem = TokenProblem::Unauthorized { message };
     (StatusCode::UNAUTHORIZED, Json(problem)).into_response()
 }
@@ -311,37 +315,39 @@ async fn openapi() -> Json<&'static Value> {
 }
 
 async fn view(State(local): Shared) -> Json<LaneView> {
-    Json(local.lane.shown().await.as_ref().clone())
+    Json(local.lane.fresh_view().await.as_ref().clone())
 }
 
 async fn status(State(local): Shared) -> Json<LaneStatus> {
-    Json(local.lane.shown().await.status.clone())
+    Json(local.lane.fresh_view().await.status.clone())
 }
 
 async fn command(
     State(local): Shared,
     Json(request): Json<CommandRequest>,
-) -> Result<Json<Done>, Failure> {
-    answered(local.lane.command(request).await)
+) -> Result<Json<CommandOutput>, ApiError> {
+    to_response(local.lane.command(request).await)
 }
 
-/// What a lane answered to what it was to carry out.
-fn answered(answer: Answer) -> Result<Json<Done>, Failure> {
+/// Converts the result of a command into an HTTP response.
+fn to_response(answer: CommandResult) -> Result<Json<CommandOutput>, ApiError> {
     answer.map(Json).map_err(failure)
 }
 
-fn failure(problem: Problem) -> Failure {
+fn failure(problem: LaneProblem) -> ApiError {
     let status = match problem {
-        Problem::Refused { .. } => StatusCode::CONFLICT,
-        Problem::Stopped { .. } | Problem::Unavailable { .. } => StatusCode::SERVICE_UNAVAILABLE,
+        LaneProblem::Refused { .. } => StatusCode::CONFLICT,
+        LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. } => {
+            StatusCode::SERVICE_UNAVAILABLE
+        }
     };
-    Failure(status, problem)
+    ApiError(status, problem)
 }
 
 async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
     let facts = BroadcastStream::new(local.lane.events()).map(|event| match event {
         Ok(event) => sse("event", event.as_ref() as &LaneEvent),
-        // The listener was too slow: it has to read the view anew.
+        // The subscriber was too slow and must fetch the view again.
         Err(_) => Event::default().event("missed").data("{}"),
     });
     let views = WatchStream::new(local.lane.view()).map(|view| sse("view", view.as_ref()));
@@ -349,12 +355,12 @@ async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, In
     Sse::new(all).keep_alive(KeepAlive::default())
 }
 
-impl<S> Answered for Sse<S> {
+impl<S> DescribeResponse for Sse<S> {
     fn describe(operation: &mut Operation<'_>) {
-        // What the events hold is named by the words of the route.
-        operation.answer_schema::<LaneEvent>();
-        operation.answer_schema::<LaneView>();
-        operation.answers(json!({ "text/event-stream": { "schema": { "type": "string" } } }));
+        // Register the event payload schemas, which the route's summary refers to by name.
+        operation.response_schema::<LaneEvent>();
+        operation.response_schema::<LaneView>();
+        operation.set_response(json!({ "text/event-stream": { "schema": { "type": "string" } } }));
     }
 }
 
@@ -364,50 +370,53 @@ fn sse<T: Serialize>(kind: &str, value: &T) -> Event {
 }
 
 #[derive(Deserialize, JsonSchema)]
-struct SharedQuery {
-    /// The number of the entry.
+struct CommittedQuery {
+    /// The sequence number of the entry to wait for.
     seq: u64,
 }
 
 /// How far the store has applied this lane's journal.
 #[derive(Serialize, JsonSchema)]
 struct Applied {
-    /// The number of the last entry that is applied.
+    /// The sequence number of the last applied entry.
     applied_seq: u64,
 }
 
-async fn shared(
+async fn committed(
     State(local): Shared,
-    Query(query): Query<SharedQuery>,
-) -> Result<Json<Applied>, Failure> {
-    let applied = local.lane.wait_shared(query.seq, SHARED_LIMIT).await;
+    Query(query): Query<CommittedQuery>,
+) -> Result<Json<Applied>, ApiError> {
+    let applied = local
+        .lane
+        .wait_committed(query.seq, COMMIT_WAIT_TIMEOUT)
+        .await;
     let applied_seq = applied.map_err(unavailable)?;
     Ok(Json(Applied { applied_seq }))
 }
 
 #[derive(Deserialize, JsonSchema)]
 struct ItemQuery {
-    /// Words, all of which the description has.
+    /// The words that an item's description must contain.
     search: String,
 }
 
 async fn search(
     State(local): Shared,
     Query(query): Query<ItemQuery>,
-) -> Result<Json<Vec<ItemFound>>, Failure> {
+) -> Result<Json<Vec<ItemMatch>>, ApiError> {
     let found = local.lane.search(&query.search).await;
     Ok(Json(found.map_err(unavailable)?))
 }
 
-async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Item>, Failure> {
-    match item_of_code(&local, &code)? {
+async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Item>, ApiError> {
+    match find_item(&local, &code)? {
         Some(item) => Ok(Json(item)),
         None => Err(not_found(&local, missing::ITEM)),
     }
 }
 
-/// The item that a code stands for.
-fn item_of_code(local: &Local, code: &str) -> Result<Option<Item>, Failure> {
+/// Looks up the item for a code.
+fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> {
     let this_year = local.lane.view().borrow().now.year();
     let found = local.lane.read(|tables| {
         let store = StoreView::new(tables);
@@ -430,7 +439,7 @@ fn item_of_code(local: &Local, code: &str) -> Result<Option<Item>, Failure> {
     found.map_err(unavailable)
 }
 
-/// What one lane took on one business day.
+/// One lane's totals for one business day.
 #[derive(Serialize, JsonSchema)]
 struct TotalRow {
     day: BusinessDay,
@@ -440,9 +449,9 @@ struct TotalRow {
     total: DayTotal,
 }
 
-/// How much was taken with each tender says what should be in a drawer: only who may have a report is told.
-async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, Failure> {
-    let is_told = day::allowed(&local, Permission::ReportX).is_ok();
+/// Totals by tender reveal how much should be in a drawer, so they require permission to read reports.
+async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, ApiError> {
+    let may_see_tenders = day::require_permission(&local, Permission::ReportX).is_ok();
     let (totals, lanes) = local
         .lane
         .read(|tables| {
@@ -453,7 +462,7 @@ async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, Failure> {
     let rows: Vec<_> = totals
         .into_iter()
         .map(|(day, lane, mut total)| {
-            if !is_told {
+            if !may_see_tenders {
                 total.tenders.clear();
             }
             let record = lanes.iter().find(|record| record.lane == lane);
@@ -469,27 +478,27 @@ async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, Failure> {
     Ok(Json(rows))
 }
 
-/// An exception as a person reads it.
+/// An exception with localized, human-readable text.
 #[derive(Serialize, JsonSchema)]
 struct Exception {
     number: u64,
-    /// None while it is open.
+    /// The manager's decision, or null while the exception is open.
     settled: Option<ledger::Settlement>,
     kind: ExceptionKind,
-    /// The entry of the store's log at which it was found.
+    /// The index in the store's log at which the exception was detected.
     index: u64,
-    /// The lane that it is about.
+    /// The lane that the exception concerns.
     lane: Option<LaneId>,
-    /// The entry of that lane's journal.
+    /// The sequence number in that lane's journal.
     seq: Option<Seq>,
-    /// What happened, in a few words.
+    /// A short summary of what happened.
     headline: String,
-    /// In the language of the store, like the headline.
+    /// The full message. Like the headline, it is in the store's language.
     message: String,
 }
 
 impl Exception {
-    fn said(record: ExceptionRecord, language: Language) -> Exception {
+    fn localize(record: ExceptionRecord, language: Language) -> Exception {
         Exception {
             number: record.number,
             settled: record.settled,
@@ -497,32 +506,32 @@ impl Exception {
             index: record.index,
             lane: record.lane,
             seq: record.seq,
-            headline: record.kind.headline().said(language).to_owned(),
-            message: record.message.said(language),
+            headline: record.kind.headline().localize(language).to_owned(),
+            message: record.message.localize(language),
         }
     }
 }
 
-async fn exceptions(State(local): Shared) -> Result<Json<Vec<Exception>>, Failure> {
+async fn exceptions(State(local): Shared) -> Result<Json<Vec<Exception>>, ApiError> {
     let list = local
         .lane
         .read(|tables| StoreView::new(tables).exception_list());
     let list = list.map_err(unavailable)?.into_iter();
-    let said = list.map(|record| Exception::said(record, local.language()));
-    Ok(Json(said.collect()))
+    let localized = list.map(|record| Exception::localize(record, local.language()));
+    Ok(Json(localized.collect()))
 }
 
 /// A manager's decision on an exception.
 #[derive(Deserialize, JsonSchema)]
-struct Settling {
-    /// The number of a manager.
+struct SettleRequest {
+    /// A manager's employee number.
     manager: String,
     pin: Pin,
-    /// What was done about it; up to 500 characters are kept.
+    /// A description of how the exception was resolved. Only the first 500 characters are kept.
     decision: String,
-    /// For a `record-conflict`: whether head office's version takes effect after all.
+    /// For a `record-conflict`: whether to apply head office's version after all.
     #[serde(default)]
-    takes_published: bool,
+    accept_published: bool,
 }
 
 /// The exception that was settled.
@@ -534,27 +543,22 @@ struct SettledException {
 async fn settle(
     State(local): Shared,
     Path(number): Path<u64>,
-    Json(settling): Json<Settling>,
-) -> Result<Json<SettledException>, Failure> {
-    let given = Authorization::Manager(settling.manager.as_str().into(), settling.pin);
-    let manager = local.lane.authorize(&given).await.map_err(failure)?;
+    Json(request): Json<SettleRequest>,
+) -> Result<Json<SettledException>, ApiError> {
+    let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
+    let manager = local.lane.authorize(&credentials).await.map_err(failure)?;
     let settled = local
         .lane
-        .settle(
-            manager,
-            number,
-            &settling.decision,
-            settling.takes_published,
-        )
+        .settle_exception(manager, number, &request.decision, request.accept_published)
         .await;
-    settled.map_err(|problem| Failure(StatusCode::CONFLICT, problem))?;
+    settled.map_err(|problem| ApiError(StatusCode::CONFLICT, problem))?;
     Ok(Json(SettledException { number }))
 }
 
-/// Who confirms that a lane is removed.
+/// The credentials of the manager who confirms the lane's removal.
 #[derive(Deserialize, JsonSchema)]
-struct Retiring {
-    /// The number of a manager.
+struct RetireRequest {
+    /// A manager's employee number.
     manager: String,
     pin: Pin,
 }
@@ -568,25 +572,28 @@ struct RetiredLane {
 async fn retire(
     State(local): Shared,
     Path(lane): Path<LaneId>,
-    Json(retiring): Json<Retiring>,
-) -> Result<Json<RetiredLane>, Failure> {
-    let given = Authorization::Manager(retiring.manager.as_str().into(), retiring.pin);
-    let manager = local.lane.authorize(&given).await.map_err(failure)?;
+    Json(request): Json<RetireRequest>,
+) -> Result<Json<RetiredLane>, ApiError> {
+    let credentials = Authorization::Manager(request.manager.as_str().into(), request.pin);
+    let manager = local.lane.authorize(&credentials).await.map_err(failure)?;
     match local
         .lane
         .retire(lane, &manager)
         .await
         .map_err(unavailable)?
     {
-        Outcome::Refused { reason: message } => Err(Failure(
+        Outcome::Refused { reason: message } => Err(ApiError(
             StatusCode::CONFLICT,
-            Problem::Unavailable { message },
+            LaneProblem::Unavailable { message },
         )),
         _ => Ok(Json(RetiredLane { lane })),
     }
 }
 
-async fn invite(State(local): Shared, Author(author): Author) -> Result<Json<Invitation>, Failure> {
+async fn invite(
+    State(local): Shared,
+    Author(author): Author,
+) -> Result<Json<Invitation>, ApiError> {
     let code = local.lane.invite_as(&author).await.map_err(failure)?;
     let network = &local.lane.providers().network;
     let addresses: Vec<String> = network
@@ -603,13 +610,14 @@ async fn invite(State(local): Shared, Author(author): Author) -> Result<Json<Inv
 
 #[derive(Deserialize, JsonSchema)]
 struct ImportQuery {
-    /// Only say what would change.
+    /// If true, only reports what would change.
     #[serde(default)]
     dry_run: bool,
-    /// What columns mean, as a JSON object such as `{"Preis": "price"}`; an empty field leaves a column out.
+    /// Maps columns to fields, as a JSON object such as `{"Preis": "price"}`. An empty field name skips the
+    /// column.
     #[serde(default)]
     map: Option<String>,
-    /// What the file holds. The header says it if this is left out.
+    /// The kind of data in the file. If omitted, it is detected from the header row.
     #[serde(default)]
     #[schemars(schema_with = "import_kinds")]
     kind: Option<String>,
@@ -621,7 +629,7 @@ fn import_kinds(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "enum": names })
 }
 
-/// Lines of JSON, as an import makes them.
+/// An import's response, as newline-delimited JSON.
 struct ImportLines(ReceiverStream<String>);
 
 impl IntoResponse for ImportLines {
@@ -631,10 +639,10 @@ impl IntoResponse for ImportLines {
     }
 }
 
-impl Answered for ImportLines {
+impl DescribeResponse for ImportLines {
     fn describe(operation: &mut Operation<'_>) {
-        let line = operation.answer_schema::<ImportLine<ImportReport>>();
-        operation.answers(json!({ "application/x-ndjson": { "schema": line } }));
+        let line = operation.response_schema::<ImportLine<ImportReport>>();
+        operation.set_response(json!({ "application/x-ndjson": { "schema": line } }));
     }
 }
 
@@ -643,10 +651,13 @@ async fn import(
     Author(author): Author,
     Query(query): Query<ImportQuery>,
     body: Bytes,
-) -> Result<ImportLines, Failure> {
+) -> Result<ImportLines, ApiError> {
     let map = serde_json::from_str(query.map.as_deref().unwrap_or("{}")).map_err(|error| {
-        let message = format!("The map is no JSON object of columns and fields: {error}.");
-        Failure(StatusCode::BAD_REQUEST, Problem::Unavailable { message })
+        let message = format!("The map is not a JSON object of columns and fields: {error}.");
+        ApiError(
+            StatusCode::BAD_REQUEST,
+            LaneProblem::Unavailable { message },
+        )
     })?;
     let source = ImportSource {
         map,
@@ -660,7 +671,7 @@ async fn import(
     tokio::spawn(async move {
         let progress = lines.clone();
         let report = import::import(&lane, source, &mut |done| {
-            // A reader that falls behind misses progress, never the report.
+            // A slow reader may miss progress updates, but never the report.
             let _ = progress.try_send(json_line(&ImportLine::Progress(done)));
         })
         .await;

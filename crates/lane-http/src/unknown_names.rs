@@ -5,36 +5,37 @@ use lane::{Lane, LaneError};
 use ledger::StoreView;
 use promotions::{CheckItem, PromotionFile, UnknownNames};
 
-/// Items read at once.
+/// The number of items read at once.
 const PAGE: usize = 1000;
 
-/// A warning for each name that matches nothing.
+/// Returns a warning for each name in a promotion file that matches nothing in the catalog.
 pub(crate) async fn in_promotions(lane: &Lane, text: &str) -> Result<Vec<String>, LaneError> {
     let file = PromotionFile::parse(text).unwrap_or_default();
-    let mut names = UnknownNames::of(&file);
+    let mut names = UnknownNames::new(&file);
     let mut after = None;
     while !names.is_empty() {
         let page = lane.read(|tables| StoreView::new(tables).items_after(after.as_ref(), PAGE))?;
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
         for item in page {
-            names.cross_off(&CheckItem::of(item, None));
+            names.mark_known(&CheckItem::from_item(item, None));
         }
         tokio::task::yield_now().await;
     }
     Ok(names.findings().iter().map(ToString::to_string).collect())
 }
 
-/// The same for the goods of sales bans and tender rules: a misspelt one would be sold all the same.
+/// Returns a warning for each name in the sales bans and tender rules that matches nothing. A misspelled name
+/// would let a restricted item be sold anyway.
 pub(crate) async fn in_settings(
     lane: &Lane,
     settings: &Settings,
 ) -> Result<Vec<String>, LaneError> {
-    let of_tenders = settings
+    let tender_filters = settings
         .tenders
         .values()
         .flat_map(|rule| rule.only.iter().chain(&rule.except));
-    let filters: Vec<_> = of_tenders
+    let filters: Vec<_> = tender_filters
         .chain(settings.not_sold.iter().map(|ban| &ban.goods))
         .collect();
     let mut warnings = Vec::new();

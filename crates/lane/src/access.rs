@@ -1,28 +1,28 @@
-//! Who may change the store or look at its customers, and the trace that this leaves in the journal.
+//! Authorizes changes to the store and access to customer data, and records both in the journal.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use api::Problem;
+use api::LaneProblem;
 use catalog::{CustomerId, EmployeeId, Record, Reference, Role};
 use ledger::{
-    AuditAction, Credential, CredentialHolder, LaneId, LeftWhy, Outcome, Proposal, Seq, StoreView,
-    TokenScope,
+    AuditAction, Credential, CredentialHolder, DepartureReason, LaneId, Outcome, Proposal, Seq,
+    StoreView, TokenScope,
 };
 use sale::{Pin, Refusal};
 
-use crate::register::authority::{Authority, NOBODY};
+use crate::register::authority::{Authority, NO_MANAGER};
 use crate::replies::unavailable;
-use crate::{Code, Lane, MANAGER_LIMIT, ProposeFailure, audit_trail, vet};
+use crate::{InvitationCode, Lane, MANAGER_TIMEOUT, ProposeFailure, audit_trail, validation};
 
-/// Comes before a program's name where it is the author of a change.
+/// The prefix that marks the author of a change as a program.
 const PROGRAM: &str = "program: ";
 const CATCH_UP_POLL: Duration = Duration::from_millis(10);
 
-/// What a caller presents to change the store.
+/// The credentials that a caller presents to change the store.
 #[derive(Clone, Default)]
 pub enum Authorization {
-    /// Enough only while the store has no manager.
+    /// No credentials. This is sufficient only while the store has no manager.
     #[default]
     None,
     /// A manager's number, and their PIN or badge.
@@ -32,15 +32,15 @@ pub enum Authorization {
 }
 
 impl Lane {
-    /// Checks an authorization and returns the author of the changes made with it. A token's scopes are checked
-    /// with each change.
-    pub async fn authorize(&self, given: &Authorization) -> Result<String, Problem> {
+    /// Verifies the credentials and returns the author to record for changes made with them. A token's scopes
+    /// are checked separately for each change.
+    pub async fn authorize(&self, authorization: &Authorization) -> Result<String, LaneProblem> {
         if !self.has_managers().await? {
-            return Ok(NOBODY.to_owned());
+            return Ok(NO_MANAGER.to_owned());
         }
-        let holder = match given {
+        let holder = match authorization {
             Authorization::Manager(number, pin) => {
-                return Ok(self.prove(number, pin, Role::Manager).await?.id.0);
+                return Ok(self.authenticate(number, pin, Role::Manager).await?.id.0);
             }
             Authorization::Token(token) => {
                 self.read(|tables| StoreView::new(tables).holder_of(token))
@@ -55,12 +55,13 @@ impl Lane {
         }
     }
 
-    /// A lane that has just joined or lost its state knows of no manager yet. So the answer is no only once it
-    /// has applied its own latest entry, and with it everything before.
-    async fn has_managers(&self) -> Result<bool, Problem> {
+    /// Whether the store has a manager. A lane that has just joined or lost its state may not know about the
+    /// managers yet, so this returns `false` only after the lane has applied its own latest entry, and
+    /// therefore everything before it.
+    async fn has_managers(&self) -> Result<bool, LaneProblem> {
         let seq = self.shared.register.state.borrow().seq;
         let clock = &self.shared.core.clock;
-        let deadline = clock.monotonic() + MANAGER_LIMIT;
+        let deadline = clock.monotonic() + MANAGER_TIMEOUT;
         while clock.monotonic() < deadline {
             let known = self.read(|tables| {
                 let own = StoreView::new(tables).lane(self.identity().lane)?;
@@ -96,18 +97,23 @@ impl Lane {
         }
     }
 
-    /// Checks a proposal and journals what it changes; returns its author and last entry, or why it is refused.
-    pub(crate) async fn clear(&self, proposal: &Proposal) -> Result<Option<(String, Seq)>, String> {
+    /// Validates a proposal and journals its changes. Returns the author and the sequence number of the last
+    /// audit entry, or the reason for refusal.
+    pub(crate) async fn validate_and_audit(
+        &self,
+        proposal: &Proposal,
+    ) -> Result<Option<(String, Seq)>, String> {
         if let Proposal::Reference {
             author, records, ..
         } = proposal
         {
-            self.check_scopes(author, records.iter().map(scope_of))?;
-            if let Some(reason) = records.iter().find_map(vet::card_data) {
+            self.check_scopes(author, records.iter().map(required_scope))?;
+            if let Some(reason) = records.iter().find_map(validation::card_data_error) {
                 return Err(reason);
             }
         }
-        let found = self.read(|tables| audit_trail::of_proposal(proposal, &StoreView::new(tables)));
+        let found =
+            self.read(|tables| audit_trail::proposal_changes(proposal, &StoreView::new(tables)));
         let found = found.map_err(|error| error.to_string())?;
         let Some((by, changes)) = found.filter(|(_, changes)| !changes.is_empty()) else {
             return Ok(None);
@@ -120,7 +126,7 @@ impl Lane {
         Ok(Some((by, seq)))
     }
 
-    async fn journal_change(&self, by: &str, what: String, after: &str) -> Result<(), Problem> {
+    async fn journal_change(&self, by: &str, what: String, after: &str) -> Result<(), LaneProblem> {
         let action = AuditAction::Changed(vec![audit_trail::change(what, None, Some(after))]);
         self.shared
             .register
@@ -130,15 +136,16 @@ impl Lane {
             .map_err(unavailable)
     }
 
-    async fn agree(&self, proposal: &Proposal) -> Result<(), Problem> {
+    async fn propose_or_fail(&self, proposal: &Proposal) -> Result<(), LaneProblem> {
         match self.propose(proposal).await.map_err(unavailable)? {
             Outcome::Refused { reason } => Err(unavailable(reason)),
             _ => Ok(()),
         }
     }
 
-    /// Opens an invitation for an authorized author. The code is handed out only once that is journalled.
-    pub async fn invite_as(&self, author: &str) -> Result<Code, Problem> {
+    /// Opens an invitation on behalf of an authorized author. The code is returned only after the invitation
+    /// is journaled.
+    pub async fn invite_as(&self, author: &str) -> Result<InvitationCode, LaneProblem> {
         self.check_scopes(author, [TokenScope::Invite].into_iter())
             .map_err(unavailable)?;
         let code = self.invite().await.map_err(unavailable)?;
@@ -147,36 +154,36 @@ impl Lane {
         Ok(code)
     }
 
-    /// Takes a lane out of the store for good, for an authorized manager.
+    /// Permanently removes a lane from the store on behalf of an authorized manager.
     pub async fn retire(&self, lane: LaneId, manager: &str) -> Result<Outcome, ProposeFailure> {
         let command = Proposal::Retire {
             lane,
-            why: LeftWhy::Retired,
+            reason: DepartureReason::Retired,
             by: manager.to_owned(),
             now_ms: self.shared.core.clock.wall_ms(),
         };
         let outcome = self.propose(&command).await?;
-        // The store's record of the lane names the manager, too.
+        // A failure here is only logged, because the store's lane record also names the manager.
         if !matches!(outcome, Outcome::Refused { .. })
             && let Err(problem) = self
                 .journal_change(manager, format!("lane {lane}"), "retired")
                 .await
         {
-            tracing::warn!(?problem, "the retirement was not journalled");
+            tracing::warn!(?problem, "failed to journal the retirement");
         }
         Ok(outcome)
     }
 
     /// Records an authorized manager's decision on an exception.
-    pub async fn settle(
+    pub async fn settle_exception(
         &self,
         manager: String,
         number: u64,
         decision: &str,
-        takes_published: bool,
-    ) -> Result<(), Problem> {
+        accept_published: bool,
+    ) -> Result<(), LaneProblem> {
         const DECISION_CHARS_MAX: usize = 500;
-        if catalog::holds_card_data(decision) {
+        if catalog::contains_card_data(decision) {
             return Err(self.refusal(Refusal::CardData));
         }
         let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
@@ -184,28 +191,28 @@ impl Lane {
             return Err(self.refusal(Refusal::ReasonNeeded));
         }
         let at = self
-            .consult(|_, context| context.now)
+            .with_context(|_, context| context.now)
             .map_err(unavailable)?;
         let settlement = ledger::Settlement {
             by: manager,
             at,
             decision,
         };
-        self.agree(&Proposal::Settle {
+        self.propose_or_fail(&Proposal::Settle {
             number,
             settlement,
-            takes_published,
+            accept_published,
         })
         .await
     }
 
-    /// Issues a badge or a token for a manager who has proved who they are. Only its hash is kept.
-    pub async fn issue(
+    /// Issues a badge or token on behalf of an authenticated manager. Only its hash is stored.
+    pub async fn issue_credential(
         &self,
         manager: EmployeeId,
         holder: CredentialHolder,
         scopes: BTreeSet<TokenScope>,
-    ) -> Result<String, Problem> {
+    ) -> Result<String, LaneProblem> {
         if catalog::any_card_data(&holder) {
             return Err(self.refusal(Refusal::CardData));
         }
@@ -222,7 +229,7 @@ impl Lane {
             }
         };
         let credential = Some(Credential::new(&secret, scopes));
-        self.agree(&Proposal::Credential {
+        self.propose_or_fail(&Proposal::Credential {
             author: manager.0,
             holder,
             credential,
@@ -232,16 +239,16 @@ impl Lane {
     }
 
     /// Revokes a badge or a token; returns whether there was one.
-    pub async fn revoke(
+    pub async fn revoke_credential(
         &self,
         manager: EmployeeId,
         holder: CredentialHolder,
-    ) -> Result<bool, Problem> {
+    ) -> Result<bool, LaneProblem> {
         let all = self.read(|tables| StoreView::new(tables).credentials());
         if !all.map_err(unavailable)?.contains_key(&holder) {
             return Ok(false);
         }
-        self.agree(&Proposal::Credential {
+        self.propose_or_fail(&Proposal::Credential {
             author: manager.0,
             holder,
             credential: None,
@@ -250,10 +257,14 @@ impl Lane {
         Ok(true)
     }
 
-    /// Call before showing customers: refuses unless someone is signed in, and journals who saw whom.
-    pub async fn viewing(&self, mut customers: Vec<CustomerId>) -> Result<(), Problem> {
-        let by = self.needs(Role::Cashier)?.employee;
-        // An unknown number may be a swiped card.
+    /// Journals which employee viewed which customers, and fails unless someone is signed in. Call this
+    /// before displaying customer data.
+    pub async fn audit_customer_access(
+        &self,
+        mut customers: Vec<CustomerId>,
+    ) -> Result<(), LaneProblem> {
+        let by = self.require_role(Role::Cashier)?.employee;
+        // Do not journal unknown numbers, because they may come from a swiped payment card.
         customers.retain(|number| matches!(self.customer(number), Ok(Some(_))));
         if customers.is_empty() {
             return Ok(());
@@ -268,7 +279,7 @@ impl Lane {
     }
 }
 
-fn scope_of(record: &Record) -> TokenScope {
+fn required_scope(record: &Record) -> TokenScope {
     match record {
         Record::Item(_)
         | Record::Department(_)
@@ -279,6 +290,6 @@ fn scope_of(record: &Record) -> TokenScope {
         Record::Customer(_) => TokenScope::Customers,
         Record::Employee(_) => TokenScope::Employees,
         Record::Promotions(_) => TokenScope::Promotions,
-        Record::Settings(_) | Record::SomeSettings(_) => TokenScope::Settings,
+        Record::Settings(_) | Record::SettingsPatch(_) => TokenScope::Settings,
     }
 }

@@ -1,7 +1,8 @@
-//! What a proposal changes, value by value, for the journal.
+//! Computes the field-level changes that a proposal makes, for the audit trail in the journal.
 //!
-//! A journal can never be erased, so PIN hashes and customers' personal details stay out of it. A large import
-//! stays cheap: unchanged records leave nothing, and many new ones are counted instead of listed.
+//! A journal can never be erased, so PIN hashes and customers' personal details are withheld. To keep large
+//! imports cheap, unchanged records are skipped and large numbers of new records are counted instead of
+//! listed.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +11,11 @@ use ledger::{AuditedChange, CredentialHolder, Proposal, StoreView, TableError};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
-/// More new items or customers in one proposal are only counted.
+/// If a proposal adds more items or customers than this, they are counted instead of listed.
 const NEW_LISTED_MAX: usize = 50;
-/// Longer values are cut.
+/// Longer values are truncated.
 const VALUE_BYTES_MAX: usize = 2000;
-/// The fields of a customer that affect prices and credit, and whose values are recorded.
+/// The customer fields that affect prices and credit. Only these have their values recorded.
 const CUSTOMER_TERMS: [&str; 6] = [
     "tier",
     "on_account",
@@ -26,28 +27,28 @@ const CUSTOMER_TERMS: [&str; 6] = [
 const WITHHELD: &str = "(withheld)";
 
 pub fn change(what: String, before: Option<&str>, after: Option<&str>) -> AuditedChange {
-    let cut = |text: &str| {
+    let truncate = |text: &str| {
         let kept = text
             .char_indices()
             .take_while(|(at, _)| *at < VALUE_BYTES_MAX);
         kept.map(|(_, c)| c).collect::<String>()
     };
     AuditedChange {
-        what: cut(&what),
-        before: before.map(cut),
-        after: after.map(cut),
+        what: truncate(&what),
+        before: before.map(truncate),
+        after: after.map(truncate),
     }
 }
 
-/// Who proposes it and what it changes; `None` for the lanes' own housekeeping.
-pub fn of_proposal(
+/// Returns a proposal's author and changes, or `None` for internal housekeeping proposals.
+pub fn proposal_changes(
     proposal: &Proposal,
     store: &StoreView<'_>,
 ) -> Result<Option<(String, Vec<AuditedChange>)>, TableError> {
     Ok(Some(match proposal {
         Proposal::Reference {
             author, records, ..
-        } => (author.clone(), of_records(records, store)?),
+        } => (author.clone(), record_changes(records, store)?),
         Proposal::Publish {
             author,
             records,
@@ -55,7 +56,7 @@ pub fn of_proposal(
             ..
         } => (
             format!("head office: {author}"),
-            of_records(&store.as_published(records, *at_ms)?, store)?,
+            record_changes(&store.preview_publication(records, *at_ms)?, store)?,
         ),
         Proposal::Credential {
             author,
@@ -81,15 +82,15 @@ pub fn of_proposal(
         Proposal::Settle {
             number,
             settlement,
-            takes_published,
+            accept_published,
         } => {
             let mut changes = vec![change(
                 format!("exception {number}"),
                 None,
                 Some(&settlement.decision),
             )];
-            if *takes_published {
-                changes.extend(of_records(&store.held_back(*number)?, store)?);
+            if *accept_published {
+                changes.extend(record_changes(&store.held_back(*number)?, store)?);
             }
             (settlement.by.clone(), changes)
         }
@@ -97,7 +98,10 @@ pub fn of_proposal(
     }))
 }
 
-fn of_records(records: &[Record], store: &StoreView<'_>) -> Result<Vec<AuditedChange>, TableError> {
+fn record_changes(
+    records: &[Record],
+    store: &StoreView<'_>,
+) -> Result<Vec<AuditedChange>, TableError> {
     let mut diff = Diff::default();
     let (mut new_items, mut new_customers) = (Vec::new(), Vec::new());
     for record in records {
@@ -128,7 +132,7 @@ fn of_records(records: &[Record], store: &StoreView<'_>) -> Result<Vec<AuditedCh
                     diff.record("stock in thousandths of", &item.0, Some(&old), milli);
                 }
             }
-            Record::Row(_) | Record::SomeSettings(_) => {}
+            Record::Row(_) | Record::SettingsPatch(_) => {}
             Record::Settings(new) => diff.values("setting", &json!(*store.settings()), &json!(new)),
             Record::Promotions(new) => {
                 let old = store.promotions_at(store.version())?;
@@ -143,19 +147,19 @@ fn of_records(records: &[Record], store: &StoreView<'_>) -> Result<Vec<AuditedCh
     Ok(diff.0)
 }
 
-/// The promotions of a file by id, beside whatever else it sets.
+/// Parses a promotion file into a map of its promotions by id, plus its other top-level keys.
 fn promotions(text: &str) -> Value {
     let mut file: Map<String, Value> = toml::from_str(text).unwrap_or_default();
     if let Some(Value::Array(list)) = file.remove("promotion") {
         file.extend(
             list.into_iter()
-                .map(|one| (text_of(&one["id"]).unwrap_or_default(), one)),
+                .map(|one| (value_to_text(&one["id"]).unwrap_or_default(), one)),
         );
     }
     Value::Object(file)
 }
 
-fn text_of(value: &Value) -> Option<String> {
+fn value_to_text(value: &Value) -> Option<String> {
     match value {
         Value::Null => None,
         Value::String(text) => Some(text.clone()),
@@ -168,7 +172,7 @@ struct Diff(Vec<AuditedChange>);
 
 impl Diff {
     fn item(&mut self, mut old: Item, new: &Item) {
-        // By far the most common change, so it is found without serializing the item.
+        // A price change is by far the most common change, so detect it without serializing the item.
         if old.price != new.price {
             let (before, after) = (old.price.to_string(), new.price.to_string());
             self.0.push(change(
@@ -211,7 +215,8 @@ impl Diff {
             return;
         }
         let is_customer = what.starts_with("customer ");
-        // What is added or removed is one change, except for people, who have fields to withhold.
+        // Adding or removing a record is a single change. Customers and employees are compared field by field
+        // instead, because some of their fields must be withheld.
         let is_person = is_customer || what.starts_with("employee ");
         let objects: Vec<_> = [old, new]
             .into_iter()
@@ -230,7 +235,7 @@ impl Diff {
         let field = what.rsplit(' ').next().unwrap_or_default();
         let is_withheld = field == "pin_hash" || (is_customer && !CUSTOMER_TERMS.contains(&field));
         let [before, after] = [old, new].map(|value| {
-            text_of(value).map(|text| {
+            value_to_text(value).map(|text| {
                 if is_withheld {
                     WITHHELD.to_owned()
                 } else {

@@ -1,12 +1,15 @@
-//! The time that a lane sells by: its machine's clock, unless something shows that this is wrong.
+//! The clock that a lane uses for sales. It follows the machine's clock unless there is evidence that it is
+//! wrong.
 //!
-//! - A clock that is behind the journal, far ahead of it, or that jumps, is *doubted*. The lane then counts on from
-//!   the last time that it trusted, and starts no sale until it knows better.
-//! - Siblings and head office are witnesses, and the time that most agree on wins. A corrected lane does not pass
-//!   its time on, so a wrong time cannot outlive its source.
-//! - Without witnesses, or when they are evenly split by hours, a person confirms the date.
+//! - A machine clock that is behind the journal, is far ahead of it, or jumps is *in doubt*. The lane then
+//!   counts
+//!   forward from the last trusted time and starts no new sale until the time is confirmed.
+//! - Peers and head office act as witnesses, and the time with the most support wins. A corrected lane does
+//!   not
+//!   report its time to others, so a wrong time cannot outlive its source.
+//! - If there are no witnesses, or they are evenly split and hours apart, a person must confirm the date.
 //!
-//! The machine's own clock is never set.
+//! The machine's own clock is never changed.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,23 +22,24 @@ use sale::LocalTime;
 use storage::{Journal, StorageError};
 
 const HOUR_MS: i64 = 3_600_000;
-/// Clocks that differ by no more than this agree.
+/// Two clocks agree if they differ by no more than this.
 const TOLERANCE_MS: i64 = 5 * 60_000;
-/// An even split about less than this is not worth interrupting a cashier.
+/// A tie between times that are closer than this is not worth interrupting a cashier for.
 const DISPUTE_MS: i64 = 2 * HOUR_MS;
-/// How long a lane may have been switched off without asking for the date.
+/// How long a lane may be powered off before it asks for the date at startup.
 const OFF_MS_MAX: i64 = 14 * 24 * HOUR_MS;
-/// The same for a machine that slept, which looks just like a clock that jumped forward.
+/// How long a machine may sleep before the lane asks for the date. Sleep is indistinguishable from a forward
+/// clock jump.
 const ASLEEP_MS_MAX: i64 = 20 * HOUR_MS;
-/// How long a witness's word counts.
-const HEARD_MS_MAX: i64 = 60_000;
-const REPORT_WITHIN: Duration = Duration::from_secs(5);
-/// How many of the journal's last entries are searched for a time.
+/// How long a witness's report remains valid.
+const VOTE_AGE_MS_MAX: i64 = 60_000;
+const CORRECTION_POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// How many of the journal's most recent entries are searched for a time.
 const ENTRIES_MAX: usize = 1000;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Witness {
-    Sibling(LaneId),
+    Peer(LaneId),
     HeadOffice,
 }
 
@@ -50,9 +54,9 @@ enum Source {
 
 #[derive(Clone, Copy)]
 struct Vote {
-    /// Its wall time minus this lane's monotonic time.
+    /// The witness's wall time minus this lane's monotonic time.
     base_ms: i64,
-    heard_ms: i64,
+    received_ms: i64,
     is_confirmed: bool,
 }
 
@@ -61,9 +65,9 @@ struct State {
     /// The last readings of the machine's wall clock and monotonic clock.
     machine_ms: i64,
     monotonic_ms: i64,
-    /// What is added to the machine's time.
+    /// The correction added to the machine's time.
     offset_ms: i64,
-    /// The time stands still rather than go behind this, unless it is corrected.
+    /// The clock holds at this time instead of going backward, unless it is corrected.
     floor_ms: i64,
     votes: BTreeMap<Witness, Vote>,
 }
@@ -89,8 +93,8 @@ impl State {
         }
     }
 
-    /// Trusts the machine's clock if it fits the time that was expected.
-    fn judge(&mut self, expected_ms: i64, ahead_ms_max: i64) {
+    /// Trusts the machine's clock if it is consistent with the expected time.
+    fn validate_machine_time(&mut self, expected_ms: i64, ahead_ms_max: i64) {
         if (-TOLERANCE_MS..=ahead_ms_max).contains(&(self.machine_ms - expected_ms)) {
             self.set(self.machine_ms, Source::Machine);
         } else {
@@ -104,21 +108,22 @@ impl State {
         self.floor_ms = self.now_ms();
         (self.machine_ms, self.monotonic_ms) = (machine_ms, monotonic_ms);
         self.votes
-            .retain(|_, vote| monotonic_ms - vote.heard_ms <= HEARD_MS_MAX);
+            .retain(|_, vote| monotonic_ms - vote.received_ms <= VOTE_AGE_MS_MAX);
         if jump_ms.abs() > TOLERANCE_MS {
-            // The monotonic clock may have stood still, and the votes with it.
+            // The monotonic clock may have been paused, which would make the votes stale.
             self.votes.clear();
             let ahead_ms_max = if self.source == Source::Guess {
                 OFF_MS_MAX
             } else {
                 ASLEEP_MS_MAX
             };
-            self.judge(self.floor_ms + passed_ms, ahead_ms_max);
+            self.validate_machine_time(self.floor_ms + passed_ms, ahead_ms_max);
         }
     }
 
-    /// The times with the most support, this lane's first. A person outweighs one clock, but not two.
-    fn leading(&self) -> Vec<i64> {
+    /// Returns the times with the most support, this lane's first. A time confirmed by a person outweighs one
+    /// clock but not two.
+    fn majority_times(&self) -> Vec<i64> {
         let own =
             (self.source != Source::Guess).then(|| (self.now_ms(), self.source == Source::Person));
         let others = self
@@ -144,7 +149,7 @@ fn is_disputed(times: &[i64]) -> bool {
     times.iter().any(|ms| (ms - times[0]).abs() > DISPUTE_MS)
 }
 
-/// Bounded, so that no sum of times overflows.
+/// Converts milliseconds to `i64`, clamped so that sums of times cannot overflow.
 fn signed(ms: impl TryInto<i64>) -> i64 {
     ms.try_into().unwrap_or(i64::MAX).min(1 << 56)
 }
@@ -167,7 +172,7 @@ impl LaneClock {
             floor_ms,
             votes: BTreeMap::new(),
         };
-        state.judge(floor_ms, OFF_MS_MAX);
+        state.validate_machine_time(floor_ms, OFF_MS_MAX);
         let state = Mutex::new(state);
         Arc::new(LaneClock { machine, state })
     }
@@ -186,17 +191,17 @@ impl LaneClock {
         self.machine.clone()
     }
 
-    /// Whether a person has to confirm the date.
+    /// Whether a person must confirm the date.
     pub fn is_in_doubt(&self) -> bool {
         let state = self.state();
         match state.source {
             Source::Guess => true,
             Source::Person => false,
-            Source::Machine | Source::Witnesses => is_disputed(&state.leading()),
+            Source::Machine | Source::Witnesses => is_disputed(&state.majority_times()),
         }
     }
 
-    /// The time, if this lane knows it first-hand.
+    /// Returns the time to report to peers, or `None` if this lane's time is a guess or came from witnesses.
     pub fn report(&self) -> Option<wire::TimeReport> {
         let state = self.state();
         matches!(state.source, Source::Machine | Source::Person).then(|| wire::TimeReport {
@@ -205,22 +210,25 @@ impl LaneClock {
         })
     }
 
-    /// Takes what witnesses have just said, and follows the majority.
-    pub fn hear(&self, reports: impl IntoIterator<Item = (Witness, Option<wire::TimeReport>)>) {
+    /// Records new reports from witnesses and adopts the majority's time.
+    pub fn record_reports(
+        &self,
+        reports: impl IntoIterator<Item = (Witness, Option<wire::TimeReport>)>,
+    ) {
         let mut state = self.state();
-        let heard_ms = state.monotonic_ms;
+        let received_ms = state.monotonic_ms;
         for (witness, report) in reports {
             state.votes.remove(&witness);
             if let Some(report) = report.filter(|report| report.unix_ms >= LocalTime::EARLIEST_MS) {
                 let vote = Vote {
-                    base_ms: signed(report.unix_ms) - heard_ms,
-                    heard_ms,
+                    base_ms: signed(report.unix_ms) - received_ms,
+                    received_ms,
                     is_confirmed: report.is_confirmed,
                 };
                 state.votes.insert(witness, vote);
             }
         }
-        let leading = state.leading();
+        let leading = state.majority_times();
         if let Some(&agreed_ms) = leading.first()
             && !is_disputed(&leading)
             && (state.source == Source::Guess || (agreed_ms - state.now_ms()).abs() > TOLERANCE_MS)
@@ -229,12 +237,12 @@ impl LaneClock {
         }
     }
 
-    /// Takes the time from a person.
+    /// Sets the time as confirmed by a person.
     pub fn confirm(&self, unix_ms: u64) {
         self.state().set(signed(unix_ms), Source::Person);
     }
 
-    /// The fact that others, or a person, have corrected the machine's clock, if they have.
+    /// Returns the fact to journal if witnesses or a person have corrected the machine's clock.
     fn correction(&self) -> Option<Fact> {
         let state = self.state();
         (state.offset_ms != 0 && state.source != Source::Guess).then(|| Fact::ClockCorrected {
@@ -243,21 +251,21 @@ impl LaneClock {
         })
     }
 
-    /// What a person should know about the clock.
+    /// Returns the clock warning to show to the user, if any.
     pub fn warning(&self, language: catalog::Language) -> Option<String> {
         let phrase = match self.is_in_doubt() {
             true => i18n::clock::IN_DOUBT,
             false if self.state().offset_ms != 0 => i18n::clock::CORRECTED,
             false => return None,
         };
-        Some(phrase.said(language).to_owned())
+        Some(phrase.localize(language).to_owned())
     }
 }
 
-/// Journals the first correction of this process, so that the store has the machine's clock looked at.
+/// Journals this process's first clock correction, so that the store flags the machine's clock for review.
 pub(crate) async fn report(core: crate::Core, register: crate::register::RegisterHandle) {
     loop {
-        core.clock.sleep(REPORT_WITHIN).await;
+        core.clock.sleep(CORRECTION_POLL_INTERVAL).await;
         if let Some(fact) = core.time.correction()
             && register
                 .write(vec![fact])
@@ -283,8 +291,8 @@ impl Clock for LaneClock {
     }
 }
 
-/// The time of a lane's last event. Stamps count only if there is none: they follow the machine's clock, and stay
-/// ahead for good once that was.
+/// Returns the time of a lane's last event. Hybrid clock timestamps are only a fallback, because they follow
+/// the machine's clock and stay ahead permanently once it has been ahead.
 pub fn last_time_ms(journal: &Journal, lane: LaneId) -> Result<Option<u64>, StorageError> {
     let mut stamp_ms = None;
     for seq in (1..journal.head(lane).next_seq).rev().take(ENTRIES_MAX) {
@@ -296,7 +304,7 @@ pub fn last_time_ms(journal: &Journal, lane: LaneId) -> Result<Option<u64>, Stor
             continue;
         };
         if let Fact::Register { event, .. } = &body.fact
-            && let Some(at) = ledger::time_of(event)
+            && let Some(at) = ledger::event_time(event)
         {
             return Ok(Some(at.unix_ms));
         }
@@ -329,29 +337,30 @@ mod tests {
         }
     }
 
-    /// Starts a lane that last sold yesterday, sets its clock to each time in turn, and lets witnesses speak.
+    /// Starts a lane whose last sale was yesterday, sets its machine clock to each of `times` in turn, and
+    /// then delivers the witnesses' reports.
     #[track_caller]
-    fn check(times: &[u64], heard: &[u64], expected: Option<u64>) -> Arc<LaneClock> {
+    fn check(times: &[u64], reported: &[u64], expected: Option<u64>) -> Arc<LaneClock> {
         let machine = Arc::new(Machine(times[0].into()));
         let clock = LaneClock::new(machine.clone(), Some(NOW - DAY));
         for time in times {
             machine.0.store(*time, Ordering::Relaxed);
             assert!(clock.wall_ms() >= NOW - DAY);
         }
-        let witnesses = [Witness::HeadOffice, Witness::Sibling(LaneId([1; 16]))];
-        let reports = heard.iter().map(|&unix_ms| {
+        let witnesses = [Witness::HeadOffice, Witness::Peer(LaneId([1; 16]))];
+        let reports = reported.iter().map(|&unix_ms| {
             Some(wire::TimeReport {
                 unix_ms,
                 is_confirmed: false,
             })
         });
-        clock.hear(witnesses.into_iter().zip(reports));
+        clock.record_reports(witnesses.into_iter().zip(reports));
         assert_eq!((!clock.is_in_doubt()).then(|| clock.wall_ms()), expected);
         clock
     }
 
     #[test]
-    fn t9_a_lane_alone_asks_for_a_date_that_cannot_be_right() {
+    fn t9_an_offline_lane_asks_to_confirm_an_implausible_date() {
         check(&[NOW], &[], Some(NOW));
         check(&[NOW, NOW - 1000], &[], Some(NOW));
         check(&[IN_2020, NOW], &[], Some(NOW));

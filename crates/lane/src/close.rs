@@ -1,4 +1,4 @@
-//! How a lane closes: it answers what was asked, and shares what it can.
+//! Clean shutdown of a lane: it finishes pending commands and replicates as much as it can.
 
 use std::time::Duration;
 
@@ -7,68 +7,69 @@ use providers::timeout;
 
 use crate::Lane;
 
-/// How long it waits for the last entries to be shared.
-const LAST_SHARE_LIMIT: Duration = Duration::from_secs(2);
-/// How long nothing more may have come in before a closing lane goes.
-const LAST_SHARE_QUIET: Duration = Duration::from_millis(300);
-/// Between two looks at whether they are.
-const LAST_SHARE_LOOK: Duration = Duration::from_millis(20);
+/// How long a closing lane waits for its last entries to be committed.
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long no new entries must arrive before a closing lane exits.
+const DRAIN_QUIET_PERIOD: Duration = Duration::from_millis(300);
+/// How often a closing lane checks whether its entries are committed.
+const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Lane {
-    /// Closes in good order: answers what was asked, shares what it can, hands leadership over.
+    /// Shuts down cleanly: finishes pending commands, replicates as much as possible and transfers
+    /// leadership.
     pub async fn close(&self) {
         let shared = &self.shared;
         shared.closing.send_replace(true);
-        if shared.trouble.borrow().is_none() {
-            self.share_the_rest().await;
-            shared.core.contacts.keep();
-            if !planted::is("leadership-not-handed-over") {
+        if shared.fault.borrow().is_none() {
+            self.drain().await;
+            shared.core.address_book.save();
+            if !failpoints::is("leadership-not-handed-over") {
                 shared.core.consensus.hand_over_leadership().await;
             }
         }
-        shared.tasks.end();
-        shared.copies.close();
+        shared.tasks.abort_all();
+        shared.mirror.close();
         shared.core.consensus.shutdown().await;
     }
 
-    /// Waits a little until the store has applied this lane's last entries and head office has all
-    /// that the store has. Stays a moment longer while anything comes in: lanes that are closed
-    /// together, as for the night, need each other for their farewells.
-    async fn share_the_rest(&self) {
+    /// Waits briefly until the store has applied this lane's last entries and head office has received
+    /// everything. Keeps waiting while new entries arrive, because lanes that close together (at night, for
+    /// example) need each other to commit their final entries.
+    async fn drain(&self) {
         let shared = &self.shared;
         let clock = &shared.providers.clock;
-        let deadline = clock.monotonic() + LAST_SHARE_LIMIT;
+        let deadline = clock.monotonic() + DRAIN_TIMEOUT;
         let mut register = shared.register.state.clone();
         let ended = async { while register.changed().await.is_ok() {} };
-        timeout(clock.as_ref(), LAST_SHARE_LIMIT, ended).await;
+        timeout(clock.as_ref(), DRAIN_TIMEOUT, ended).await;
         let mut quiet: Option<(u64, Duration)> = None;
         while clock.monotonic() < deadline && shared.core.consensus.status().borrow().has_quorum {
             let now = clock.monotonic();
-            quiet = match (self.shared_by_all(), quiet) {
+            quiet = match (self.fully_replicated_count(), quiet) {
                 (Some(entries), Some((before, since))) if entries == before => {
-                    if now - since >= LAST_SHARE_QUIET {
+                    if now - since >= DRAIN_QUIET_PERIOD {
                         return;
                     }
                     quiet
                 }
                 (entries, _) => entries.map(|entries| (entries, now)),
             };
-            clock.sleep(LAST_SHARE_LOOK).await;
+            clock.sleep(DRAIN_POLL_INTERVAL).await;
         }
     }
 
-    /// The number of entries that the store has applied, once all of this lane's are among them and
-    /// head office, where there is one, has them.
-    fn shared_by_all(&self) -> Option<u64> {
+    /// Returns the number of entries the store has applied, provided that they include all of this lane's
+    /// entries and that head office, if there is one, has received them.
+    fn fully_replicated_count(&self) -> Option<u64> {
         let lane = self.shared.core.identity.lane;
-        let journalled = self.shared.core.journal.head(lane).next_seq;
+        let journaled = self.shared.core.journal.head(lane).next_seq;
         let applied = self.read(|tables| {
             let store = StoreView::new(tables);
             let own = store.lane(lane)?.map_or(1, |record| record.head.next_seq);
-            Ok((own, store.entries()?, store.hq_cursor()?))
+            Ok((own, store.entry_count()?, store.hq_cursor()?))
         });
         let (own, entries, at_hq) = applied.ok()?;
         let hq_has_it = self.shared.core.identity.hq_url.is_none() || at_hq == entries;
-        (own >= journalled && hq_has_it).then_some(entries)
+        (own >= journaled && hq_has_it).then_some(entries)
     }
 }

@@ -1,8 +1,9 @@
-//! The store's lanes together: who belongs to it, how they reach each other, and what they agree on.
+//! The store's cluster of lanes: membership, RPC and consensus.
 
 pub mod address_book;
 pub mod bootstrap;
 pub mod heartbeat;
+pub mod incarnations;
 pub mod invitation;
 pub mod join;
 pub mod members;
@@ -11,7 +12,6 @@ pub mod recover;
 pub mod rpc_client;
 pub mod rpc_handlers;
 pub mod rpc_server;
-pub mod run_registry;
 pub mod state_machine;
 pub mod transport;
 
@@ -29,33 +29,33 @@ use crate::register::approvals::Approvals;
 use crate::replication::fork_rescue;
 use crate::replication::hybrid_clock::HybridClock;
 use crate::replication::journal_mirror::JournalMirror;
-use crate::start::{DataFolder, LaneParts, Tasks};
+use crate::start::{DataDir, LaneDeps, Tasks};
 use crate::tentative::TentativeReader;
-use crate::{Core, Identity, LaneError, run_id};
+use crate::{Core, Identity, LaneError, new_incarnation};
 use address_book::AddressBook;
-use bootstrap::{begin_epoch, found, member};
-use heartbeat::{FencingPoll, Heartbeat, MembershipFault, Reception};
-use members::Members;
+use bootstrap::{begin_epoch, create_store, member};
+use heartbeat::{FencingPoll, Heartbeat, MembershipFault, PeerAcceptance};
+use incarnations::{FencingCheck, IncarnationRegistry};
+use members::MembershipTracker;
 use propose::Proposer;
 use rpc_client::{Introduction, RpcClient};
-use rpc_handlers::{LaneRecords, RpcHandlers};
-use run_registry::{FencingQuestion, RunRegistry};
-use transport::RaftOverLinks;
+use rpc_handlers::{LaneRecordCache, RpcHandlers};
+use transport::RaftTransport;
 
-/// A lane that takes part in the store's decisions, and says nothing yet of its own.
+/// A lane whose Raft node is running but that does not talk to its peers yet.
 pub struct Participant {
     pub core: Core,
-    /// Told where the journal stands once it says that this process has started: no sibling is talked to before.
+    /// Receives the journal head once this process has journaled its start. No peer is contacted before then.
     started: watch::Sender<Option<Head>>,
-    questions: mpsc::Receiver<FencingQuestion>,
-    waits_to_stand: bool,
+    fencing_checks: mpsc::Receiver<FencingCheck>,
+    defer_elections: bool,
 }
 
-/// Opens the way to the siblings and to the store's log. A new store's first entries are written here.
-pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant, LaneError> {
+/// Sets up RPC and starts the Raft node. For a new store, this also writes the first log entries.
+pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, LaneError> {
     let providers = &parts.providers;
     let (clock, network, disk) = (&providers.clock, &providers.network, &providers.disk);
-    let DataFolder {
+    let DataDir {
         mut identity,
         journal,
         state: db,
@@ -63,32 +63,33 @@ pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant,
         ..
     } = folder;
     let state = db.reader();
-    let stamps = HybridClock::of(identity.lane, &journal, time.machine())?;
-    let run = run_id(providers.random.as_ref());
-    let judge = Box::new(fork_rescue::judge(journal.clone(), state.clone()));
-    let (run_registry, questions) = RunRegistry::new(clock.clone(), run, judge);
+    let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
+    let incarnation = new_incarnation(providers.random.as_ref());
+    let fork_check = Box::new(fork_rescue::fork_check(journal.clone(), state.clone()));
+    let (incarnations, fencing_checks) =
+        IncarnationRegistry::new(clock.clone(), incarnation, fork_check);
     let (started, started_seen) = watch::channel(None);
     let introduction = Introduction {
         hello: Hello {
             lane: identity.lane,
             epoch: identity.epoch,
-            run,
-            ticket: 0,
-            stamp: stamps.newest(),
+            incarnation,
+            nonce: 0,
+            timestamp: hybrid_clock.newest(),
             started: None,
         },
         started: started_seen,
-        run_registry: run_registry.clone(),
+        incarnations: incarnations.clone(),
     };
-    let links = RpcClient::introduced(network.clone(), clock.clone(), introduction);
-    let contacts = Arc::new(AddressBook::open(disk.clone(), network.clone()));
-    let mut config = consensus_config(&identity, &db, &contacts, network)?;
+    let rpc = RpcClient::with_introduction(network.clone(), clock.clone(), introduction);
+    let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
+    let mut config = consensus_config(&identity, &db, &address_book, network)?;
     config.limits = parts.log_limits;
-    let waits_to_stand = config.waits_to_stand;
-    let consensus = agree(parts, config, db, &links, &stamps).await?;
-    let proposer = Proposer::new(consensus.clone(), links.clone(), clock.clone());
+    let defer_elections = config.defer_elections;
+    let consensus = start_consensus(parts, config, db, &rpc, &hybrid_clock).await?;
+    let proposer = Proposer::new(consensus.clone(), rpc.clone(), clock.clone());
     if identity.founding {
-        found(&identity, parts.supports, network, &consensus, &proposer).await?;
+        create_store(&identity, parts.supports, network, &consensus, &proposer).await?;
         identity.founding = false;
         identity.write(disk)?;
     }
@@ -100,7 +101,7 @@ pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant,
     let tentative = TentativeReader::start(lane, held, applied, clock.clone(), disk)?;
     let core = Core {
         identity: Arc::new(identity),
-        run,
+        incarnation,
         clock: clock.clone(),
         network: network.clone(),
         disk: disk.clone(),
@@ -108,28 +109,28 @@ pub async fn enter(parts: &LaneParts, folder: DataFolder) -> Result<Participant,
         state,
         tentative,
         time,
-        stamps,
-        links,
-        contacts,
-        run_registry,
+        hybrid_clock,
+        rpc,
+        address_book,
+        incarnations,
         consensus,
         proposer,
     };
     Ok(Participant {
         core,
         started,
-        questions,
-        waits_to_stand,
+        fencing_checks,
+        defer_elections,
     })
 }
 
-/// Starts this lane's part in the replicated log.
-async fn agree(
-    parts: &LaneParts,
+/// Starts this lane's Raft node.
+async fn start_consensus(
+    parts: &LaneDeps,
     config: ConsensusConfig,
     state: StateDb,
-    links: &Arc<RpcClient>,
-    stamps: &Arc<HybridClock>,
+    rpc: &Arc<RpcClient>,
+    hybrid_clock: &Arc<HybridClock>,
 ) -> Result<Consensus, LaneError> {
     let started = Consensus::start(
         config,
@@ -137,9 +138,9 @@ async fn agree(
         parts.providers.clock.clone(),
         state,
         Box::new(state_machine::StoreStateMachine {
-            stamps: stamps.clone(),
+            hybrid_clock: hybrid_clock.clone(),
         }),
-        Arc::new(RaftOverLinks(links.clone())),
+        Arc::new(RaftTransport(rpc.clone())),
     );
     started.await.map_err(|error| match error {
         lost @ (ConsensusError::LogLost { .. } | ConsensusError::StateLost) => {
@@ -150,82 +151,84 @@ async fn agree(
     })
 }
 
-/// How this lane takes part in the store's agreement.
 fn consensus_config(
     identity: &Identity,
     state: &StateDb,
-    contacts: &AddressBook,
+    address_book: &AddressBook,
     network: &SharedNetwork,
 ) -> Result<ConsensusConfig, ConsensusError> {
     let mut config = ConsensusConfig::new(identity.group(), identity.node);
-    config.alone = identity
+    config.recover_as = identity
         .recovering
         .as_ref()
         .map(|_| member(identity, network));
     let voters = consensus::voters(state)?;
-    let decides_alone = voters.len() == 1 && voters.contains(&identity.node);
-    let has_siblings = !contacts.members().is_empty();
-    config.waits_to_stand = decides_alone && has_siblings && config.alone.is_none();
+    let is_only_voter = voters.len() == 1 && voters.contains(&identity.node);
+    let has_peers = !address_book.members().is_empty();
+    config.defer_elections = is_only_voter && has_peers && config.recover_as.is_none();
     Ok(config)
 }
 
-/// What siblings ask of this lane, and what becomes of it among them.
-pub struct Duties {
-    /// Where the journal stood when this process had noted its start.
+/// The parts of the lane that the cluster tasks need in order to serve peers and report membership faults.
+pub struct ClusterDeps {
+    /// The journal head right after this process journaled its start.
     pub started: Head,
     pub approvals: Arc<Approvals>,
-    pub copies: Arc<JournalMirror>,
+    pub mirror: Arc<JournalMirror>,
     pub print: PrintHandle,
-    pub trouble: watch::Sender<Option<MembershipFault>>,
+    pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
-/// Begins to talk to the siblings, and to follow who they are.
-pub fn start(entered: Participant, parts: &LaneParts, duties: Duties, tasks: &mut Tasks) {
-    let core = entered.core;
-    let Duties {
+/// Starts the tasks that talk to peers and track membership.
+pub fn start(participant: Participant, parts: &LaneDeps, deps: ClusterDeps, tasks: &mut Tasks) {
+    let core = participant.core;
+    let ClusterDeps {
         started,
         approvals,
-        copies,
+        mirror,
         print,
-        trouble,
-    } = duties;
-    entered.started.send_replace(Some(started));
-    let answers = RpcHandlers {
+        fault,
+    } = deps;
+    participant.started.send_replace(Some(started));
+    let handlers = RpcHandlers {
         core: core.clone(),
         hq_token: parts.hq_token.clone(),
         approvals,
         started,
         print,
-        records: LaneRecords::new(core.state.clone(), core.consensus.applied()),
+        records: LaneRecordCache::new(core.state.clone(), core.consensus.applied()),
     };
-    tasks.run(rpc_server::serve(core.network.clone(), Arc::new(answers)));
-    let members = Members {
+    tasks.spawn(rpc_server::serve(core.network.clone(), Arc::new(handlers)));
+    let members = MembershipTracker {
         core: core.clone(),
-        copies: copies.clone(),
-        trouble: trouble.clone(),
+        mirror: mirror.clone(),
+        fault: fault.clone(),
     };
-    tasks.run(members.follow());
-    let (reception, received) = watch::channel(Reception::Silence);
-    let greeter = Heartbeat {
+    tasks.spawn(members.run());
+    let (acceptance, received) = watch::channel(PeerAcceptance::NoResponse);
+    let heartbeat_task = Heartbeat {
         core: core.clone(),
         started,
-        trouble: trouble.clone(),
-        reception,
+        fault: fault.clone(),
+        acceptance,
     };
-    tasks.run(greeter.run());
-    let inquirer = FencingPoll {
+    tasks.spawn(heartbeat_task.run());
+    let fencing_poll = FencingPoll {
         since: core.clock.monotonic(),
         core: core.clone(),
     };
-    tasks.run(inquirer.run(entered.questions));
-    if entered.waits_to_stand {
-        tasks.run(heartbeat::lead_when_received(core.clone(), received));
+    tasks.spawn(fencing_poll.run(participant.fencing_checks));
+    if participant.defer_elections {
+        tasks.spawn(heartbeat::enable_elections_when_accepted(
+            core.clone(),
+            received,
+        ));
     }
-    tasks.run(heartbeat::step_back(
+    tasks.spawn(heartbeat::withdraw_on_fault(
         core.clone(),
-        copies,
-        trouble.subscribe(),
+        mirror,
+        fault.subscribe(),
     ));
-    tasks.run(members::announce(core.clone(), parts.discovery.clone()));
-    tasks.run(members::listen(core, parts.discovery.clone()));
+    tasks.spawn(members::announce(core.clone(), parts.discovery.clone()));
+    tasks.spawn(members::listen(core, parts.discovery.clone()));
 }

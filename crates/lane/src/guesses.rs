@@ -1,9 +1,10 @@
-//! The wait after several wrong codes of gift cards, credit notes, receipts or slips, so that they cannot be tried in bulk.
+//! Rate-limits wrong codes for gift cards, store credit, receipts and suspend tickets, to prevent brute-force
+//! guessing.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use sale::{Command, PayWith, Refusal};
+use sale::{Command, PaymentMethod, Refusal};
 
 /// This many misses are allowed in any [`WINDOW`]. A hit does not reset the count.
 const MISSES_MAX: usize = 5;
@@ -34,20 +35,20 @@ impl GuessLimit {
     }
 }
 
-/// Whether a command presents such a code.
-pub fn presents_number(command: &Command) -> bool {
+/// Whether a command contains a code that is subject to the guess limit.
+pub fn has_guessable_code(command: &Command) -> bool {
     match command {
         Command::Scan { code, .. } => sale::is_bearer_code(code),
         Command::Approved { command, .. } | Command::AtRisk { command, .. } => {
-            presents_number(command)
+            has_guessable_code(command)
         }
         Command::Tender {
-            with: PayWith::GiftCard { .. },
+            with: PaymentMethod::GiftCard { .. },
             ..
         } => true,
-        // A refund to a new note has no number yet.
+        // A refund to new store credit has no number yet.
         Command::Tender {
-            with: PayWith::StoreCredit { number },
+            with: PaymentMethod::StoreCredit { number },
             ..
         } => number.contains(char::is_numeric),
         _ => false,

@@ -1,51 +1,53 @@
-//! What goes to head office and comes from it.
+//! Communication with head office.
 
-pub mod chain_rights;
+pub mod chain_reservations;
 pub mod committed;
 pub mod hq_receipts;
-pub mod vet;
+pub mod validation;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use sync::{HqLink, ShipStatus};
+use sync::{HqLink, UploadStatus};
 use tokio::sync::watch;
 
 use crate::Core;
 use crate::clock::Witness;
-use crate::start::{LaneParts, Tasks};
-use committed::CommittedHere;
+use crate::start::{LaneDeps, Tasks};
+use committed::LocalCommittedState;
 
-/// Ships committed entries and takes publications, while this lane leads; `None` where there is no head office.
+/// Starts the tasks that upload committed entries and download publications while this lane is the leader.
+/// Returns `None` if the store has no head office.
 pub fn start(
     core: &Core,
-    parts: &LaneParts,
+    parts: &LaneDeps,
     register: &crate::register::RegisterHandle,
     tasks: &mut Tasks,
-) -> Option<watch::Receiver<ShipStatus>> {
+) -> Option<watch::Receiver<UploadStatus>> {
     let link = parts.hq.clone()?;
-    tasks.run(compare_clocks(core.clone(), link.clone()));
-    tasks.run(register.sources.chain.clone().probe());
-    tasks.run(register.sources.chain.clone().exchange());
-    let committed = CommittedHere {
+    tasks.spawn(compare_clocks(core.clone(), link.clone()));
+    tasks.spawn(register.sources.chain.clone().probe());
+    tasks.spawn(register.sources.chain.clone().exchange());
+    let committed = LocalCommittedState {
         register: register.clone(),
         state: core.state.clone(),
         proposer: core.proposer.clone(),
     };
-    let (shipper, taker, status) = committed.work_with(link, &core.consensus, &parts.providers);
-    tasks.run(shipper.run());
-    tasks.run(taker.run());
+    let (uploader, downloader, status) =
+        committed.into_sync_tasks(link, &core.consensus, &parts.providers);
+    tasks.spawn(uploader.run());
+    tasks.spawn(downloader.run());
     Some(status)
 }
 
-/// Keeps asking head office for the time.
+/// Periodically fetches head office's time as a witness for the lane's clock.
 async fn compare_clocks(core: Core, link: Arc<dyn HqLink>) {
     loop {
         let report = link.time_ms().await.map(|unix_ms| wire::TimeReport {
             unix_ms,
             is_confirmed: false,
         });
-        core.time.hear([(Witness::HeadOffice, report)]);
+        core.time.record_reports([(Witness::HeadOffice, report)]);
         let pause_s = if core.time.is_in_doubt() { 3 } else { 30 };
         core.clock.sleep(Duration::from_secs(pause_s)).await;
     }

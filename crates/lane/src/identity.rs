@@ -1,44 +1,44 @@
-//! What a lane knows about itself, kept in its data folder.
+//! A lane's identity, stored in its data directory.
 
 use ledger::Epoch;
 use providers::{DiskError, SharedDisk};
 use sale::{LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
-/// The file that makes a folder a lane's.
+/// The file whose presence marks a directory as a lane's data directory.
 pub const LANE_FILE: &str = "lane.toml";
 
-/// A lane's membership.
+/// A lane's identity and store membership.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Identity {
-    /// Format of this file; this release writes and reads 1.
+    /// The file format version. This release reads and writes version 1.
     pub format: u32,
     pub store: StoreId,
     pub store_name: String,
     pub lane: LaneId,
     pub lane_name: String,
-    /// From 1, printed on receipts.
+    /// The lane's number, starting at 1. It is printed on receipts.
     pub number: u32,
     /// Raft node id.
     pub node: u64,
-    /// Where head office is; none for a store without one.
+    /// The URL of head office, or `None` if the store has none.
     pub hq_url: Option<String>,
-    /// This lane created the store and has yet to write its first log entry.
+    /// Whether this lane created the store and has not yet written its first log entry.
     #[serde(default)]
     pub founding: bool,
     /// The store's epoch that this lane belongs to.
     #[serde(default, skip_serializing_if = "Epoch::is_first")]
     pub epoch: Epoch,
-    /// This lane was told to go on alone in that epoch, and has yet to begin it.
+    /// Set if a recovery was confirmed on this lane but the new epoch has not begun yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub recovering: Option<Recovering>,
+    pub recovering: Option<PendingRecovery>,
 }
 
-/// By whom and when a recovery was confirmed.
+/// Records who confirmed a recovery, and when.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Recovering {
+pub struct PendingRecovery {
     pub by: String,
     pub at_ms: u64,
 }
@@ -54,7 +54,8 @@ pub enum IdentityError {
 }
 
 impl Identity {
-    /// The name of the Raft group: lanes of two epochs never agree on anything.
+    /// Returns the name of the Raft group. It includes the epoch, so lanes from different epochs never form a
+    /// quorum together.
     pub fn group(&self) -> String {
         match self.epoch.is_first() {
             true => self.store.to_string(),
@@ -66,7 +67,7 @@ impl Identity {
         Identity::parse(disk.read(LANE_FILE)?.ok_or(IdentityError::NoLane)?)
     }
 
-    /// Reads the content of [`LANE_FILE`].
+    /// Parses the contents of [`LANE_FILE`].
     pub fn parse(bytes: Vec<u8>) -> Result<Identity, IdentityError> {
         let text =
             String::from_utf8(bytes).map_err(|e| IdentityError::Unreadable(e.to_string()))?;

@@ -1,7 +1,7 @@
-//! A lane at work: everything a register does, written against the provider traits.
+//! A running lane: everything a register does, written against the provider traits.
 //!
-//! Nothing in here names tokio's clock, libp2p, SQLite or mDNS; `production` wires those in, and a
-//! simulator can wire in others.
+//! This crate does not use tokio's clock, libp2p, SQLite or mDNS directly. `production` supplies those, and a
+//! simulator can supply replacements.
 
 mod access;
 mod audit_trail;
@@ -11,6 +11,7 @@ mod cluster;
 mod guesses;
 mod head_office;
 mod identity;
+pub mod messages;
 mod peripherals;
 mod queries;
 mod register;
@@ -21,16 +22,15 @@ mod status;
 mod store_time;
 mod tentative;
 mod warnings;
-pub mod words;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{Answer, CommandRequest, ItemFound, LaneView, Problem};
+use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
 use catalog::Customer;
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
-use ledger::{AuditAction, Outcome, Proposal, Run, Seq, StoreView, TableError, Tables};
+use ledger::{AuditAction, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
 use providers::{DiskError, Providers, Random, SharedClock, SharedDisk, SharedNetwork, timeout};
 use sale::Refusal;
 use storage::{Journal, StateReader, StorageError};
@@ -38,32 +38,32 @@ use tokio::sync::{broadcast, watch};
 
 pub use access::Authorization;
 pub use cluster::heartbeat::MembershipFault;
-pub use cluster::invitation::{Code, VALID_FOR_MINUTES as INVITATION_MINUTES};
-pub use cluster::join::{JoinParts, join, leave_behind};
+pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
+pub use cluster::join::{JoinDeps, join, reset_for_rejoin};
 pub use cluster::propose::ProposeFailure;
-pub use cluster::recover::{RecoverError, Survey, Surveyed, confirm, survey};
+pub use cluster::recover::{RecoverError, RecoverySurvey, SurveyedLane, confirm_recovery, survey};
 pub use consensus::LogLimits;
-pub use head_office::vet;
-pub use identity::{Identity, IdentityError, LANE_FILE, Recovering};
-pub use peripherals::cards::{CardTerminal, TerminalReach};
+pub use head_office::validation;
+pub use identity::{Identity, IdentityError, LANE_FILE, PendingRecovery};
+pub use peripherals::cards::{CardTerminal, DeliveryState};
 pub use peripherals::mail::{Email, MailError, Mailer};
 pub use peripherals::print::{
-    CameOut, NotKept, NotPrinted, NotSent, PapersSent, PrintHandle, ReceiptPrinter,
-    receipt_on_paper, report_names, z_on_paper,
+    PrintFailure, PrintHandle, PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError,
+    RedirectedJobs, receipt_document, report_names, z_report_document,
 };
-pub use peripherals::signing::{Signer, ToSign};
+pub use peripherals::signing::{SignRequest, Signer};
 pub use queries::LaneQueries;
-pub use register::authority::NoAuthority;
+pub use register::authority::AuthorityError;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
 pub use register::{LaneEvent, PinCheck, RegisterError};
-pub use start::LaneParts;
+pub use start::LaneDeps;
 
 use cluster::address_book::AddressBook;
+use cluster::incarnations::IncarnationRegistry;
 use cluster::invitation;
 use cluster::propose::Proposer;
 use cluster::rpc_client::RpcClient;
-use cluster::run_registry::RunRegistry;
 use peripherals::Peripherals;
 use register::approvals::Approvals;
 use register::{RegisterHandle, prices, search};
@@ -73,10 +73,10 @@ use replication::journal_mirror::JournalMirror;
 use start::Tasks;
 use tentative::TentativeReader;
 
-/// How long a manager's command may wait for the other lanes to agree.
-const MANAGER_LIMIT: Duration = Duration::from_secs(15);
-/// How long an answer waits for what is shown to catch up with the register.
-const SHOWN_LIMIT: Duration = Duration::from_secs(2);
+/// How long a manager's command may wait to be committed.
+const MANAGER_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long a response waits for the view to catch up with the register.
+const VIEW_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, thiserror::Error)]
 pub enum LaneError {
@@ -93,16 +93,16 @@ pub enum LaneError {
     #[error(transparent)]
     Table(#[from] TableError),
     #[error(
-        "this lane cannot go on under its old identity: {reason}. What it had shared is safe on the \
-         other lanes. Let it join again as a new lane: run `lanemesh invite` on another lane and \
-         `lanemesh join DIR --again --code CODE` here; what its journal still holds is then shared, \
-         too"
+        "this lane cannot continue under its old identity: {reason}. Everything it had \
+         replicated is safe on the other lanes. Let it join again as a new lane: run \
+         `lanemesh invite` on another lane and `lanemesh join DIR --again --code CODE` here; \
+         the entries still in its journal will then be replicated too"
     )]
     Damaged { reason: String },
     #[error(
-        "this lane runs an older release than its store: it supports version {supports}, and the \
-         store keeps to version {store}. Nothing was changed. Install the release of the other lanes here \
-         and start it again; what it sold is kept"
+        "this lane runs an older release than its store: it supports version {supports}, \
+         but the store uses version {store}. Nothing was changed. Install the same release \
+         as on the other lanes and start it again; its sales are kept"
     )]
     Outdated { supports: u16, store: u16 },
 }
@@ -113,26 +113,26 @@ pub struct Lane {
     shared: Arc<Shared>,
 }
 
-/// What all rooms of a lane work with. Clones share it.
+/// The services shared by all modules of a lane. Clones share them.
 #[derive(Clone)]
 struct Core {
     identity: Arc<Identity>,
-    /// This process: another one, with a copy of the disk, has another number.
-    run: Run,
+    /// Identifies this process. A process started from a clone of the disk has a different incarnation.
+    incarnation: Incarnation,
     clock: SharedClock,
-    /// The same clock, to correct it and to ask whether it can be trusted.
+    /// The same clock as `clock`, with methods to correct it and to check whether it can be trusted.
     time: Arc<clock::LaneClock>,
     network: SharedNetwork,
     disk: SharedDisk,
     journal: Journal,
-    /// The store as this lane has applied it.
+    /// The committed state, as far as this lane has applied it.
     state: StateReader,
-    /// The same with what stands in the journal here beyond that.
+    /// The committed state plus the local journal entries that are not yet committed.
     tentative: TentativeReader,
-    stamps: Arc<HybridClock>,
-    links: Arc<RpcClient>,
-    contacts: Arc<AddressBook>,
-    run_registry: Arc<RunRegistry>,
+    hybrid_clock: Arc<HybridClock>,
+    rpc: Arc<RpcClient>,
+    address_book: Arc<AddressBook>,
+    incarnations: Arc<IncarnationRegistry>,
     consensus: Consensus,
     proposer: Proposer,
 }
@@ -147,11 +147,11 @@ struct Shared {
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
-    copies: Arc<JournalMirror>,
+    mirror: Arc<JournalMirror>,
     flush_signal: FlushSignal,
-    agreed: watch::Receiver<Seq>,
+    committed_seq: watch::Receiver<Seq>,
     closing: watch::Sender<bool>,
-    trouble: watch::Sender<Option<MembershipFault>>,
+    fault: watch::Sender<Option<MembershipFault>>,
     tasks: Tasks,
 }
 
@@ -160,43 +160,45 @@ impl Lane {
         &self.shared.core.identity
     }
 
-    /// This process, as its siblings know it: another one with a copy of its disk has another number.
-    pub fn run(&self) -> Run {
-        self.shared.core.run
+    /// Returns the id by which peers know this process. A process started from a clone of the disk has a
+    /// different one.
+    pub fn incarnation(&self) -> Incarnation {
+        self.shared.core.incarnation
     }
 
     pub fn providers(&self) -> &Providers {
         &self.shared.providers
     }
 
-    /// The papers that wait for this lane's printer.
+    /// Returns the print queue of this lane's printer.
     pub fn print(&self) -> &PrintHandle {
         &self.shared.peripherals.print
     }
 
-    /// Carries out a register command; returns once it is durable, or refused.
-    pub async fn command(&self, mut request: CommandRequest) -> Answer {
-        if planted::is("sale-waits-for-quorum") {
+    /// Executes a register command. Returns once the command is durable or has been refused.
+    pub async fn command(&self, mut request: CommandRequest) -> CommandResult {
+        if failpoints::is("sale-waits-for-quorum") {
             let mut view = self.view();
-            let together = view.wait_for(|view| view.status.mode == api::Mode::Together);
+            let together = view.wait_for(|view| view.status.mode == api::Mode::Connected);
             drop(
                 providers::timeout(
                     self.shared.providers.clock.as_ref(),
-                    MANAGER_LIMIT,
+                    MANAGER_TIMEOUT,
                     together,
                 )
                 .await,
             );
         }
-        // The id is journalled. Its hash serves as well, and a random id is never refused by accident.
+        // The id is journaled, so it must not look like a card number. Hashing it instead of refusing the
+        // command means that a random id is never rejected by accident.
         if let Some(id) = request
             .id
             .as_mut()
-            .filter(|id| catalog::holds_card_data(id))
+            .filter(|id| catalog::contains_card_data(id))
         {
             *id = blake3::hash(id.as_bytes()).to_hex()[..8].to_owned();
         }
-        if !guesses::presents_number(&request.command) {
+        if !guesses::has_guessable_code(&request.command) {
             return self.shared.register.command(request).await;
         }
         let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
@@ -204,13 +206,13 @@ impl Lane {
             .check(now)
             .map_err(|refusal| self.refusal(refusal))?;
         let answer = self.shared.register.command(request).await;
-        if let Err(Problem::Refused { refusal, .. }) = &answer
+        if let Err(LaneProblem::Refused { refusal, .. }) = &answer
             && matches!(
                 refusal,
                 Refusal::UnknownGiftCard { .. }
-                    | Refusal::BalanceElsewhere { .. }
+                    | Refusal::BalanceAtOtherStore { .. }
                     | Refusal::UnknownCredit { .. }
-                    | Refusal::NotGenuine
+                    | Refusal::InvalidBarcode
             )
         {
             guesses.miss(now);
@@ -218,8 +220,11 @@ impl Lane {
         answer
     }
 
-    /// The balance of a gift card that someone presents. Unknown numbers count as guesses.
-    pub async fn gift_card_balance(&self, number: &str) -> Result<Option<money::Money>, Problem> {
+    /// Looks up the balance of a gift card. Unknown numbers count toward the guess limit.
+    pub async fn gift_card_balance(
+        &self,
+        number: &str,
+    ) -> Result<Option<money::Money>, LaneProblem> {
         let number = &number.trim().to_ascii_uppercase();
         let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
         guesses
@@ -230,43 +235,42 @@ impl Lane {
             |balance: Option<money::Money>| balance.is_none_or(|holds| holds.minor() <= 0);
         let (chain, card) = (
             &self.shared.register.sources.chain,
-            sale::Scarce::GiftCard(number.to_owned()),
+            sale::LimitedResource::GiftCard(number.to_owned()),
         );
         chain.fetch(card.clone(), is_empty(here()?)).await;
         let balance = here()?;
         if balance.is_none() {
             guesses.miss(now);
         }
-        if is_empty(balance) && chain.is_elsewhere(&card) {
-            let what = card.name().said(self.language());
-            return Err(self.refusal(Refusal::BalanceElsewhere { what }));
+        if is_empty(balance) && chain.is_held_by_other_store(&card) {
+            let what = card.name().localize(self.language());
+            return Err(self.refusal(Refusal::BalanceAtOtherStore { what }));
         }
         Ok(balance)
     }
 
-    /// What the window shows, whenever it changes.
+    /// Subscribes to the view that the window displays.
     pub fn view(&self) -> watch::Receiver<Arc<LaneView>> {
         self.shared.view.clone()
     }
 
-    /// What is shown once it shows all that was durable here when this was asked, so that who has the
-    /// answer to a command sees what it did. Where showing takes longer than [`SHOWN_LIMIT`], what is
-    /// shown by then.
-    pub async fn shown(&self) -> Arc<LaneView> {
+    /// Returns the view once it includes every entry that was durable when this was called
+    /// (read-your-writes). After [`VIEW_TIMEOUT`], returns the current view regardless.
+    pub async fn fresh_view(&self) -> Arc<LaneView> {
         let seq = self.shared.register.state.borrow().seq;
         let mut view = self.view();
         let shown = view.wait_for(|view| view.status.journal_seq >= seq);
         let clock = self.shared.providers.clock.as_ref();
-        drop(providers::timeout(clock, SHOWN_LIMIT, shown).await);
+        drop(providers::timeout(clock, VIEW_TIMEOUT, shown).await);
         view.borrow().clone()
     }
 
-    /// Every event that becomes durable on this lane from now on.
+    /// Subscribes to events as they become durable on this lane.
     pub fn events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
         self.shared.register.events()
     }
 
-    /// Reads the store as this lane has applied it.
+    /// Reads the committed state, as far as this lane has applied it.
     pub fn read<T>(
         &self,
         read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
@@ -274,48 +278,50 @@ impl Lane {
         Ok(self.shared.core.state.read(read)??)
     }
 
-    /// Asks the store as this lane knows it: what was applied, and what stands in the journal here beyond that.
+    /// Queries the tentative state: the committed state plus the local journal entries that are not yet
+    /// committed.
     pub fn query<T>(
         &self,
-        ask: impl FnOnce(&LaneQueries<'_>) -> Result<T, TableError>,
+        query: impl FnOnce(&LaneQueries<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
         let Shared { core, register, .. } = &*self.shared;
         let answer = core.tentative.read(|tables| {
             let queries = LaneQueries::new(tables, &register.sources);
-            let answer = ask(&queries)?;
+            let answer = query(&queries)?;
             queries.store.check()?;
             Ok::<_, TableError>(answer)
         });
         Ok(answer??)
     }
 
-    /// The register where things are rung up as it stands now, durable: in training, that of the
-    /// training. What is shown may be a moment behind.
-    pub fn working(&self) -> sale::Register {
+    /// Returns the current durable state of the register, or of the training register in training mode. The
+    /// view may lag slightly behind it.
+    pub fn working_register(&self) -> sale::Register {
         let state = self.shared.register.state.borrow();
-        state.register.working().clone()
+        state.register.active().clone()
     }
 
-    /// Looks for items by words of their names, their department or a part of a code.
-    pub async fn search(&self, words: &str) -> Result<Vec<ItemFound>, LaneError> {
+    /// Searches for items by name, department or partial code.
+    pub async fn search(&self, words: &str) -> Result<Vec<ItemMatch>, LaneError> {
         let (state, clock) = (&self.shared.core.state, &self.shared.providers.clock);
         self.shared.items.find(state, clock.as_ref(), words).await
     }
 
-    /// Keeps the search ready, so that no cashier's first letter waits for an index. Runs until the lane closes.
-    pub async fn keep_search_ready(&self) {
-        /// A start, or an import that is still going on, comes first.
-        const SETTLES: Duration = Duration::from_secs(1);
+    /// Keeps the search index up to date, so that a cashier's first keystroke never waits for indexing. Runs
+    /// until the lane closes.
+    pub async fn maintain_search_index(&self) {
+        /// The delay before indexing, which lets startup or an import in progress finish first.
+        const SETTLE_DELAY: Duration = Duration::from_secs(1);
         let (state, clock) = (&self.shared.core.state, &self.shared.providers.clock);
         let mut view = self.view();
         loop {
             let version = view.borrow().status.book_version;
-            clock.sleep(SETTLES).await;
+            clock.sleep(SETTLE_DELAY).await;
             let has_settled = view.borrow().status.book_version == version;
             if has_settled
                 && let Err(error) = self.shared.items.refresh(state, clock.as_ref()).await
             {
-                tracing::warn!(%error, "the items were not indexed");
+                tracing::warn!(%error, "failed to index the items");
             }
             let changed = view.wait_for(|view| view.status.book_version != version);
             if changed.await.is_err() {
@@ -324,57 +330,57 @@ impl Lane {
         }
     }
 
-    /// Looks for customers by number, telephone number, e-mail address or name.
+    /// Searches for customers by number, phone number, email address or name.
     pub async fn customers(&self, words: &str) -> Result<Vec<Customer>, LaneError> {
         search::customers(&self.shared.core.tentative, words).await
     }
 
-    /// Journals a change and has the store agree on it. Who has the answer finds the change at this lane, unless it is
-    /// further behind than [`SHOWN_LIMIT`].
+    /// Journals a change and commits it through Raft. When this returns, the change is visible on this lane,
+    /// unless the lane lags by more than [`VIEW_TIMEOUT`].
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
         let outcome = self.commit(command).await?;
         if let Outcome::Changed { version } = &outcome {
-            self.book_shown(version.0).await;
+            self.wait_for_book_version(version.0).await;
         }
         Ok(outcome)
     }
 
-    /// Waits until this lane shows a book version, for [`SHOWN_LIMIT`] at most.
-    pub async fn book_shown(&self, version: u64) {
+    /// Waits up to [`VIEW_TIMEOUT`] for this lane's view to reach the given price book version.
+    pub async fn wait_for_book_version(&self, version: u64) {
         let mut view = self.view();
         let there = view.wait_for(|view| view.status.book_version >= version);
-        drop(timeout(self.shared.providers.clock.as_ref(), SHOWN_LIMIT, there).await);
+        drop(timeout(self.shared.providers.clock.as_ref(), VIEW_TIMEOUT, there).await);
     }
 
-    /// [`Lane::propose`] without that wait, for one change of many.
+    /// Like [`Lane::propose`], but does not wait for the view. Use it for a series of changes.
     pub async fn commit(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
-        let journalled = match self.clear(command).await {
-            Ok(journalled) => journalled,
+        let journaled = match self.validate_and_audit(command).await {
+            Ok(journaled) => journaled,
             Err(reason) => return Ok(Outcome::Refused { reason }),
         };
         let outcome = self
             .shared
             .core
             .proposer
-            .propose(command, MANAGER_LIMIT)
+            .propose(command, MANAGER_TIMEOUT)
             .await;
         let failure = match &outcome {
             Ok(Outcome::Refused { reason }) => Some(reason.clone()),
             Ok(_) => None,
             Err(failure) => Some(failure.to_string()),
         };
-        if let Some(((by, seq), reason)) = journalled.zip(failure) {
+        if let Some(((by, seq), reason)) = journaled.zip(failure) {
             let action = AuditAction::Unconfirmed { seq, reason };
             if let Err(error) = self.shared.register.audit(&by, action).await {
-                tracing::warn!(error, "a failed change was not journalled as such");
+                tracing::warn!(error, "failed to journal that a change was not confirmed");
             }
         }
         outcome
     }
 
     /// Opens an invitation for one lane.
-    pub async fn invite(&self) -> Result<Code, ProposeFailure> {
-        let code = Code::new(self.shared.providers.random.as_ref());
+    pub async fn invite(&self) -> Result<InvitationCode, ProposeFailure> {
+        let code = InvitationCode::new(self.shared.providers.random.as_ref());
         let now_ms = self.shared.providers.clock.wall_ms();
         let command = Proposal::Invite {
             invitation: code.id(),
@@ -387,33 +393,33 @@ impl Lane {
         Ok(code)
     }
 
-    /// This lane's part in the store's agreement, as it is now.
+    /// Returns this lane's current Raft status.
     pub fn raft(&self) -> RaftStatus {
         self.shared.core.consensus.status().borrow().clone()
     }
 
-    /// This lane's own entries from `from` on, for reports.
+    /// Returns this lane's journal, for use in reports.
     pub fn journal(&self) -> &Journal {
         &self.shared.core.journal
     }
 
-    /// Waits until the store has agreed on this lane's journal up to `seq`, at most `limit`. Answers
-    /// how far it has. This lane may apply it a moment later.
-    pub async fn wait_shared(&self, seq: Seq, limit: Duration) -> Result<Seq, LaneError> {
+    /// Waits up to `limit` for this lane's journal to be committed through `seq`, and returns the last
+    /// committed sequence number. This lane may apply those entries slightly later.
+    pub async fn wait_committed(&self, seq: Seq, limit: Duration) -> Result<Seq, LaneError> {
         let shared = &self.shared;
         let lane = shared.core.identity.lane;
         shared
             .flush_signal
             .flush(seq.min(shared.core.journal.head(lane).next_seq - 1));
-        let mut agreed = shared.agreed.clone();
+        let mut agreed = shared.committed_seq.clone();
         let mut status = shared.core.consensus.status();
         let reached = async {
             loop {
                 agreed.mark_unchanged();
                 status.mark_unchanged();
-                let taken = self.taken()?;
-                if taken >= seq {
-                    return Ok(taken);
+                let committed = self.committed_seq()?;
+                if committed >= seq {
+                    return Ok(committed);
                 }
                 let changed = tokio::select! {
                     biased;
@@ -421,36 +427,37 @@ impl Lane {
                     changed = status.changed() => changed,
                 };
                 if changed.is_err() {
-                    return Ok(taken);
+                    return Ok(committed);
                 }
             }
         };
         match timeout(shared.providers.clock.as_ref(), limit, reached).await {
-            Some(taken) => taken,
-            None => self.taken(),
+            Some(committed) => committed,
+            None => self.committed_seq(),
         }
     }
 
-    /// How far the store has taken this lane's journal: what the store's leader said, or what this
-    /// lane has applied, if that is more.
-    fn taken(&self) -> Result<Seq, LaneError> {
+    /// Returns the last committed sequence number of this lane's journal: the leader's report or the locally
+    /// applied value, whichever is greater.
+    fn committed_seq(&self) -> Result<Seq, LaneError> {
         let lane = self.shared.core.identity.lane;
-        let agreed = *self.shared.agreed.borrow();
+        let agreed = *self.shared.committed_seq.borrow();
         let applied = self.read(|tables| StoreView::new(tables).lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
     }
 }
 
-/// One process of this lane: another one, with a copy of its disk, has another number.
-fn run_id(random: &dyn Random) -> Run {
+/// Generates a random id for this process, which distinguishes it from a process started from a clone of its
+/// disk.
+fn new_incarnation(random: &dyn Random) -> Incarnation {
     let mut bytes = [0; 8];
     random.fill(&mut bytes);
-    Run(u64::from_be_bytes(bytes))
+    Incarnation(u64::from_be_bytes(bytes))
 }
 
-/// The answer of what is under way; of nothing, none ever.
-async fn answer_of<T>(under_way: &mut Option<BoxFuture<'static, T>>) -> T {
-    match under_way {
+/// Awaits the future, or pends forever if there is none.
+async fn await_optional<T>(pending: &mut Option<BoxFuture<'static, T>>) -> T {
+    match pending {
         Some(answer) => answer.await,
         None => std::future::pending().await,
     }

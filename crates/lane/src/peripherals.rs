@@ -1,6 +1,7 @@
-//! What is plugged into a lane: the printer with its drawer, the card terminal, and the device that signs.
+//! The devices attached to a lane: the printer with its cash drawer, the card terminal and the fiscal signing
+//! device.
 //!
-//! None of them holds a sale up: each does what stands in the journal already.
+//! None of them blocks a sale, because each acts on events that are already in the journal.
 
 pub mod cards;
 pub mod mail;
@@ -13,76 +14,76 @@ use std::sync::Arc;
 use crate::Core;
 use crate::register::RegisterHandle;
 use crate::replication::journal_mirror::JournalMirror;
-use crate::start::{LaneParts, Tasks};
+use crate::start::{LaneDeps, Tasks};
 use cards::CardTerminalActor;
 use mail::MailQueue;
-use print::{Elsewhere, PrintHandle, PrintParts, PrintSpooler};
+use print::{PrintHandle, PrintRedirector, PrintSpooler, SpoolerDeps};
 use reprint_log::ReprintLog;
 use signing::{FiscalSigner, Signatures};
 
-/// The ways to the devices.
+/// Handles to the lane's devices.
 pub struct Peripherals {
     pub terminal: Option<Arc<dyn cards::CardTerminal>>,
-    pub papers: Arc<ReprintLog>,
+    pub reprint_log: Arc<ReprintLog>,
     pub mail: Option<Arc<MailQueue>>,
     pub print: PrintHandle,
-    pub elsewhere: Elsewhere,
+    pub redirector: PrintRedirector,
     pub signatures: Signatures,
 }
 
 pub fn start(
     core: &Core,
-    parts: &LaneParts,
+    parts: &LaneDeps,
     register: &RegisterHandle,
-    copies: &JournalMirror,
+    mirror: &JournalMirror,
     tasks: &mut Tasks,
 ) -> Peripherals {
-    let (desk, trouble) = FiscalSigner::new(core.clone(), parts.signer.clone(), register.clone());
-    tasks.run(desk.run());
+    let (actor, fault) = FiscalSigner::new(core.clone(), parts.signer.clone(), register.clone());
+    tasks.spawn(actor.run());
     let signatures = Signatures {
         core: core.clone(),
         register: register.state.clone(),
-        trouble,
+        fault,
     };
-    let papers = Arc::new({
+    let reprint_log = Arc::new({
         let state = register.state.borrow();
         let last = state.register.last_receipt.as_ref();
-        ReprintLog::after(state.register.reports_z, last.map(|last| last.id.clone()))
+        ReprintLog::new(state.register.reports_z, last.map(|last| last.id.clone()))
     });
-    let (desk, print) = PrintSpooler::new(PrintParts {
+    let (actor, print) = PrintSpooler::new(SpoolerDeps {
         core: core.clone(),
         printer: parts.printer.clone(),
         register: register.clone(),
-        papers: papers.clone(),
-        copies: copies.watch(),
+        reprint_log: reprint_log.clone(),
+        replicas: mirror.watch(),
         signatures: signatures.clone(),
     });
-    tasks.run(desk.run());
-    let elsewhere = Elsewhere {
+    tasks.spawn(actor.run());
+    let redirector = PrintRedirector {
         core: core.clone(),
         print: print.clone(),
     };
     if parts.printer.is_some() {
-        tasks.run(elsewhere.clone().follow());
+        tasks.spawn(redirector.clone().run());
     }
     if let Some(terminal) = parts.terminal.clone() {
-        tasks.run(
-            CardTerminalActor::new(core.clone(), terminal, register.clone(), copies.watch()).run(),
+        tasks.spawn(
+            CardTerminalActor::new(core.clone(), terminal, register.clone(), mirror.watch()).run(),
         );
     }
     let mail = parts.mailer.clone().and_then(|mailer| {
         let queue = MailQueue::open(core.clone())
-            .inspect_err(|error| tracing::error!(%error, "no e-mail can be sent"))
+            .inspect_err(|error| tracing::error!(%error, "failed to open the email queue"))
             .ok()?;
-        tasks.run(queue.clone().run(mailer));
+        tasks.spawn(queue.clone().run(mailer));
         Some(queue)
     });
     Peripherals {
         terminal: parts.terminal.clone(),
         mail,
-        papers,
+        reprint_log,
         print,
-        elsewhere,
+        redirector,
         signatures,
     }
 }

@@ -1,5 +1,5 @@
-//! What a decision at this lane may ask of the whole store: its tables as this lane knows them, which lanes
-//! can be reached, and what head office said of other stores.
+//! The store-wide queries available to a decision on this lane: the tentative state, which lanes are
+//! reachable, and head office's data about other stores.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,14 +8,14 @@ use catalog::{CustomerId, ItemId};
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
 use providers::PeerId;
 use sale::{
-    BusinessDay, Cart, CartId, LaneAtClose, OpenSale, PromotionUses, PurchaseHistory, Scarce,
-    SoldReceipt, StoreQueries,
+    BusinessDay, Cart, CartId, LaneAtClose, LimitedResource, OpenSale, PromotionUses,
+    PurchaseHistory, SoldReceipt, StoreQueries,
 };
 
 use crate::register::needs::NeedSources;
 use crate::tentative::LaneTables;
 
-/// What could not be read is told by [`StoreView::check`] of its store.
+/// Answers store-wide queries. Read errors are reported afterwards by [`StoreView::check`] on `store`.
 pub struct LaneQueries<'a> {
     pub store: StoreView<'a>,
     tables: &'a LaneTables<'a>,
@@ -31,54 +31,54 @@ impl<'a> LaneQueries<'a> {
         }
     }
 
-    /// Whether the answers so far may lack entries that have reached this lane.
+    /// Whether the results so far may be missing entries that have reached this lane.
     pub fn is_behind(&self) -> bool {
         self.tables.is_behind()
     }
 
-    /// Receipts of a business day that the store has not applied yet.
-    pub fn unshared_on(&self, day: &BusinessDay) -> Result<u64, TableError> {
-        self.tables.unshared_receipts(|_, of| of == day)
+    /// Counts a business day's receipts that the store has not applied yet.
+    pub fn unreplicated_on(&self, day: &BusinessDay) -> Result<u64, TableError> {
+        self.tables.unreplicated_receipts(|_, of| of == day)
     }
 }
 
-/// Adds what other stores say of each line or tender.
-fn add_up(sums: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
+/// Adds other stores' amounts to the totals for each line or tender.
+fn add_up(totals: &mut BTreeMap<u32, i64>, more: &BTreeMap<u32, i64>) {
     for (number, amount) in more {
-        let sum = sums.entry(*number).or_default();
+        let sum = totals.entry(*number).or_default();
         *sum = sum.saturating_add(*amount);
     }
 }
 
 impl StoreQueries for LaneQueries<'_> {
-    fn supply(&self, what: &Scarce) -> i64 {
+    fn supply(&self, what: &LimitedResource) -> i64 {
         StoreQueries::supply(&self.store, what)
     }
 
-    fn is_back(&self, piece: &Scarce, receipt: Option<&str>) -> bool {
-        self.store.is_back(piece, receipt)
+    fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
+        self.store.is_serial_returned(piece, receipt)
     }
 
-    fn is_chain_wide(&self, what: &Scarce) -> bool {
+    fn is_chain_wide(&self, what: &LimitedResource) -> bool {
         self.sources.chain.has_head_office()
-            && (matches!(what, Scarce::Coupon(_))
+            && (matches!(what, LimitedResource::Coupon(_))
                 || self
                     .store
-                    .noted(self.store.chain_name(what))
+                    .defer_error(self.store.chain_name(what))
                     .flatten()
                     .is_some())
     }
 
-    fn is_elsewhere(&self, what: &Scarce) -> bool {
-        self.sources.chain.is_elsewhere(what)
+    fn is_held_by_other_store(&self, what: &LimitedResource) -> bool {
+        self.sources.chain.is_held_by_other_store(what)
     }
 
-    fn is_unconfirmed(&self, what: &Scarce) -> bool {
+    fn is_unconfirmed(&self, what: &LimitedResource) -> bool {
         self.sources.chain.is_unconfirmed(what)
     }
 
-    fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {
-        self.store.ordered(item)
+    fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
+        self.store.reserved_by_orders(item)
     }
 
     fn journal_ends(&self) -> Vec<(LaneId, u64)> {
@@ -101,41 +101,41 @@ impl StoreQueries for LaneQueries<'_> {
         self.store.taken_over_by(cart)
     }
 
-    fn is_card_shared(&self, ask: &sale::CardAsk) -> bool {
+    fn is_card_shared(&self, ask: &sale::CardRequest) -> bool {
         StoreQueries::is_card_shared(&self.store, ask)
     }
 
-    fn doubts_date(&self) -> bool {
+    fn is_date_uncertain(&self) -> bool {
         self.sources.core.time.is_in_doubt()
     }
 
-    fn unshared_receipts(&self) -> u64 {
+    fn unreplicated_receipts(&self) -> u64 {
         let receipts = self
             .tables
-            .unshared_receipts(|lane, _| lane == self.sources.core.identity.lane);
-        self.store.noted(receipts).unwrap_or(0)
+            .unreplicated_receipts(|lane, _| lane == self.sources.core.identity.lane);
+        self.store.defer_error(receipts).unwrap_or(0)
     }
 
     fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
         let connected = self.sources.core.network.connected();
-        // All that a lane sold which was closed in good order is known.
+        // All sales of a lane that closed cleanly are known.
         let is_known = |lane: &LaneRecord| {
             lane.lane == self.sources.core.identity.lane
                 || lane.closed
                 || connected.contains(&PeerId(lane.peer.clone()))
         };
         let lanes = self.store.lanes_at_close(day, is_known);
-        self.store.noted(lanes).unwrap_or_default()
+        self.store.defer_error(lanes).unwrap_or_default()
     }
 
     fn receipt(&self, name: &str) -> Option<SoldReceipt> {
-        let told = self.sources.hq_receipts.told(name);
-        let elsewhere = told.as_ref().map(|told| told.receipt.clone());
-        let sold = self.store.sold_receipt(name, elsewhere);
-        let mut sold = self.store.noted(sold).flatten()?;
-        if let Some(told) = told {
-            add_up(&mut sold.returned_milli, &told.returned_milli);
-            add_up(&mut sold.refunded_minor, &told.refunded_minor);
+        let remote = self.sources.hq_receipts.get(name);
+        let remote_receipt = remote.as_ref().map(|remote| remote.receipt.clone());
+        let sold = self.store.sold_receipt(name, remote_receipt);
+        let mut sold = self.store.defer_error(sold).flatten()?;
+        if let Some(remote) = remote {
+            add_up(&mut sold.returned_milli, &remote.returned_milli);
+            add_up(&mut sold.refunded_minor, &remote.refunded_minor);
         }
         Some(sold)
     }
@@ -144,8 +144,8 @@ impl StoreQueries for LaneQueries<'_> {
         self.sources.hq_receipts.is_unanswered(receipt)
     }
 
-    fn kept_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
-        self.sources.hq_receipts.kept_milli(cart, receipt, line)
+    fn reserved_return_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
+        self.sources.hq_receipts.held_milli(cart, receipt, line)
     }
 
     fn suspended(&self, slip: &str) -> Option<Cart> {
@@ -168,13 +168,13 @@ impl StoreQueries for LaneQueries<'_> {
         StoreQueries::bought(&self.store, customer, items)
     }
 
-    fn given(
+    fn promotion_uses(
         &self,
         promotions: &[&str],
         day: &BusinessDay,
         customer: Option<&CustomerId>,
     ) -> Vec<PromotionUses> {
-        StoreQueries::given(&self.store, promotions, day, customer)
+        StoreQueries::promotion_uses(&self.store, promotions, day, customer)
     }
 
     fn history(&self, customer: &CustomerId) -> PurchaseHistory {

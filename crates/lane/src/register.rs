@@ -1,9 +1,9 @@
-//! The register of this lane: commands in, durable events out.
+//! This lane's register, which turns commands into durable events.
 //!
-//! One worker owns the register. It takes what has arrived together, decides each command in turn,
-//! writes all their events as one group commit, and only then answers and shows anything. A commit
-//! that fails changes nothing: the register is as before, and the lane says that it must not sell.
-//! While it does, it tries the journal again by itself, and sells as soon as that is durable again.
+//! One worker owns the register. It takes all queued commands, decides each in turn, writes their events in
+//! one group commit, and only then responds and updates the view. A failed commit changes nothing: the
+//! register rolls back and the lane stops selling. While stopped, the lane retries the journal automatically
+//! and resumes as soon as writes succeed.
 
 pub mod approvals;
 pub mod authority;
@@ -12,25 +12,25 @@ pub mod inputs;
 pub mod item_index;
 pub mod needs;
 pub mod prices;
-pub mod rights;
+pub mod reservations;
 pub mod search;
 
-mod answered;
 mod decide;
 mod handle;
 mod rebuild;
+mod response_cache;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{Answer, Done, Problem};
+use api::{CommandOutput, CommandResult, LaneProblem};
 use catalog::Employee;
 use consensus::RaftStatus;
 use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Seq, StoreId, StoreView, TableError};
 use money::Money;
 use promotions::Hint;
 use providers::DiskError;
-use sale::{CardAnswer, Event, Pin, Register, Totals, UsedUp, evolve};
+use sale::{CardResponse, Event, Pin, Register, Totals, UnavailablePromotion, evolve};
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
@@ -38,31 +38,31 @@ use crate::cluster::heartbeat::MembershipFault;
 use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
 use crate::replication::flush_signal::FlushSignal;
-use crate::replication::journal_mirror::CopyWatch;
+use crate::replication::journal_mirror::ReplicaWatch;
 use crate::store_time::StoreTime;
 use crate::{CardTerminal, Core};
-use answered::Answered;
-use decide::{Decision, Moment, unreadable};
-use handle::{Carry, RegisterRequest, Reply, Request};
+use decide::{Decision, StoreSnapshot, unreadable};
+use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
+use response_cache::ResponseCache;
 
-/// Commands waiting for the register; a caller beyond that waits to hand its command over.
+/// The capacity of the register's command queue. Callers wait when it is full.
 const QUEUE_MAX: usize = 1024;
-/// Commands decided for one group commit.
+/// The maximum number of commands in one group commit.
 const GROUP_MAX: usize = 128;
-/// Events that a slow listener may fall behind before it misses some.
-const EVENTS_KEPT: usize = 1024;
-/// How often a lane that must not sell looks whether its journal can be made durable again.
-const TRY_AGAIN_EVERY: Duration = Duration::from_secs(1);
+/// How many events a slow subscriber may fall behind before it misses some.
+const EVENT_BUFFER: usize = 1024;
+/// How often a stopped lane checks whether its journal is writable again.
+const JOURNAL_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// Proves a PIN against its hash; argon2id in a shop.
+/// Verifies a PIN against its hash. Production uses argon2id.
 pub type PinCheck = Arc<dyn Fn(&Employee, &Pin) -> bool + Send + Sync>;
 
-/// What the open cart costs, as it is shown.
-struct Priced {
+/// The open cart's pricing, for display.
+struct CartPricing {
     totals: Totals,
     hints: Vec<Hint>,
-    used_up: Vec<UsedUp>,
+    used_up: Vec<UnavailablePromotion>,
     newest_total: Option<Money>,
 }
 
@@ -78,42 +78,42 @@ pub enum RegisterError {
     Table(#[from] TableError),
 }
 
-/// What the register works with.
-pub struct RegisterParts {
+/// The register's dependencies.
+pub struct RegisterDeps {
     pub core: Core,
     pub pin_check: PinCheck,
-    /// Random, and never stored: see [`sale::Context::keyed_hash`].
+    /// A random key that is never stored. See [`sale::Context::keyed_hash`].
     pub hash_key: [u8; 32],
-    /// Becomes true when the lane closes; what was asked before is still answered.
+    /// Becomes true when the lane closes. Commands that are already queued still get a response.
     pub closing: watch::Receiver<bool>,
-    /// Told of receipts, which the other lanes are to have at once.
+    /// Notified of receipts, which must be replicated immediately.
     pub flush_signal: FlushSignal,
-    /// What is wrong with this lane's place in the store.
-    pub trouble: watch::Receiver<Option<MembershipFault>>,
+    /// This lane's membership fault, if any.
+    pub fault: watch::Receiver<Option<MembershipFault>>,
     pub terminal: Option<Arc<dyn CardTerminal>>,
-    pub copies: CopyWatch,
-    /// Whether the store can agree now, and this lane gets what it agrees on.
+    pub replicas: ReplicaWatch,
+    /// The Raft status, which tells whether the store has a quorum and this lane is keeping up.
     pub raft: watch::Receiver<RaftStatus>,
     pub sources: Arc<NeedSources>,
 }
 
-pub struct Started {
+pub struct StartedRegister {
     pub handle: RegisterHandle,
-    /// The end of the journal once the start was noted there.
+    /// The journal head right after the start was journaled.
     pub head: Head,
-    /// Receipts of this lane from the first that the store has not applied.
+    /// This lane's receipts that the store has not applied yet.
     pub unapplied: Vec<ReceiptMark>,
-    /// Told about every further receipt.
+    /// Receives every subsequent receipt.
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
 }
 
-/// Rebuilds the register from its journal and starts it. `release` is this software's version,
-/// `supports` the newest version that it supports.
+/// Rebuilds the register from its journal and starts it. `release` is the software version, and `supports` is
+/// the newest cluster version it supports.
 pub async fn start(
-    parts: RegisterParts,
+    parts: RegisterDeps,
     release: &str,
     supports: u16,
-) -> Result<Started, RegisterError> {
+) -> Result<StartedRegister, RegisterError> {
     let lane = parts.core.identity.lane;
     let applied = parts
         .core
@@ -121,7 +121,7 @@ pub async fn start(
         .read(|tables| StoreView::new(tables).lane(lane))??;
     let applied_next = applied.map_or(1, |record| record.head.next_seq);
     let (receipts_out, receipts) = mpsc::unbounded_channel();
-    let mut task = Task::rebuild(parts, receipts_out)?;
+    let mut task = RegisterTask::rebuild(parts, receipts_out)?;
     let unapplied = task.receipts_from(applied_next)?;
     let started = Fact::LaneStarted {
         name: task.parts.core.identity.lane_name.clone(),
@@ -130,21 +130,21 @@ pub async fn start(
     };
     let entry = task.seal(started);
     task.parts.core.journal.append(vec![entry]).await?;
-    let head = task.now.head;
+    let head = task.current.head;
 
     let (requests, queue) = mpsc::channel(QUEUE_MAX);
-    let (carries, carried) = mpsc::channel(1);
+    let (fact_writes, fact_queue) = mpsc::channel(1);
     let (state_out, state) = watch::channel(Arc::new(task.snapshot()));
-    let (events, _) = broadcast::channel(EVENTS_KEPT);
+    let (events, _) = broadcast::channel(EVENT_BUFFER);
     task.events = events.clone();
-    // On a thread of its own a scan is decided, made durable and answered without a hand-over.
+    // On a dedicated thread, a scan is decided, made durable and answered without switching threads.
     let disk = task.parts.core.disk.clone();
     let sources = task.parts.sources.clone();
-    disk.spawn_worker("register", Box::pin(task.run(queue, carried, state_out)));
-    Ok(Started {
+    disk.spawn_worker("register", Box::pin(task.run(queue, fact_queue, state_out)));
+    Ok(StartedRegister {
         handle: RegisterHandle {
             requests,
-            carries,
+            fact_writes,
             state,
             events,
             sources,
@@ -155,126 +155,127 @@ pub async fn start(
     })
 }
 
-/// Everything a group commit may change, so that a failed one can be taken back.
+/// The state that a group commit may change, kept together so that a failed commit can be rolled back.
 #[derive(Clone)]
-struct Volatile {
+struct WorkingState {
     register: Register,
     head: Head,
 }
 
-struct Task {
-    parts: RegisterParts,
-    now: Volatile,
+struct RegisterTask {
+    parts: RegisterDeps,
+    current: WorkingState,
     time: StoreTime,
     books: BookCache,
-    /// The version in which it writes entries: the store's, as far as it is known here.
+    /// The format version for new entries: the store's cluster version as far as this lane knows it.
     cluster_version: u16,
-    answered: Answered,
-    stopped: Option<Stopped>,
-    priced: Option<Priced>,
+    responses: ResponseCache,
+    stopped: Option<JournalFailure>,
+    priced: Option<CartPricing>,
     checkpointed: Seq,
     events: broadcast::Sender<Arc<LaneEvent>>,
     receipts: mpsc::UnboundedSender<ReceiptMark>,
 }
 
-/// Why, and since when by the lane's wall clock, the journal cannot be made durable.
+/// The reason the journal cannot be made durable, and the wall-clock time at which that began.
 #[derive(Clone)]
-struct Stopped {
+struct JournalFailure {
     reason: String,
     since_ms: u64,
 }
 
-/// A command that was decided and waits for the commit.
-struct Decided {
+/// A decided command that is waiting for the commit.
+struct PendingReply {
     reply: oneshot::Sender<Reply>,
     id: Option<String>,
-    done: Done,
-    /// The command was carried out before, and published then.
+    done: CommandOutput,
+    /// Whether this is a duplicate of a command that was already executed and published.
     repeated: bool,
-    /// The command was refused; what it leaves in the journal is in `done`.
-    refused: Option<Problem>,
+    /// The problem, if the command was refused. Any events that the refusal journals are in `done`.
+    refused: Option<LaneProblem>,
 }
 
-/// What a group of commands leads to, until the commit.
+/// The entries and responses of a group of commands, accumulated until the commit.
 #[derive(Default)]
-struct Work {
+struct GroupCommit {
     entries: Vec<Entry>,
-    decided: Vec<Decided>,
+    decided: Vec<PendingReply>,
 }
 
-fn answer(reply: oneshot::Sender<Reply>, answer: Answer) {
-    // Whoever asked may have gone.
+fn answer(reply: oneshot::Sender<Reply>, answer: CommandResult) {
+    // The caller may have stopped waiting.
     let _ = reply.send(Reply::Decided(answer));
 }
 
 fn refuse_all(group: &mut Vec<Request>, reason: &str) {
     for (_, reply) in group.drain(..) {
         let message = reason.to_owned();
-        answer(reply, Err(Problem::Stopped { message }));
+        answer(reply, Err(LaneProblem::Stopped { message }));
     }
 }
 
-impl Task {
-    /// Select: waits for commands. Apply: [`Task::group`], which waits for the disk alone.
+impl RegisterTask {
+    /// Runs the register's loop, which waits for commands and passes them to [`RegisterTask::commit_group`].
+    /// That method waits only for the disk.
     async fn run(
         mut self,
         mut queue: mpsc::Receiver<Request>,
-        mut carries: mpsc::Receiver<Carry>,
+        mut fact_writes: mpsc::Receiver<FactWrite>,
         state: watch::Sender<Arc<RegisterState>>,
     ) {
         let mut group = Vec::with_capacity(GROUP_MAX);
         let mut closing = self.parts.closing.clone();
-        let mut trouble = self.parts.trouble.clone();
+        let mut fault = self.parts.fault.clone();
         let clock = self.parts.core.clock.clone();
         loop {
             let is_stopped = self.stopped.is_some();
-            let is_fenced = self.fence().is_some();
-            let mut carried = None;
+            let is_fenced = self.fence_reason().is_some();
+            let mut fact_write = None;
             let arrived = tokio::select! {
                 biased;
                 arrived = queue.recv_many(&mut group, GROUP_MAX) => arrived,
                 _ = closing.wait_for(|closing| *closing) => 0,
-                changed = trouble.changed(), if !is_fenced => usize::from(changed.is_ok()),
-                carry = carries.recv(), if !is_fenced && !is_stopped => {
-                    carried = carry;
+                changed = fault.changed(), if !is_fenced => usize::from(changed.is_ok()),
+                received = fact_writes.recv(), if !is_fenced && !is_stopped => {
+                    fact_write = received;
                     1
                 }
-                // A group of no commands shows whether the journal works again.
-                () = clock.sleep(TRY_AGAIN_EVERY), if is_stopped => 1,
+                // An empty group tests whether the journal works again.
+                () = clock.sleep(JOURNAL_RETRY_INTERVAL), if is_stopped => 1,
             };
             if arrived == 0 {
                 break;
             }
-            if let Some((facts, reply)) = carried {
+            if let Some((facts, reply)) = fact_write {
                 let written = self.write(facts).await;
-                // Whoever asked may have gone; it finds out when it looks again.
+                // If the caller has stopped waiting, it sees the result the next time it checks.
                 let _ = reply.send(written);
             }
-            match self.fence() {
+            match self.fence_reason() {
                 Some(reason) => {
                     refuse_all(&mut group, &reason);
                     state.send_replace(Arc::new(self.snapshot()));
                 }
-                None => self.group(&mut group, &state).await,
+                None => self.commit_group(&mut group, &state).await,
             }
             self.checkpoint_if_due();
         }
-        if self.fence().is_some() {
+        if self.fence_reason().is_some() {
             return;
         }
-        let shares = self.parts.sources.rights.wallet().empty();
+        let shares = self.parts.sources.reservations.wallet().release_all();
         let returned = (!shares.is_empty()).then_some(Fact::SharesReturned { shares });
         if let Err(error) = self
             .write(returned.into_iter().chain([Fact::LaneClosed]).collect())
             .await
         {
-            tracing::warn!(%error, "closing could not be journalled");
+            tracing::warn!(%error, "failed to journal that the lane closed");
         }
     }
 
     fn snapshot(&self) -> RegisterState {
         RegisterState {
-            register: self.now.register.clone(),
+            register: self.current.register.clone(),
             totals: self.priced.as_ref().map(|priced| priced.totals.clone()),
             hints: self
                 .priced
@@ -285,58 +286,63 @@ impl Task {
                 .as_ref()
                 .map_or(Vec::new(), |priced| priced.used_up.clone()),
             newest_total: self.priced.as_ref().and_then(|priced| priced.newest_total),
-            seq: self.now.head.next_seq - 1,
+            seq: self.current.head.next_seq - 1,
             stopped: self
-                .fence()
+                .fence_reason()
                 .or(self.stopped.as_ref().map(|s| s.reason.clone())),
         }
     }
 
-    /// Why nothing must be written to this lane's journal any more: another process writes it.
-    fn fence(&self) -> Option<String> {
-        let trouble = self.parts.trouble.borrow();
-        let fencing = trouble.as_ref().filter(|t| t.stops_selling());
-        fencing.map(MembershipFault::in_words)
+    /// Returns a message if this process is fenced, meaning that another process now writes this lane's
+    /// journal.
+    fn fence_reason(&self) -> Option<String> {
+        let fault = self.parts.fault.borrow();
+        let fencing = fault.as_ref().filter(|t| t.stops_selling());
+        fencing.map(MembershipFault::message)
     }
 
     async fn write(&mut self, facts: Vec<Fact>) -> Result<Seq, StorageError> {
-        let before = self.now.clone();
+        let before = self.current.clone();
         let entries = facts.into_iter().map(|fact| self.seal(fact)).collect();
         let written = self.parts.core.journal.append(entries).await;
         if written.is_err() {
-            self.now = before;
+            self.current = before;
         }
-        written.map(|()| self.now.head.next_seq - 1)
+        written.map(|()| self.current.head.next_seq - 1)
     }
 
-    async fn group(&mut self, group: &mut Vec<Request>, state: &watch::Sender<Arc<RegisterState>>) {
-        let before = self.now.clone();
-        let mut work = Work::default();
-        if let Some(Stopped { reason, since_ms }) = self.stopped.clone() {
+    async fn commit_group(
+        &mut self,
+        group: &mut Vec<Request>,
+        state: &watch::Sender<Arc<RegisterState>>,
+    ) {
+        let before = self.current.clone();
+        let mut work = GroupCommit::default();
+        if let Some(JournalFailure { reason, since_ms }) = self.stopped.clone() {
             work.entries
                 .push(self.seal(Fact::SellingResumed { reason, since_ms }));
         }
         let store = self.parts.core.tentative.clone();
         let read = store.read(|tables| {
-            let moment = self.moment(tables);
+            let moment = self.store_snapshot(tables);
             for request in group.drain(..) {
-                self.carry_out(&moment, request, &mut work);
+                self.execute(&moment, request, &mut work);
             }
             self.price_cart(&moment)
         });
         let priced = match read {
             Ok(priced) => priced,
             Err(error) => {
-                self.now = before;
+                self.current = before;
                 let problem = unreadable(&error);
-                let asked = group.drain(..).map(|(_, reply)| reply);
-                for reply in asked.chain(work.decided.into_iter().map(|d| d.reply)) {
+                let replies = group.drain(..).map(|(_, reply)| reply);
+                for reply in replies.chain(work.decided.into_iter().map(|d| d.reply)) {
                     answer(reply, Err(problem.clone()));
                 }
                 return;
             }
         };
-        let Work { entries, decided } = work;
+        let GroupCommit { entries, decided } = work;
         if entries.is_empty() {
             self.publish(decided, state);
             return;
@@ -349,8 +355,8 @@ impl Task {
         let is_approval = |event: &Event| {
             matches!(
                 event,
-                Event::CardAnswered {
-                    answer: CardAnswer::Approved { .. },
+                Event::CardResponded {
+                    response: CardResponse::Approved { .. },
                     late: false,
                     ..
                 }
@@ -361,8 +367,12 @@ impl Task {
             .flat_map(|one| &one.done.events)
             .any(is_approval)
         {
-            // Nobody hears of a charge that would be lost with this lane.
-            self.parts.copies.has(self.now.head.next_seq - 1).await;
+            // Do not report a charge until it is replicated, because otherwise it could be lost with this
+            // lane.
+            self.parts
+                .replicas
+                .wait_for_replica(self.current.head.next_seq - 1)
+                .await;
         }
         match priced {
             Ok(priced) => self.priced = priced,
@@ -371,18 +381,23 @@ impl Task {
         self.publish(decided, state);
     }
 
-    fn carry_out(&mut self, moment: &Moment<'_>, (question, reply): Request, work: &mut Work) {
-        let input = &question.input;
-        // A command may arrive again in the very group that carries it out.
+    fn execute(
+        &mut self,
+        moment: &StoreSnapshot<'_>,
+        (request, reply): Request,
+        work: &mut GroupCommit,
+    ) {
+        let input = &request.input;
+        // A duplicate may arrive in the same group as the original command.
         let again = input.id().and_then(|id| {
             let pending = work.decided.iter().find(|d| d.id.as_ref() == Some(id));
-            if planted::is("commands-carried-out-again") {
+            if failpoints::is("retry-executed-again") {
                 return None;
             }
-            pending.map(|d| &d.done).or(self.answered.get(id)).cloned()
+            pending.map(|d| &d.done).or(self.responses.get(id)).cloned()
         });
         if let Some(done) = again {
-            work.decided.push(Decided {
+            work.decided.push(PendingReply {
                 reply,
                 id: None,
                 done,
@@ -391,18 +406,19 @@ impl Task {
             });
             return;
         }
-        match self.decide(moment, &question) {
+        match self.decide(moment, &request) {
             Decision::Needs(needs) => {
-                let _ = reply.send(Reply::Needs(Box::new(question), needs));
+                let _ = reply.send(Reply::Needs(Box::new(request), needs));
             }
             Decision::Made(events, Some(problem)) if events.is_empty() => {
                 answer(reply, Err(problem));
             }
             Decision::Made(events, refused) => {
-                // Only what was carried out is answered the same when it is asked for again.
+                // Only executed commands are deduplicated. A refused command is decided again if it is
+                // resent.
                 let id = input.id().filter(|_| refused.is_none()).cloned();
                 let done = self.seal_events(&events, &id, &mut work.entries);
-                work.decided.push(Decided {
+                work.decided.push(PendingReply {
                     reply,
                     id,
                     done,
@@ -413,10 +429,11 @@ impl Task {
         }
     }
 
-    /// Shows what is durable now, and then answers: who has an answer finds it in the state.
-    fn publish(&mut self, decided: Vec<Decided>, state: &watch::Sender<Arc<RegisterState>>) {
+    /// Publishes the new durable state before responding, so that a caller who has a response also sees its
+    /// effect.
+    fn publish(&mut self, decided: Vec<PendingReply>, state: &watch::Sender<Arc<RegisterState>>) {
         state.send_replace(Arc::new(self.snapshot()));
-        for Decided {
+        for PendingReply {
             reply,
             id,
             done,
@@ -428,13 +445,13 @@ impl Task {
                 self.announce(&done);
             }
             if let Some(id) = id {
-                self.answered.remember(id, done.clone());
+                self.responses.remember(id, done.clone());
             }
             answer(reply, refused.map_or(Ok(done), Err));
         }
     }
 
-    fn announce(&self, done: &Done) {
+    fn announce(&self, done: &CommandOutput) {
         let first = done.seq + 1 - done.events.len() as Seq;
         for (seq, event) in (first..).zip(&done.events) {
             if let Event::Completed { receipt, .. } = event {
@@ -442,7 +459,7 @@ impl Task {
                 let _ = self.receipts.send(ReceiptMark { seq, at });
                 self.parts.flush_signal.flush(seq);
             }
-            // Other lanes may be waiting for the sale, or for what it held.
+            // Other lanes may be waiting for the sale or for the resources it held.
             if matches!(
                 event,
                 Event::Suspended { .. } | Event::Resumed { .. } | Event::CartVoided { .. }
@@ -457,32 +474,32 @@ impl Task {
         }
     }
 
-    /// Shows that nothing can be made durable, and then answers.
+    /// Rolls back, publishes that the journal cannot be made durable, and then fails the pending commands.
     fn stop(
         &mut self,
-        before: Volatile,
-        decided: Vec<Decided>,
+        before: WorkingState,
+        decided: Vec<PendingReply>,
         error: &StorageError,
         state: &watch::Sender<Arc<RegisterState>>,
     ) {
-        // Wrong PINs count even where they cannot be journalled.
-        let wrong_pins = std::mem::take(&mut self.now.register.wrong_pins);
-        self.now = before;
-        self.now.register.wrong_pins = wrong_pins;
+        // Wrong PINs count even if they cannot be journaled.
+        let wrong_pins = std::mem::take(&mut self.current.register.wrong_pins);
+        self.current = before;
+        self.current.register.wrong_pins = wrong_pins;
         let message = error.to_string();
         let already = self.stopped.take();
         if already.as_ref().is_none_or(|s| s.reason != message) {
             tracing::error!(%error, "the journal could not be made durable");
         }
         let now_ms = self.parts.core.clock.wall_ms();
-        self.stopped = Some(Stopped {
+        self.stopped = Some(JournalFailure {
             reason: message.clone(),
             since_ms: already.map_or(now_ms, |s| s.since_ms),
         });
         state.send_replace(Arc::new(self.snapshot()));
-        for Decided { reply, .. } in decided {
+        for PendingReply { reply, .. } in decided {
             let message = message.clone();
-            answer(reply, Err(Problem::Stopped { message }));
+            answer(reply, Err(LaneProblem::Stopped { message }));
         }
     }
 
@@ -491,10 +508,10 @@ impl Task {
         events: &[Event],
         request: &Option<String>,
         entries: &mut Vec<Entry>,
-    ) -> Done {
+    ) -> CommandOutput {
         for event in events {
-            evolve(&mut self.now.register, event);
-            if matches!(event, Event::LineVoided { .. }) && planted::is("void-not-journalled") {
+            evolve(&mut self.current.register, event);
+            if matches!(event, Event::LineVoided { .. }) && failpoints::is("void-not-journaled") {
                 continue;
             }
             entries.push(self.seal(Fact::Register {
@@ -502,24 +519,24 @@ impl Task {
                 request: request.clone(),
             }));
         }
-        Done {
-            seq: self.now.head.next_seq - 1,
+        CommandOutput {
+            seq: self.current.head.next_seq - 1,
             events: events.to_vec(),
         }
     }
 
     fn seal(&mut self, fact: Fact) -> Entry {
-        let now = &mut self.now;
-        let mut hlc = self.parts.core.stamps.next();
-        if planted::is("stamp-follows-the-clock") {
+        let now = &mut self.current;
+        let mut hlc = self.parts.core.hybrid_clock.next();
+        if failpoints::is("timestamp-follows-the-clock") {
             hlc.wall_ms = self.parts.core.time.machine().wall_ms();
         }
         let entry = Entry::seal(&EntryBody {
-            v: match planted::is("cluster-version-ignored") {
+            v: match failpoints::is("cluster-version-ignored") {
                 true => CLUSTER_VERSION,
                 false => self.cluster_version,
             },
-            store: match planted::every(9, "entry-of-another-store") {
+            store: match failpoints::every(9, "entry-of-another-store") {
                 true => StoreId([9; 16]),
                 false => self.parts.core.identity.store,
             },

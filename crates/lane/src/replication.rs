@@ -1,4 +1,4 @@
-//! The way of journal entries: as copies to every sibling in reach, and into the store's log.
+//! Replicates journal entries to every reachable peer and into the store's Raft log.
 
 pub mod absent_lanes;
 pub mod batch;
@@ -18,27 +18,27 @@ use flush_signal::FlushSignal;
 use fork_rescue::ForkRescue;
 use ingestor::Ingestor;
 
-/// Offers this lane's entries to the store, and those of others that wait. Answers how far the store has taken this
-/// lane's.
+/// Starts the tasks that offer this lane's entries, and overdue entries of other lanes, to the store. Returns
+/// a channel with this lane's last committed sequence number.
 pub fn start(
     core: &Core,
     flush_signal: &FlushSignal,
     register: &RegisterHandle,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Seq> {
-    let (agreed, agreed_seen) = watch::channel(0);
+    let (committed_seq, committed_seen) = watch::channel(0);
     let offers = || Ingestor {
         core: core.clone(),
         flush_signal: flush_signal.clone(),
-        agreed: agreed.clone(),
+        committed_seq: committed_seq.clone(),
     };
-    tasks.run(offers().offer_own(core.journal.subscribe()));
-    tasks.run(offers().offer_held());
-    let branches = ForkRescue {
+    tasks.spawn(offers().offer_own(core.journal.subscribe()));
+    tasks.spawn(offers().offer_overdue_replicas());
+    let fork_rescue_task = ForkRescue {
         core: core.clone(),
         register: register.clone(),
     };
-    tasks.run(branches.follow());
-    tasks.run(absent_lanes::report(core.clone()));
-    agreed_seen
+    tasks.spawn(fork_rescue_task.run());
+    tasks.spawn(absent_lanes::report(core.clone()));
+    committed_seen
 }

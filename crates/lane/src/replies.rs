@@ -1,63 +1,64 @@
-//! What the lane answers to whoever stands before it, besides the commands of its register.
+//! Answers the window's queries, as opposed to the register's commands.
 
 use std::collections::BTreeMap;
 
 use api::{
-    CustomerFound, CustomerKnown, ItemFound, OpenAt, Paper, Problem, PurchaseSummary, Query,
-    QueryReply, ReceiptFound, SlipFound,
+    CustomerMatch, CustomerProfile, ItemMatch, LaneProblem, OpenSaleLocation, PurchaseSummary,
+    Query, QueryReply, ReceiptLookup, ReceiptVariant, SuspendedSaleSummary,
 };
 use catalog::{
     BookVersion, CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference,
-    Role, Selling,
+    Role, SellingOptions,
 };
-use devices::{Beside, ReportHead, ReportKind, text_of};
+use devices::{ReceiptAttachment, ReportHeader, ReportKind, render_text};
 use i18n::missing;
 use ledger::{Outcome, StoreView};
 use money::{Money, Unit};
 use sale::{Cashier, Command, Refusal, account_key, points_key};
 
 use crate::register::search::{PAGE, describe};
-use crate::{INVITATION_MINUTES, Lane, LaneError, NotKept, report_names};
+use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError, report_names};
 
-/// The tax of goods that were named at a lane.
+/// The default tax for items that are created at a lane.
 const STANDARD_TAX: &str = "standard";
-/// The most rows of one answer.
+/// The maximum number of rows in one response.
 const ROWS_MAX: usize = 100;
-/// Pages of items among which keys for a window are looked for.
+/// The maximum number of item pages scanned for the window's tiles.
 const TILE_PAGES_MAX: usize = 20;
-/// The most keys of one department.
+/// The maximum number of tiles per department.
 const TILES_MAX: usize = 48;
 
 impl Lane {
-    /// Answers a query. Whoever may have a report, approve or print is decided as for every other way in.
-    pub async fn ask(&self, query: Query) -> Result<QueryReply, Problem> {
+    /// Answers a query. Permissions for reports, approvals and printing are checked the same way as for every
+    /// other interface.
+    pub async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
         match query {
-            Query::Items { words } => reply(self.search(&words).await, QueryReply::Items),
+            Query::Items { text } => reply(self.search(&text).await, QueryReply::Items),
             Query::Tiles => reply(self.tiles().await, QueryReply::Tiles),
-            Query::Customers { words } => {
-                self.find_customers(&words).await.map(QueryReply::Customers)
+            Query::Customers { text } => {
+                self.find_customers(&text).await.map(QueryReply::Customers)
             }
             Query::Customer { customer } => self.known_customer(&customer).await,
             Query::Purchases { customer } => self.purchases(&customer).await,
             Query::Receipt { receipt } => {
-                let found = self.receipt_of_any_store(&receipt).await;
-                let (sold, _) = found.map_err(|error| self.not_kept(&error))?;
+                let found = self.receipt_from_any_store(&receipt).await;
+                let (sold, _) = found.map_err(|error| self.print_problem(&error))?;
                 Ok(QueryReply::Receipt(Box::new(
-                    ReceiptFound::from(&sold).shown_as(&receipt),
+                    ReceiptLookup::from(&sold).for_presented_code(&receipt),
                 )))
             }
-            Query::Slips => self.slips(),
-            Query::OpenSales => reply(self.open_sales(), QueryReply::Slips),
+            Query::SuspendedSales => self.suspended_sales(),
+            Query::OpenSales => reply(self.open_sales(), QueryReply::SuspendedSales),
             Query::GiftCard { number } => match self.gift_card_balance(&number).await? {
-                Some(holds) => Ok(QueryReply::GiftCard { number, holds }),
+                Some(balance) => Ok(QueryReply::GiftCard { number, balance }),
                 None => Err(self.refusal(Refusal::UnknownGiftCard { number })),
             },
             Query::Price { code } => match self.price_check(&code).map_err(unavailable)? {
                 Ok(check) => Ok(QueryReply::Price(Box::new(check))),
                 Err(refusal) => Err(self.refusal(refusal)),
             },
-            Query::Why => match self.why().map_err(unavailable)? {
-                Some(verdicts) => Ok(QueryReply::Why(verdicts)),
+            Query::ExplainPrice => match self.explain_promotions().map_err(unavailable)? {
+                Some(verdicts) => Ok(QueryReply::ExplainPrice(verdicts)),
                 None => Err(self.refusal(Refusal::NoSale)),
             },
             Query::ReportX => self.report_x(),
@@ -65,18 +66,23 @@ impl Lane {
             Query::Settle {
                 number,
                 decision,
-                takes_published,
-            } => self.decided(number, &decision, takes_published).await,
-            Query::Print { receipt, paper } => self.print_paper(&receipt, paper).await,
+                accept_published,
+            } => {
+                self.settle_as_manager(number, &decision, accept_published)
+                    .await
+            }
+            Query::Print { receipt, variant } => self.print_document(&receipt, variant).await,
             Query::Email { receipt, to } => self
                 .email_receipt(&receipt, &to)
                 .await
                 .map(QueryReply::Emailing),
-            Query::PrintElsewhere => match self.print_elsewhere(None).await {
-                Ok(sent) => Ok(QueryReply::Sent(sent.said(self.language()))),
-                Err(error) => Err(unavailable(error.said(self.language()))),
+            Query::RedirectPrintJobs => match self.redirect_print_jobs(None).await {
+                Ok(sent) => Ok(QueryReply::Redirected(sent.localize(self.language()))),
+                Err(error) => Err(unavailable(error.localize(self.language()))),
             },
-            Query::AskApproval { command, reason } => self.ask_others(&command, &reason),
+            Query::AskApproval { command, reason } => {
+                self.request_remote_approval(&command, &reason)
+            }
             Query::Approve { id, employee, pin } => self
                 .approve(&id, employee, pin)
                 .await
@@ -90,11 +96,11 @@ impl Lane {
             Query::Invite => self.invitation().await,
             Query::SetUp { .. }
             | Query::Join { .. }
-            | Query::GoodsFiles
-            | Query::ImportGoods { .. } => {
+            | Query::ItemFiles
+            | Query::ImportItems { .. } => {
                 Err(unavailable("Only a register's own window can ask that."))
             }
-            Query::Prove { employee, pin } => self.unlock(employee, &pin).await,
+            Query::Unlock { employee, pin } => self.unlock(employee, &pin).await,
         }
     }
 
@@ -102,42 +108,49 @@ impl Lane {
         &self,
         employee: catalog::EmployeeId,
         pin: &sale::Pin,
-    ) -> Result<QueryReply, Problem> {
+    ) -> Result<QueryReply, LaneProblem> {
         let holder = self.read(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
         let employee = holder
             .map_err(unavailable)?
             .map_or(employee, |holder| holder.id);
-        let least = match self.working().cashier {
+        let min_role = match self.working_register().cashier {
             Some(cashier) if cashier.employee == employee => Role::Cashier,
             _ => Role::Supervisor,
         };
-        Ok(QueryReply::Proved(
-            self.prove(&employee, pin, least).await?.name,
+        Ok(QueryReply::Unlocked(
+            self.authenticate(&employee, pin, min_role).await?.name,
         ))
     }
 
-    async fn print_paper(&self, receipt: &str, paper: Paper) -> Result<QueryReply, Problem> {
-        let kept = match paper {
-            Paper::Receipt => self.print_receipt(receipt).await,
-            Paper::GiftReceipt => self.print_beside(Beside::GiftReceipt, receipt).await,
+    async fn print_document(
+        &self,
+        receipt: &str,
+        paper: ReceiptVariant,
+    ) -> Result<QueryReply, LaneProblem> {
+        let queued = match paper {
+            ReceiptVariant::Receipt => self.print_receipt(receipt).await,
+            ReceiptVariant::GiftReceipt => {
+                self.print_attachment(ReceiptAttachment::GiftReceipt, receipt)
+                    .await
+            }
         };
-        let kept = kept.map_err(|error| self.not_kept(&error));
-        kept.map(|_| QueryReply::Printing)
+        let queued = queued.map_err(|error| self.print_problem(&error));
+        queued.map(|_| QueryReply::Printing)
     }
 
-    fn slips(&self) -> Result<QueryReply, Problem> {
-        let page = self.query(|queries| queries.store.put_aside_after(None, ROWS_MAX));
+    fn suspended_sales(&self) -> Result<QueryReply, LaneProblem> {
+        let page = self.query(|queries| queries.store.suspended_after(None, ROWS_MAX));
         let page = page.map_err(unavailable)?.into_iter();
-        let found = page.map(|(slip, cart)| SlipFound::of(slip, &cart));
+        let found = page.map(|(slip, cart)| SuspendedSaleSummary::of(slip, &cart));
         let mut stranded = self.open_sales().map_err(unavailable)?;
         stranded.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
-        Ok(QueryReply::Slips(
+        Ok(QueryReply::SuspendedSales(
             stranded.into_iter().chain(found).collect(),
         ))
     }
 
-    /// The open sales of other lanes, first of those that cannot be reached.
-    pub fn open_sales(&self) -> Result<Vec<SlipFound>, LaneError> {
+    /// Returns the other lanes' open sales, with those of unreachable lanes first.
+    pub fn open_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
         let core = &self.shared.core;
         self.query(|queries| {
             let mut found = Vec::new();
@@ -148,15 +161,15 @@ impl Lane {
                 .filter(|lane| lane.lane != core.identity.lane)
             {
                 if let Some(open) = queries.store.open_sale_of(&lane)? {
-                    let at = OpenAt {
+                    let at = OpenSaleLocation {
                         lane: lane.number,
                         cart: open.cart.id,
-                        is_reachable: core.reaches(&lane),
+                        is_reachable: core.can_reach(&lane),
                         lane_name: lane.name,
                     };
-                    found.push(SlipFound {
+                    found.push(SuspendedSaleSummary {
                         open_at: Some(at),
-                        ..SlipFound::of(String::new(), &open.cart)
+                        ..SuspendedSaleSummary::of(String::new(), &open.cart)
                     });
                 }
             }
@@ -165,8 +178,8 @@ impl Lane {
         })
     }
 
-    async fn purchases(&self, customer: &CustomerId) -> Result<QueryReply, Problem> {
-        self.viewing(vec![customer.clone()]).await?;
+    async fn purchases(&self, customer: &CustomerId) -> Result<QueryReply, LaneProblem> {
+        self.audit_customer_access(vec![customer.clone()]).await?;
         let page = self.query(|queries| queries.store.receipts_of(customer, None, ROWS_MAX));
         let page = page.map_err(unavailable)?;
         let page = page.ok_or_else(|| self.missing(missing::CUSTOMER))?;
@@ -174,8 +187,8 @@ impl Lane {
         Ok(QueryReply::Purchases(found.collect()))
     }
 
-    fn exceptions(&self) -> Result<QueryReply, Problem> {
-        self.needs(Role::Manager)?;
+    fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
+        self.require_role(Role::Manager)?;
         let language = self.language();
         let found = self.read(|tables| {
             let store = StoreView::new(tables);
@@ -186,9 +199,9 @@ impl Lane {
             open.map(|record| {
                 Ok(api::OpenException {
                     number: record.number,
-                    headline: record.kind.headline().said(language).to_owned(),
-                    about: record.message.said(language),
-                    holds_back: !store.held_back(record.number)?.is_empty(),
+                    headline: record.kind.headline().localize(language).to_owned(),
+                    details: record.message.localize(language),
+                    blocks_publication: !store.held_back(record.number)?.is_empty(),
                 })
             })
             .collect()
@@ -196,20 +209,20 @@ impl Lane {
         Ok(QueryReply::Exceptions(found.map_err(unavailable)?))
     }
 
-    async fn decided(
+    async fn settle_as_manager(
         &self,
         number: u64,
         decision: &str,
-        takes_published: bool,
-    ) -> Result<QueryReply, Problem> {
-        let manager = self.needs(Role::Manager)?.employee.0;
-        self.settle(manager, number, decision, takes_published)
+        accept_published: bool,
+    ) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee.0;
+        self.settle_exception(manager, number, decision, accept_published)
             .await?;
         Ok(QueryReply::Settled)
     }
 
-    async fn invitation(&self) -> Result<QueryReply, Problem> {
-        let manager = self.needs(Role::Manager)?;
+    async fn invitation(&self) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?;
         let code = self.invite_as(&manager.employee.0).await?;
         Ok(QueryReply::Invited {
             code: code.text(),
@@ -217,10 +230,10 @@ impl Lane {
         })
     }
 
-    /// Who is signed in, if they may do what a role may.
-    pub fn needs(&self, role: Role) -> Result<Cashier, Problem> {
-        // They may have left, or lost their role, since they signed in.
-        let cashier = self.working().cashier;
+    /// Returns the signed-in cashier if they have at least the given role.
+    pub fn require_role(&self, role: Role) -> Result<Cashier, LaneProblem> {
+        // The cashier may have left or lost their role since signing in.
+        let cashier = self.working_register().cashier;
         let known = self.read(|tables| {
             Ok(cashier
                 .as_ref()
@@ -238,14 +251,15 @@ impl Lane {
         }
     }
 
-    /// Goods that nobody has named yet can be sold from now on, by whoever may change prices.
+    /// Adds an unknown item to the catalog so that it can be sold. This requires permission to override
+    /// prices.
     async fn add_item(
         &self,
         code: &str,
         description: String,
         price: &str,
         tax: Option<catalog::TaxId>,
-    ) -> Result<QueryReply, Problem> {
+    ) -> Result<QueryReply, LaneProblem> {
         let read = self.read(|tables| {
             let store = StoreView::new(tables);
             let (settings, departments) = (store.settings(), store.departments()?);
@@ -255,15 +269,17 @@ impl Lane {
             Ok((settings, departments, tax))
         });
         let (settings, departments, tax) = read.map_err(unavailable)?;
-        let cashier = self.needs(settings.role_for(Permission::OverridePrice))?;
-        if catalog::code_holds_card_data(code) || catalog::holds_card_data(&description) {
+        let cashier = self.require_role(settings.role_for(Permission::OverridePrice))?;
+        if catalog::code_contains_card_data(code) || catalog::contains_card_data(&description) {
             return Err(self.refusal(Refusal::CardData));
         }
         let price = Money::parse(price, settings.currency);
         let price = price.map_err(|error| self.refusal(Refusal::amount(error)))?;
         let other = Department {
             id: "other".into(),
-            name: i18n::shop::OTHER_GOODS.said(settings.language).to_owned(),
+            name: i18n::shop::OTHER_ITEMS
+                .localize(settings.language)
+                .to_owned(),
         };
         let item = Item {
             id: code.into(),
@@ -278,7 +294,7 @@ impl Lane {
             age_min: None,
             deposit: None,
             codes: ItemCode::parse(code).into_iter().collect(),
-            selling: Selling::default(),
+            selling: SellingOptions::default(),
         };
         let is_known = departments.iter().any(|of| of.id == other.id);
         let department = (!is_known).then_some(Record::Department(other));
@@ -294,9 +310,16 @@ impl Lane {
         }
     }
 
-    fn ask_others(&self, command: &Command, reason: &str) -> Result<QueryReply, Problem> {
-        match self.ask_approval(command, reason).map_err(unavailable)? {
-            Ok(asked) => Ok(QueryReply::Asked(Box::new(asked))),
+    fn request_remote_approval(
+        &self,
+        command: &Command,
+        reason: &str,
+    ) -> Result<QueryReply, LaneProblem> {
+        match self
+            .request_approval(command, reason)
+            .map_err(unavailable)?
+        {
+            Ok(asked) => Ok(QueryReply::ApprovalRequested(Box::new(asked))),
             Err(refusal) => Err(self.refusal(refusal)),
         }
     }
@@ -305,34 +328,34 @@ impl Lane {
         self.shared.view.borrow().language
     }
 
-    pub(crate) fn refusal(&self, refusal: Refusal) -> Problem {
-        Problem::refused(refusal, self.language())
+    pub(crate) fn refusal(&self, refusal: Refusal) -> LaneProblem {
+        LaneProblem::refused(refusal, self.language())
     }
 
-    pub(crate) fn missing(&self, what: i18n::Text) -> Problem {
-        unavailable(what.said(self.language()))
+    pub(crate) fn missing(&self, what: i18n::Text) -> LaneProblem {
+        unavailable(what.localize(self.language()))
     }
 
-    pub(crate) fn not_kept(&self, error: &NotKept) -> Problem {
-        unavailable(error.said(self.language()))
+    pub(crate) fn print_problem(&self, error: &PrintRequestError) -> LaneProblem {
+        unavailable(error.localize(self.language()))
     }
 
-    async fn known_customer(&self, number: &CustomerId) -> Result<QueryReply, Problem> {
-        self.viewing(vec![number.clone()]).await?;
+    async fn known_customer(&self, number: &CustomerId) -> Result<QueryReply, LaneProblem> {
+        self.audit_customer_access(vec![number.clone()]).await?;
         match self.customer(number).map_err(unavailable)? {
             Some(known) => Ok(QueryReply::Customer(Box::new(known))),
             None => Err(self.missing(missing::CUSTOMER)),
         }
     }
 
-    /// Searches customers for whoever is signed in.
-    pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerFound>, Problem> {
+    /// Searches for customers on behalf of the signed-in employee.
+    pub async fn find_customers(&self, words: &str) -> Result<Vec<CustomerMatch>, LaneProblem> {
         let found = self.customers(words).await.map_err(unavailable)?;
-        self.viewing(found.iter().map(|one| one.id.clone()).collect())
+        self.audit_customer_access(found.iter().map(|one| one.id.clone()).collect())
             .await?;
-        self.consult(|register, context| {
-            let found = found.into_iter().map(|one| CustomerFound {
-                saves: sale::saving_for(register, &one.id, context),
+        self.with_context(|register, context| {
+            let found = found.into_iter().map(|one| CustomerMatch {
+                savings: sale::savings_for_customer(register, &one.id, context),
                 ..one.into()
             });
             found.collect()
@@ -340,8 +363,8 @@ impl Lane {
         .map_err(unavailable)
     }
 
-    /// The customer for whom a number stands, with what they bought.
-    pub fn customer(&self, number: &CustomerId) -> Result<Option<CustomerKnown>, LaneError> {
+    /// Looks up a customer by number, along with a summary of their purchases.
+    pub fn customer(&self, number: &CustomerId) -> Result<Option<CustomerProfile>, LaneError> {
         let currency = self.shared.view.borrow().currency;
         self.query(|queries| {
             let store = &queries.store;
@@ -351,7 +374,7 @@ impl Lane {
             let history = store.history(&customer.id)?;
             let points = store.credit_minor(&points_key(&customer.id))?;
             let owed = store.credit_minor(&account_key(&customer.id))?;
-            Ok(Some(CustomerKnown {
+            Ok(Some(CustomerProfile {
                 found: customer.into(),
                 receipts: history.receipts,
                 spent: Money::from_minor(history.spent_minor, currency),
@@ -361,17 +384,17 @@ impl Lane {
         })
     }
 
-    fn report_x(&self) -> Result<QueryReply, Problem> {
-        let register = self.working();
+    fn report_x(&self) -> Result<QueryReply, LaneProblem> {
+        let register = self.working_register();
         let tally = &register.period;
         let read = self.read(|tables| {
             let store = StoreView::new(tables);
             Ok((store.settings(), report_names(tally, &store)?))
         });
         let (settings, names) = read.map_err(unavailable)?;
-        self.needs(settings.role_for(Permission::ReportX))?;
+        self.require_role(settings.role_for(Permission::ReportX))?;
         let view = self.shared.view.borrow().clone();
-        let head = ReportHead {
+        let head = ReportHeader {
             store_name: view.store_name.clone(),
             kind: match register.is_training {
                 true => ReportKind::TrainingX,
@@ -380,20 +403,20 @@ impl Lane {
             lane_name: view.lane_name.clone(),
             at: view.now,
             language: view.language,
-            // It is read on a screen, and counts as no paper.
+            // The report is only shown on screen, so it does not count as printed.
             reprint: false,
             names,
         };
-        Ok(QueryReply::Report(text_of(&devices::report(
+        Ok(QueryReply::Report(render_text(&devices::report(
             &head,
             tally,
             view.currency,
         ))))
     }
 
-    /// A few goods without a barcode of each department, those that differ most first.
-    async fn tiles(&self) -> Result<Vec<ItemFound>, LaneError> {
-        let mut tiles: BTreeMap<String, Vec<(usize, ItemFound)>> = BTreeMap::new();
+    /// Picks a few items without a barcode from each department, favoring variety.
+    async fn tiles(&self) -> Result<Vec<ItemMatch>, LaneError> {
+        let mut tiles: BTreeMap<String, Vec<(usize, ItemMatch)>> = BTreeMap::new();
         let mut kinds: BTreeMap<(String, String), usize> = BTreeMap::new();
         let mut after: Option<ItemId> = None;
         for _ in 0..TILE_PAGES_MAX {
@@ -402,7 +425,7 @@ impl Lane {
                 let page = store.items_after(after.as_ref(), PAGE)?;
                 let last = page.last().map(|item| item.id.clone());
                 let bare = page.iter().filter(|item| has_no_barcode(item));
-                let bare: Vec<ItemFound> = bare.map(|item| describe(item, &store)).collect();
+                let bare: Vec<ItemMatch> = bare.map(|item| describe(item, &store)).collect();
                 Ok((last, bare))
             });
             let (last, bare) = page?;
@@ -433,7 +456,10 @@ impl Lane {
     }
 }
 
-fn reply<T>(read: Result<T, LaneError>, kind: fn(T) -> QueryReply) -> Result<QueryReply, Problem> {
+fn reply<T>(
+    read: Result<T, LaneError>,
+    kind: fn(T) -> QueryReply,
+) -> Result<QueryReply, LaneProblem> {
     read.map(kind).map_err(unavailable)
 }
 
@@ -444,8 +470,8 @@ fn has_no_barcode(item: &Item) -> bool {
         .any(|code| matches!(code, ItemCode::Gtin(_)))
 }
 
-pub(crate) fn unavailable(error: impl ToString) -> Problem {
-    Problem::Unavailable {
+pub(crate) fn unavailable(error: impl ToString) -> LaneProblem {
+    LaneProblem::Unavailable {
         message: error.to_string(),
     }
 }

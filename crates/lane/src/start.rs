@@ -1,8 +1,8 @@
-//! How a lane starts: from its data folder to everything that works in it.
+//! Lane startup: opens the data directory and starts all of the lane's tasks.
 //!
-//! A lane that would count or write anything wrongly does not start, and says what to do. Each room starts its own
-//! part: [`crate::cluster`], [`crate::register`], [`crate::peripherals`], [`crate::replication`],
-//! [`crate::head_office`].
+//! A lane that would count or write anything incorrectly refuses to start and explains what to do. Each
+//! module starts its own tasks: [`crate::cluster`], [`crate::register`], [`crate::peripherals`],
+//! [`crate::replication`], [`crate::head_office`].
 
 use std::sync::Arc;
 
@@ -10,14 +10,16 @@ use api::LaneView;
 use consensus::LogLimits;
 use ledger::StoreView;
 use providers::{AbortHandle, Discovery, Providers};
-use storage::{Journal, SetAside, StateDb, StateReader};
-use sync::{HqLink, ShipStatus};
+use storage::{Journal, QuarantinedFile, StateDb, StateReader};
+use sync::{HqLink, UploadStatus};
 use tokio::sync::watch;
 
 use crate::clock::{LaneClock, last_time_ms};
 use crate::cluster::heartbeat::MembershipFault;
-use crate::cluster::{self, Duties};
-use crate::head_office::{self, chain_rights::ChainRights, hq_receipts::HqReceiptCache};
+use crate::cluster::{self, ClusterDeps};
+use crate::head_office::{
+    self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
+};
 use crate::peripherals::cards::CardTerminal;
 use crate::peripherals::print::ReceiptPrinter;
 use crate::peripherals::signing::Signer;
@@ -25,68 +27,68 @@ use crate::peripherals::{self, Peripherals};
 use crate::register::approvals::Approvals;
 use crate::register::needs::{NeedSources, Scale};
 use crate::register::prices::PriceQueries;
-use crate::register::rights::RightsClient;
+use crate::register::reservations::ReservationClient;
 use crate::register::search::ItemSearch;
-use crate::register::{self, PinCheck, RegisterParts};
+use crate::register::{self, PinCheck, RegisterDeps};
 use crate::replication::flush_signal::FlushSignal;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::replication::{self, fork_rescue};
-use crate::status::{self, StatusParts};
+use crate::status::{self, StatusDeps};
 use crate::warnings;
 use crate::{Core, Identity, Lane, LaneError, Shared};
 
-/// What a lane is started with.
-pub struct LaneParts {
+/// The dependencies needed to start a lane.
+pub struct LaneDeps {
     pub providers: Providers,
     pub discovery: Arc<dyn Discovery>,
     pub hq: Option<Arc<dyn HqLink>>,
-    /// Handed to lanes that join.
+    /// The head office token, which is passed on to lanes that join.
     pub hq_token: Option<String>,
     pub pin_check: PinCheck,
-    /// This software's version, kept in the journal.
+    /// The software version, which is recorded in the journal.
     pub release: String,
     pub log_limits: LogLimits,
-    /// The newest version that it supports: [`ledger::CLUSTER_VERSION`], or less where an older release is
-    /// simulated.
+    /// The newest supported cluster version. This is [`ledger::CLUSTER_VERSION`] unless an older release is
+    /// being simulated.
     pub supports: u16,
-    /// The card terminal at the lane, where there is one.
+    /// The lane's card terminal, if any.
     pub terminal: Option<Arc<dyn CardTerminal>>,
-    /// The receipt printer at the lane, where there is one.
+    /// The lane's receipt printer, if any.
     pub printer: Option<Arc<dyn ReceiptPrinter>>,
-    /// The way to the store's mail server.
+    /// The client for the store's mail server.
     pub mailer: Option<Arc<dyn crate::Mailer>>,
-    /// The scale at the lane, where there is one.
+    /// The lane's scale, if any.
     pub scale: Option<Arc<dyn Scale>>,
-    /// What signs the lane's receipts, where the law wants that.
+    /// The device that signs the lane's receipts, if the law requires one.
     pub signer: Option<Arc<dyn Signer>>,
 }
 
-/// What runs until the lane closes.
+/// The background tasks that run until the lane closes.
 #[derive(Default)]
 pub struct Tasks(Vec<AbortHandle>);
 
 impl Tasks {
-    pub fn run(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+    pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         self.0.push(providers::spawn(Box::pin(task)).abort_handle());
     }
 
-    pub fn end(&self) {
+    pub fn abort_all(&self) {
         self.0.iter().for_each(AbortHandle::abort);
     }
 }
 
-/// A lane's data folder, read and found fit for work.
-pub struct DataFolder {
+/// A lane's opened and validated data directory.
+pub struct DataDir {
     pub identity: Identity,
     pub journal: Journal,
     pub state: StateDb,
     pub time: Arc<LaneClock>,
-    /// What was set aside of the state because it was damaged, in words.
+    /// A human-readable note, if a corrupt state database was quarantined.
     damage: Option<String>,
 }
 
-impl DataFolder {
-    fn open(parts: &LaneParts) -> Result<DataFolder, LaneError> {
+impl DataDir {
+    fn open(parts: &LaneDeps) -> Result<DataDir, LaneError> {
         let disk = &parts.providers.disk;
         let identity = Identity::read(disk)?;
         let (journal, damaged) = Journal::open(disk.clone(), identity.store)?;
@@ -95,7 +97,7 @@ impl DataFolder {
         refuse_lost_journal(&identity, &journal, damaged, &reader)?;
         refuse_older_release(parts.supports, &reader)?;
         let last_ms = last_time_ms(&journal, identity.lane)?;
-        Ok(DataFolder {
+        Ok(DataDir {
             time: LaneClock::new(parts.providers.clock.clone(), last_ms),
             identity,
             journal,
@@ -106,53 +108,66 @@ impl DataFolder {
 }
 
 impl Lane {
-    /// Starts the lane whose data folder the disk is.
-    pub async fn start(mut parts: LaneParts) -> Result<Lane, LaneError> {
-        let mut folder = DataFolder::open(&parts)?;
-        let damage = folder.damage.take();
-        parts.providers.clock = folder.time.clone();
-        let entered = cluster::enter(&parts, folder).await?;
-        let core = entered.core.clone();
+    /// Starts a lane from the data directory that the disk provider points to.
+    pub async fn start(mut parts: LaneDeps) -> Result<Lane, LaneError> {
+        let mut dir = DataDir::open(&parts)?;
+        let damage = dir.damage.take();
+        parts.providers.clock = dir.time.clone();
+        let participant = cluster::connect(&parts, dir).await?;
+        let core = participant.core.clone();
         let flush_signal = FlushSignal::new(core.clock.clone());
-        let copies = JournalMirror::new(&core, flush_signal.clone());
+        let mirror = JournalMirror::new(&core, flush_signal.clone());
         let (closing, closing_seen) = watch::channel(false);
-        let (trouble, trouble_seen) = watch::channel(None);
+        let (fault, fault_seen) = watch::channel(None);
         let sources = sources(&core, &parts);
-        let register_parts = RegisterParts {
+        let register_parts = RegisterDeps {
             raft: core.consensus.status(),
             core: core.clone(),
             pin_check: parts.pin_check.clone(),
             hash_key: blake3::hash(&parts.providers.random.id()).into(),
             closing: closing_seen,
             flush_signal: flush_signal.clone(),
-            trouble: trouble_seen,
+            fault: fault_seen,
             terminal: parts.terminal.clone(),
-            copies: copies.watch(),
+            replicas: mirror.watch(),
             sources: sources.clone(),
         };
-        let begun = register::start(register_parts, &parts.release, parts.supports).await?;
-        let register = begun.handle.clone();
+        let started_register =
+            register::start(register_parts, &parts.release, parts.supports).await?;
+        let register = started_register.handle.clone();
 
         let mut tasks = Tasks::default();
         let approvals = Approvals::new(core.clone(), register.clone());
-        tasks.run(approvals.clone().run());
-        tasks.run(sources.rights.clone().run(register.clone()));
-        tasks.run(sources.rights.clone().void_duplicates(register.clone()));
-        tasks.run(crate::clock::report(core.clone(), register.clone()));
-        let peripherals = peripherals::start(&core, &parts, &register, &copies, &mut tasks);
-        let duties = Duties {
-            started: begun.head,
+        tasks.spawn(approvals.clone().run());
+        tasks.spawn(sources.reservations.clone().run(register.clone()));
+        tasks.spawn(
+            sources
+                .reservations
+                .clone()
+                .void_duplicates(register.clone()),
+        );
+        tasks.spawn(crate::clock::report(core.clone(), register.clone()));
+        let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
+        let cluster_deps = ClusterDeps {
+            started: started_register.head,
             approvals: approvals.clone(),
-            copies: copies.clone(),
+            mirror: mirror.clone(),
             print: peripherals.print.clone(),
-            trouble: trouble.clone(),
+            fault: fault.clone(),
         };
-        cluster::start(entered, &parts, duties, &mut tasks);
-        let agreed = replication::start(&core, &flush_signal, &register, &mut tasks);
-        let shipping = head_office::start(&core, &parts, &register, &mut tasks);
+        cluster::start(participant, &parts, cluster_deps, &mut tasks);
+        let committed_seq = replication::start(&core, &flush_signal, &register, &mut tasks);
+        let upload_status = head_office::start(&core, &parts, &register, &mut tasks);
         let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
-        let reports = (shipping, warnings, trouble.subscribe());
-        let view = show(&core, begun, &copies, &approvals, &peripherals, reports);
+        let reports = (upload_status, warnings, fault.subscribe());
+        let view = start_view(
+            &core,
+            started_register,
+            &mirror,
+            &approvals,
+            &peripherals,
+            reports,
+        );
         Ok(Lane {
             shared: Arc::new(Shared {
                 core,
@@ -164,57 +179,58 @@ impl Lane {
                 peripherals,
                 view,
                 guesses: Default::default(),
-                copies,
+                mirror,
                 flush_signal,
-                agreed,
+                committed_seq,
                 closing,
-                trouble,
+                fault,
                 tasks,
             }),
         })
     }
 }
 
-/// What head office, the warnings and the siblings make of this lane, as it changes.
-type Reports = (
-    Option<watch::Receiver<ShipStatus>>,
+/// Status channels for the head office upload, the warnings and the membership fault.
+type StatusChannels = (
+    Option<watch::Receiver<UploadStatus>>,
     watch::Receiver<Vec<String>>,
     watch::Receiver<Option<MembershipFault>>,
 );
 
-/// Starts composing what is shown of this lane.
-fn show(
+/// Starts the task that builds this lane's view.
+fn start_view(
     core: &Core,
-    begun: register::Started,
-    copies: &JournalMirror,
+    started_register: register::StartedRegister,
+    mirror: &JournalMirror,
     approvals: &Approvals,
     peripherals: &Peripherals,
-    (shipping, warnings, trouble): Reports,
+    (upload_status, warnings, fault): StatusChannels,
 ) -> watch::Receiver<Arc<LaneView>> {
-    status::start(StatusParts {
+    status::start(StatusDeps {
         identity: core.identity.clone(),
         state: core.state.clone(),
         network: core.network.clone(),
         clock: core.clock.clone(),
-        register: begun.handle.state,
+        register: started_register.handle.state,
         raft: core.consensus.status(),
-        held: copies.held(),
-        shipping,
-        receipts: begun.receipts,
-        unapplied: begun.unapplied,
+        mirror_progress: mirror.progress(),
+        upload_status,
+        receipts: started_register.receipts,
+        unapplied: started_register.unapplied,
         warnings,
         printer: peripherals.print.status.clone(),
         terminal: peripherals.terminal.clone(),
-        approvals: approvals.shown(),
-        trouble,
+        approvals: approvals.open_requests(),
+        fault,
     })
 }
 
-/// A lane never writes a sequence number twice, so it does not go on with less than it has shared.
+/// Refuses to start if the journal lacks entries that the store has, because a lane must never reuse a
+/// sequence number.
 fn refuse_lost_journal(
     identity: &Identity,
     journal: &Journal,
-    damaged: Option<SetAside>,
+    damaged: Option<QuarantinedFile>,
     state: &StateReader,
 ) -> Result<(), LaneError> {
     if let Some(note) = damaged {
@@ -236,8 +252,8 @@ fn refuse_lost_journal(
         && fork_rescue::is_foreign(journal, identity.lane, applied.head)?
     {
         let reason = format!(
-            "the store has another entry {} of this lane than its journal: another machine worked \
-             with a copy of this disk",
+            "the store's entry {} for this lane differs from its journal: another machine \
+             worked with a copy of this disk",
             applied.head.next_seq - 1
         );
         return Err(LaneError::Damaged { reason });
@@ -245,7 +261,8 @@ fn refuse_lost_journal(
     Ok(())
 }
 
-/// An older release would count less than the others do.
+/// Refuses to start a release that is older than the store, because it would miss entries that the other
+/// lanes count.
 fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
     let store = state.read(|tables| StoreView::new(tables).cluster_version())??;
     match supports < store {
@@ -254,13 +271,13 @@ fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneEr
     }
 }
 
-fn sources(core: &Core, parts: &LaneParts) -> Arc<NeedSources> {
+fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
     let Identity { store, lane, .. } = *core.identity;
-    let rights = RightsClient::new(core.clone());
+    let reservations = ReservationClient::new(core.clone());
     Arc::new(NeedSources {
         core: core.clone(),
-        chain: ChainRights::new(core.clone(), parts.hq.clone(), rights.clone()),
-        rights,
+        chain: ChainReservations::new(core.clone(), parts.hq.clone(), reservations.clone()),
+        reservations,
         hq_receipts: HqReceiptCache::new(store, lane, parts.hq.clone(), core.clock.clone()),
         scale: parts.scale.clone(),
     })

@@ -1,4 +1,4 @@
-//! How this lane stands, composed from what its parts say, and the view that its window shows.
+//! Builds this lane's status and the view that its window displays.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -9,9 +9,9 @@ use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use providers::{PeerId, SharedClock, SharedNetwork};
-use sale::{ApprovalAsked, LocalTime};
+use sale::{ApprovalRequest, LocalTime};
 use storage::StateReader;
-use sync::ShipStatus;
+use sync::UploadStatus;
 use tokio::sync::{mpsc, watch};
 
 use crate::Identity;
@@ -19,40 +19,40 @@ use crate::cluster::heartbeat::MembershipFault;
 use crate::register::{ReceiptMark, RegisterState};
 use crate::store_time::StoreTime;
 
-/// The longest that a change of connections may stay unnoticed. Without one, and without any other
-/// news, nothing is composed: a lane at rest costs next to nothing.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// The shortest time between two looks, so that a busy lane is not kept busier by its status bar.
-const REST: Duration = Duration::from_millis(100);
+/// How often to poll for connection changes. The view is rebuilt only when something has changed, so an idle
+/// lane uses almost no CPU time.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The minimum interval between status updates, so that the status bar adds little load to a busy lane.
+const THROTTLE: Duration = Duration::from_millis(100);
 
 const MINUTE_MS: u64 = 60_000;
-/// What a person is told at a lane that hears the others agree and does not get what they agreed on.
-const BEHIND: &str = "This register hears the others but gets little from them: stock, totals and \
-                      prices may be some seconds old. Selling goes on. Look at its network cable or \
-                      Wi-Fi if this stays.";
+/// The warning shown when a lane receives heartbeats but is not receiving committed entries.
+const LAG_WARNING: &str = "This register has a poor connection to the others: stock, totals and prices may be a few \
+ seconds out of date. You can keep selling. If this continues, check its network cable or \
+ Wi-Fi.";
 
-pub struct StatusParts {
+pub struct StatusDeps {
     pub identity: Arc<Identity>,
     pub state: StateReader,
     pub network: SharedNetwork,
     pub clock: SharedClock,
     pub register: watch::Receiver<Arc<RegisterState>>,
     pub raft: watch::Receiver<RaftStatus>,
-    pub held: watch::Receiver<BTreeMap<LaneId, Seq>>,
-    pub shipping: Option<watch::Receiver<ShipStatus>>,
+    pub mirror_progress: watch::Receiver<BTreeMap<LaneId, Seq>>,
+    pub upload_status: Option<watch::Receiver<UploadStatus>>,
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
     pub unapplied: Vec<ReceiptMark>,
     pub warnings: watch::Receiver<Vec<String>>,
     pub printer: watch::Receiver<Option<PrinterStatus>>,
     pub terminal: Option<Arc<dyn crate::CardTerminal>>,
-    /// What lanes ask each other to approve.
-    pub approvals: watch::Receiver<Vec<ApprovalAsked>>,
-    pub trouble: watch::Receiver<Option<MembershipFault>>,
+    /// The open approval requests of this lane and its peers.
+    pub approvals: watch::Receiver<Vec<ApprovalRequest>>,
+    pub fault: watch::Receiver<Option<MembershipFault>>,
 }
 
-/// What the state says, read at once.
-struct Applied {
-    /// The index up to which the log had been applied at least.
+/// The values needed from the committed state, read in one transaction.
+struct AppliedState {
+    /// The log had been applied at least up to this index when the values were read.
     index: u64,
     lanes: Vec<LaneRecord>,
     state_hash: String,
@@ -66,35 +66,35 @@ struct Applied {
     settings: Arc<Settings>,
 }
 
-struct Composer {
-    parts: StatusParts,
-    /// Receipts that neither a sibling nor the store's log holds, oldest first.
-    unshared: VecDeque<ReceiptMark>,
-    alone_since: Option<LocalTime>,
+struct ViewBuilder {
+    parts: StatusDeps,
+    /// Receipts that are not yet on a peer or in the store's log, oldest first.
+    unreplicated: VecDeque<ReceiptMark>,
+    offline_since: Option<LocalTime>,
     raft_ended: bool,
     time: StoreTime,
-    /// Kept until more is applied, so that a scan does not have the whole state read again.
-    applied: Option<Arc<Applied>>,
-    /// With whom, and at which minute, the view was last composed.
+    /// Cached until more entries are applied, so that a scan does not cause the state to be reread.
+    applied: Option<Arc<AppliedState>>,
+    /// The connected peers and the minute when the view was last built.
     connected: BTreeSet<PeerId>,
     minute: u64,
 }
 
-/// What woke the composer.
-enum Woken {
-    News,
-    /// It is time to look whether there are any.
-    Time,
+/// The reason the view builder woke up.
+enum Wakeup {
+    Changed,
+    /// It is time to poll for changes.
+    Tick,
     /// The lane has closed.
-    End,
+    Closed,
 }
 
-/// Starts composing. The view changes with the register at once and with all else within
-/// [`LOOK_EVERY`].
-pub fn start(parts: StatusParts) -> watch::Receiver<Arc<LaneView>> {
-    let mut composer = Composer {
-        unshared: parts.unapplied.iter().copied().collect(),
-        alone_since: None,
+/// Starts building the view. Register changes appear immediately, and all other changes within
+/// [`POLL_INTERVAL`].
+pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
+    let mut builder = ViewBuilder {
+        unreplicated: parts.unapplied.iter().copied().collect(),
+        offline_since: None,
         raft_ended: false,
         time: StoreTime::default(),
         applied: None,
@@ -102,21 +102,21 @@ pub fn start(parts: StatusParts) -> watch::Receiver<Arc<LaneView>> {
         minute: 0,
         parts,
     };
-    let (sender, view) = watch::channel(Arc::new(composer.view()));
+    let (sender, view) = watch::channel(Arc::new(builder.view()));
     providers::spawn(async move {
         loop {
-            let is_news = match composer.select().await {
-                Woken::End => return,
-                Woken::News => true,
-                Woken::Time => composer.finds_news(),
+            let has_changed = match builder.select().await {
+                Wakeup::Closed => return,
+                Wakeup::Changed => true,
+                Wakeup::Tick => builder.has_polled_changes(),
             };
             if sender.is_closed() {
                 return;
             }
-            if !is_news {
+            if !has_changed {
                 continue;
             }
-            let fresh = composer.view();
+            let fresh = builder.view();
             sender.send_if_modified(|view| {
                 let changed = **view != fresh;
                 if changed {
@@ -129,9 +129,9 @@ pub fn start(parts: StatusParts) -> watch::Receiver<Arc<LaneView>> {
     view
 }
 
-impl Woken {
-    fn by(register: Result<(), watch::error::RecvError>) -> Woken {
-        register.map_or(Woken::End, |()| Woken::News)
+impl Wakeup {
+    fn from_register(register: Result<(), watch::error::RecvError>) -> Wakeup {
+        register.map_or(Wakeup::Closed, |()| Wakeup::Changed)
     }
 }
 
@@ -139,39 +139,40 @@ fn minute_of(unix_ms: u64) -> u64 {
     unix_ms / MINUTE_MS
 }
 
-impl Composer {
+impl ViewBuilder {
     /// Waits until something may have changed.
-    async fn select(&mut self) -> Woken {
+    async fn select(&mut self) -> Wakeup {
         let clock = self.parts.clock.clone();
         tokio::select! {
             biased;
-            changed = self.parts.register.changed() => return Woken::by(changed),
-            // A lane whose part in the store has ended still shows how it stands.
+            changed = self.parts.register.changed() => return Wakeup::from_register(changed),
+            // Keep publishing the status even after this lane's Raft node has stopped.
             changed = self.parts.raft.changed(), if !self.raft_ended => {
                 self.raft_ended = changed.is_err();
             }
-            _ = self.parts.held.changed() => {}
+            _ = self.parts.mirror_progress.changed() => {}
             _ = self.parts.approvals.changed() => {}
-            () = clock.sleep(LOOK_EVERY) => return Woken::Time,
+            () = clock.sleep(POLL_INTERVAL) => return Wakeup::Tick,
         }
-        // The register is never made to wait for the rest of the lane's news.
+        // Throttle other updates, but never delay a register change.
         tokio::select! {
             biased;
-            changed = self.parts.register.changed() => Woken::by(changed),
-            () = clock.sleep(REST) => Woken::News,
+            changed = self.parts.register.changed() => Wakeup::from_register(changed),
+            () = clock.sleep(THROTTLE) => Wakeup::Changed,
         }
     }
 
-    /// Whether anything has changed that wakes nobody.
-    fn finds_news(&self) -> bool {
+    /// Whether anything has changed that does not trigger a wakeup.
+    fn has_polled_changes(&self) -> bool {
         let parts = &self.parts;
         let is_new = |changed: Result<bool, watch::error::RecvError>| changed.unwrap_or(false);
         self.applied.is_none()
             || !parts.receipts.is_empty()
             || is_new(parts.warnings.has_changed())
             || is_new(parts.printer.has_changed())
-            || is_new(parts.trouble.has_changed())
-            || (parts.shipping.as_ref()).is_some_and(|shipping| is_new(shipping.has_changed()))
+            || is_new(parts.fault.has_changed())
+            || (parts.upload_status.as_ref())
+                .is_some_and(|upload_status| is_new(upload_status.has_changed()))
             || self.minute != minute_of(parts.clock.wall_ms())
             || self.connected != parts.network.connected()
     }
@@ -196,15 +197,15 @@ impl Composer {
             lane_number: identity.number,
             lane_name: identity.lane_name.clone(),
             currency: settings.currency,
-            // To the minute, so that a lane at rest shows the same view.
+            // Round to the minute, so that an idle lane's view does not change.
             now: LocalTime {
                 unix_ms: self.minute * MINUTE_MS,
                 ..now
             },
-            register: register.register.shown(),
+            register: register.register.redacted(),
             totals: register.totals.clone(),
             hints: register.hints.clone(),
-            used_up: register.used_up.clone(),
+            unavailable_promotions: register.used_up.clone(),
             newest_total: register.newest_total,
             terminal_prompt: self.parts.terminal.as_ref().and_then(|it| it.prompt()),
             approvals: self.parts.approvals.borrow_and_update().clone(),
@@ -214,8 +215,8 @@ impl Composer {
         }
     }
 
-    fn applied(&mut self) -> Arc<Applied> {
-        // Looked at before the state is read: what is applied in between is read again next time.
+    fn applied(&mut self) -> Arc<AppliedState> {
+        // Read the index before the state, so that entries applied in between trigger another read next time.
         let index = self.parts.raft.borrow().applied;
         if let Some(applied) = self.applied.as_ref().filter(|a| a.index == index) {
             return applied.clone();
@@ -228,7 +229,7 @@ impl Composer {
             ..Settings::default()
         };
         self.applied.clone().unwrap_or_else(|| {
-            Arc::new(Applied {
+            Arc::new(AppliedState {
                 index,
                 lanes: Vec::new(),
                 state_hash: String::new(),
@@ -244,25 +245,26 @@ impl Composer {
         })
     }
 
-    fn read_state(&self, index: u64) -> Option<Applied> {
+    fn read_state(&self, index: u64) -> Option<AppliedState> {
         let before = self.applied.as_ref();
         let read = self.parts.state.read(|tables| {
             let store = StoreView::new(tables);
             let book_version = store.version().0;
-            // Settings are part of the book. Before its first version they are the store's own.
+            // Settings change only with the price book version. Before the first version they come from the
+            // store's record.
             let known = before.filter(|a| book_version > 0 && a.book_version == book_version);
             let settings = match known {
                 Some(known) => known.settings.clone(),
                 None => store.settings(),
             };
-            Ok::<_, ledger::TableError>(Applied {
+            Ok::<_, ledger::TableError>(AppliedState {
                 index,
                 lanes: store.lanes()?,
                 state_hash: stored_hash(tables)?.to_string(),
                 book_version,
-                items: store.items()?,
-                exceptions: store.open_exceptions()?,
-                entries: store.entries()?,
+                items: store.item_count()?,
+                exceptions: store.open_exception_count()?,
+                entries: store.entry_count()?,
                 hq_cursor: store.hq_cursor()?,
                 published: store.published()?.last,
                 taxes: match known {
@@ -289,7 +291,7 @@ impl Composer {
     fn status(
         &mut self,
         register: &RegisterState,
-        applied: &Applied,
+        applied: &AppliedState,
         now: LocalTime,
     ) -> LaneStatus {
         let raft = self.parts.raft.borrow_and_update().clone();
@@ -297,7 +299,7 @@ impl Composer {
         let leader = leader_of(&raft);
         let own = applied.lanes.iter().find(|lane| lane.lane == me);
         let applied_next = own.map_or(1, |lane| lane.head.next_seq);
-        self.forget_shared(applied_next);
+        self.prune_replicated(applied_next);
         self.connected = self.parts.network.connected();
         let lanes: Vec<PeerStatus> = applied
             .lanes
@@ -314,12 +316,12 @@ impl Composer {
             })
             .collect();
         let mode = self.mode(register, &raft, &lanes, now);
-        let shipping = self.parts.shipping.as_mut();
+        let upload_status = self.parts.upload_status.as_mut();
         let hq = HqStatus {
-            configured: shipping.is_some(),
+            configured: upload_status.is_some(),
             lag_entries: applied.entries.saturating_sub(applied.hq_cursor),
             published: applied.published,
-            problem: shipping.and_then(|status| status.borrow_and_update().problem.clone()),
+            problem: upload_status.and_then(|status| status.borrow_and_update().problem.clone()),
         };
         let printer = self.parts.printer.borrow_and_update().clone();
         LaneStatus {
@@ -331,8 +333,8 @@ impl Composer {
             committed_index: raft.committed,
             state_hash: applied.state_hash.clone(),
             journal_seq: register.seq,
-            unshared_entries: (register.seq + 1).saturating_sub(applied_next),
-            unshared_sales: self.unshared.len() as u64,
+            unreplicated_entries: (register.seq + 1).saturating_sub(applied_next),
+            unreplicated_sales: self.unreplicated.len() as u64,
             receipts: register.register.receipts,
             book_version: applied.book_version,
             items: applied.items,
@@ -345,23 +347,34 @@ impl Composer {
     }
 
     fn warnings(&mut self) -> Vec<String> {
-        let trouble = self.parts.trouble.borrow_and_update().clone();
-        let trouble = trouble.map(|trouble| trouble.in_words());
+        let fault = self.parts.fault.borrow_and_update().clone();
+        let fault = fault.map(|fault| fault.message());
         let others = self.parts.warnings.borrow_and_update().clone();
         let behind = self.parts.raft.borrow().is_behind;
-        let behind = behind.then(|| BEHIND.to_owned());
-        behind.into_iter().chain(trouble).chain(others).collect()
+        let behind = behind.then(|| LAG_WARNING.to_owned());
+        behind.into_iter().chain(fault).chain(others).collect()
     }
 
-    /// Receipts that a sibling holds durably, or that the store has applied, are shared.
-    fn forget_shared(&mut self, applied_next: Seq) {
+    /// Drops the receipts that a peer holds durably or that the store has applied, since they are now
+    /// replicated.
+    fn prune_replicated(&mut self, applied_next: Seq) {
         while let Ok(mark) = self.parts.receipts.try_recv() {
-            self.unshared.push_back(mark);
+            self.unreplicated.push_back(mark);
         }
-        let copied_next = self.parts.held.borrow_and_update().values().copied().max();
+        let copied_next = self
+            .parts
+            .mirror_progress
+            .borrow_and_update()
+            .values()
+            .copied()
+            .max();
         let shared_next = applied_next.max(copied_next.unwrap_or(1));
-        while self.unshared.front().is_some_and(|m| m.seq < shared_next) {
-            self.unshared.pop_front();
+        while self
+            .unreplicated
+            .front()
+            .is_some_and(|m| m.seq < shared_next)
+        {
+            self.unreplicated.pop_front();
         }
     }
 
@@ -375,21 +388,25 @@ impl Composer {
         let reachable = lanes.iter().filter(|lane| lane.reachable).count();
         let alone = lanes.len() > 1 && reachable <= 1;
         match alone {
-            true => self.alone_since = self.alone_since.or(Some(now)),
-            false => self.alone_since = None,
+            true => self.offline_since = self.offline_since.or(Some(now)),
+            false => self.offline_since = None,
         }
         if let Some(reason) = &register.stopped {
-            return Mode::Stop {
+            return Mode::Stopped {
                 reason: reason.clone(),
             };
         }
         let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
         match (alone, raft.has_quorum && !raft.is_behind) {
-            (true, _) => Mode::Alone {
-                unshared: self.unshared.len() as u64,
-                since: self.unshared.front().map(|m| m.at).or(self.alone_since),
+            (true, _) => Mode::Offline {
+                unreplicated: self.unreplicated.len() as u64,
+                since: self
+                    .unreplicated
+                    .front()
+                    .map(|m| m.at)
+                    .or(self.offline_since),
             },
-            (false, true) => Mode::Together,
+            (false, true) => Mode::Connected,
             (false, false) => Mode::Partial {
                 reachable: count(reachable),
                 lanes: count(lanes.len()),
@@ -398,11 +415,11 @@ impl Composer {
     }
 }
 
-/// Who leads, as far as this lane can say. One that takes itself for the leader and has not heard
-/// from a quorum for 0.4 to 0.6 s leads nobody: another one may lead by now.
+/// Returns the leader as far as this lane knows. A leader that has not heard from a quorum for 0.4 to 0.6 s
+/// does not count, because another lane may have been elected.
 fn leader_of(raft: &RaftStatus) -> Option<&Member> {
-    let cut_off = raft.is_leader && !raft.has_quorum;
-    raft.leader.as_ref().filter(|_| !cut_off)
+    let is_partitioned = raft.is_leader && !raft.has_quorum;
+    raft.leader.as_ref().filter(|_| !is_partitioned)
 }
 
 #[cfg(test)]
@@ -410,7 +427,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_that_is_cut_off_is_not_shown_as_one() {
+    fn a_partitioned_leader_is_not_shown_as_the_leader() {
         let check = |is_leader, has_quorum, expected| {
             let raft = RaftStatus {
                 leader: Some(Member {
@@ -426,7 +443,7 @@ mod tests {
         };
         check(true, true, true);
         check(true, false, false);
-        // One that follows shows whom it followed last.
+        // A follower shows the last leader it followed.
         check(false, true, true);
         check(false, false, true);
     }

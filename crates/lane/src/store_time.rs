@@ -4,14 +4,15 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use sale::LocalTime;
 
-/// Remembers the time zone it looked up last.
+/// Converts times to the store's time zone, caching the most recent zone lookup.
 #[derive(Default)]
 pub struct StoreTime {
     known: Option<(String, TimeZone)>,
 }
 
 impl StoreTime {
-    /// The same date and time of day with the offset that the zone has then, which summer time may have changed.
+    /// Returns the same local date and time with the zone's offset at that moment, which daylight saving time
+    /// may have changed.
     pub fn rezoned(&mut self, time: LocalTime, zone: &str) -> LocalTime {
         let minutes = time.offset_minutes - self.at(time.unix_ms, zone).offset_minutes;
         self.at(
@@ -21,8 +22,8 @@ impl StoreTime {
         )
     }
 
-    /// A moment as the store's clock shows it. An unknown zone counts as UTC: it was checked when
-    /// it was set.
+    /// Converts a Unix time to the store's local time. Zones are validated when they are set, so an unknown
+    /// zone simply falls back to UTC.
     pub fn at(&mut self, unix_ms: u64, zone: &str) -> LocalTime {
         let known = self.known.take().filter(|(name, _)| name == zone);
         let (name, time_zone) = known.unwrap_or_else(|| {

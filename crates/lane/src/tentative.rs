@@ -1,13 +1,14 @@
-//! The store as this lane knows it: what the store has applied, and what stands in the journal here beyond
-//! that, this lane's entries and copies of its siblings'.
+//! The tentative state: the committed state plus the pending entries in the local journal, both this lane's
+//! own and replicas from its peers.
 //!
-//! Invariant: this lane's own entries always count, from the moment at which they are durable.
+//! Invariant: this lane's own entries are always included from the moment they are durable.
 //!
-//! Prices are read as they were applied, so most scans ask for nothing that is pending. Who does ask takes
-//! what was not taken yet. When the applied state has moved, the few entries that are still pending are taken
-//! anew over it. Where many are, as at a lane that was alone for hours, a worker does that, and what was taken
-//! before answers until then: nobody waits for thousands of entries. Meanwhile the lane knows less than the
-//! store has agreed on, which is safe: what is scarce is granted by the store.
+//! Prices are read from the committed state, so most scans never touch pending entries. A reader that does
+//! need them first applies any new ones. When the committed state advances, the few entries that are still
+//! pending are reapplied on top of it. If there are many, as on a lane that was offline for hours, a worker
+//! rebuilds the overlay in the background while readers keep using the old one, so no reader waits for
+//! thousands of entries. In the meantime the lane may not see everything the store has committed. That is
+//! safe, because limited resources are granted by the store.
 
 use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -23,20 +24,21 @@ use storage::{Journal, StateReader, StorageError};
 
 use crate::LaneError;
 
-/// Pending entries that count at most: some 70,000 sales. Those behind them count once the store has applied
-/// what came before.
-const TAKEN_MAX: u64 = 1_000_000;
-/// The most entries that somebody who asks takes anew, and the most copies that they take.
-const TAKEN_AT_ONCE_MAX: u64 = 64;
-/// Entries read from the journal at once.
+/// The maximum number of pending entries in the overlay, enough for about 70,000 sales. Later entries are
+/// included once the store has applied earlier ones.
+const OVERLAY_ENTRIES_MAX: u64 = 1_000_000;
+/// The maximum number of entries that a reader reapplies inline, and the maximum number of new replicas that
+/// it applies inline.
+const INLINE_ENTRIES_MAX: u64 = 64;
+/// The number of journal entries read at once.
 const PAGE: u64 = 1000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
-/// Between two looks of the worker. It rests so many times as long as it worked, where that is longer: a state
-/// that moves all the time does not keep it at work.
-const REST: Duration = Duration::from_millis(500);
-const REST_PER_WORK: u32 = 4;
+/// The worker's minimum pause between checks. It pauses for `PAUSE_PER_WORK` times as long as it worked if
+/// that is longer, so a constantly changing state does not keep it busy.
+const PAUSE_MIN: Duration = Duration::from_millis(500);
+const PAUSE_PER_WORK: u32 = 4;
 
-/// Reads the store as it will be. Clones share what was taken.
+/// Reads the tentative state. Clones share the overlay.
 #[derive(Clone)]
 pub struct TentativeReader(Arc<Shared>);
 
@@ -44,23 +46,23 @@ struct Shared {
     lane: LaneId,
     journal: Journal,
     state: StateReader,
-    /// Whoever looks keeps what it found, also where somebody takes more meanwhile.
+    /// A reader keeps its snapshot of the overlay even if another reader applies more entries.
     overlay: Mutex<Arc<Overlay>>,
-    /// Goes with the last reader, and the worker with it.
+    /// Dropped with the last reader, which stops the worker.
     _open: oneshot::Sender<()>,
 }
 
-/// Pending entries over the state as it was applied up to an index of the log.
+/// Pending entries applied on top of the committed state at one log index.
 #[derive(Clone)]
 struct Overlay {
     applied_index: u64,
     state: TentativeState,
-    /// Whether some copies could not be read. The disk may give them next time.
-    lacks_copies: bool,
+    /// Whether some replicas could not be read. A later read may succeed.
+    is_missing_replicas: bool,
 }
 
 impl TentativeReader {
-    /// Takes all that is pending, however long that takes, and starts the worker.
+    /// Applies all pending entries, however long that takes, and starts the worker.
     pub fn start(
         lane: LaneId,
         journal: Journal,
@@ -69,7 +71,7 @@ impl TentativeReader {
         disk: &SharedDisk,
     ) -> Result<TentativeReader, LaneError> {
         let (open, closed) = oneshot::channel();
-        let overlay = Overlay::of_all(lane, &journal, &state)?;
+        let overlay = Overlay::build(lane, &journal, &state)?;
         let reader = TentativeReader(Arc::new(Shared {
             lane,
             journal,
@@ -77,21 +79,21 @@ impl TentativeReader {
             overlay: Mutex::new(Arc::new(overlay)),
             _open: open,
         }));
-        let worker = follow(Arc::downgrade(&reader.0), closed, clock);
+        let worker = run_worker(Arc::downgrade(&reader.0), closed, clock);
         disk.spawn_worker("tentative", Box::pin(worker));
         Ok(reader)
     }
 
-    /// Looks at one moment of the store, with all that this lane knows by then.
-    pub fn read<T>(&self, look: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
-        self.0.read(look)
+    /// Reads a consistent snapshot of the tentative state.
+    pub fn read<T>(&self, query: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
+        self.0.read(query)
     }
 }
 
 impl Shared {
-    fn read<T>(&self, look: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
+    fn read<T>(&self, query: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
         self.state.read_with_index(|applied_index, applied| {
-            look(&LaneTables {
+            query(&LaneTables {
                 reader: self,
                 applied_index,
                 applied,
@@ -104,7 +106,7 @@ impl Shared {
         self.overlay.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What is known here over a moment of the applied state.
+    /// Brings the overlay up to date for the given committed state, as far as that is cheap, and returns it.
     fn catch_up(
         &self,
         applied_index: u64,
@@ -113,40 +115,40 @@ impl Shared {
         let (journal, own) = (&self.journal, self.lane);
         let mut overlay = self.overlay();
         if overlay.is_stale(applied_index) {
-            let anew = Overlay::empty(applied_index, applied)?;
-            let is_quick = pending(journal, &anew.state, |_| true) <= TAKEN_AT_ONCE_MAX;
-            // Before the store has let this lane in, none of its entries can be taken.
+            let fresh = Overlay::empty(applied_index, applied)?;
+            let is_quick = pending(journal, &fresh.state, |_| true) <= INLINE_ENTRIES_MAX;
+            // None of this lane's entries can be applied until the store has admitted it.
             if is_quick || overlay.state.next(own).is_none() {
-                *overlay = Arc::new(anew);
+                *overlay = Arc::new(fresh);
             }
         }
         if pending(journal, &overlay.state, |lane| lane == own) > 0 {
-            Arc::make_mut(&mut overlay).take(journal, applied, own)?;
+            Arc::make_mut(&mut overlay).apply_pending(journal, applied, own)?;
         }
-        let copies = pending(journal, &overlay.state, |lane| lane != own);
-        if (1..=TAKEN_AT_ONCE_MAX).contains(&copies) {
-            Arc::make_mut(&mut overlay).take_copies(journal, applied, own);
+        let replicas = pending(journal, &overlay.state, |lane| lane != own);
+        if (1..=INLINE_ENTRIES_MAX).contains(&replicas) {
+            Arc::make_mut(&mut overlay).apply_replicas(journal, applied, own);
         }
         Ok(overlay.clone())
     }
 
-    /// Takes everything anew where those who ask cannot.
-    fn keep_up(&self) -> Result<(), LaneError> {
-        if self.overlay().is_quick_to_make(&self.journal) {
+    /// Rebuilds the overlay if that is too expensive for readers to do inline.
+    fn rebuild_if_behind(&self) -> Result<(), LaneError> {
+        if self.overlay().is_cheap_to_rebuild(&self.journal) {
             return Ok(());
         }
         let is_behind = self.read(|tables| tables.overlay().map(|_| tables.is_behind()))??;
         if is_behind {
-            let overlay = Overlay::of_all(self.lane, &self.journal, &self.state)?;
+            let overlay = Overlay::build(self.lane, &self.journal, &self.state)?;
             *self.overlay() = Arc::new(overlay);
         }
         Ok(())
     }
 }
 
-/// How many entries of such lanes stand in the journal and are still to be taken.
+/// Counts the journal entries of the selected lanes that are not in the overlay yet.
 fn pending(journal: &Journal, state: &TentativeState, counts: impl Fn(LaneId) -> bool) -> u64 {
-    if state.taken() >= TAKEN_MAX {
+    if state.entry_count() >= OVERLAY_ENTRIES_MAX {
         return 0;
     }
     let heads = journal.heads().into_iter();
@@ -160,44 +162,43 @@ impl Overlay {
         Ok(Overlay {
             applied_index,
             state: TentativeState::of(applied)?,
-            lacks_copies: false,
+            is_missing_replicas: false,
         })
     }
 
     fn is_stale(&self, applied_index: u64) -> bool {
-        self.applied_index != applied_index || self.lacks_copies
+        self.applied_index != applied_index || self.is_missing_replicas
     }
 
-    /// Whether it has so few entries, with those that were not taken yet, that somebody who asks could make it
-    /// anew.
-    fn is_quick_to_make(&self, journal: &Journal) -> bool {
-        let entries = self.state.taken() + pending(journal, &self.state, |_| true);
-        // Nobody knows how many were left out.
-        entries <= TAKEN_AT_ONCE_MAX && !self.lacks_copies
+    /// Whether the overlay and the remaining pending entries are few enough for a reader to rebuild inline.
+    fn is_cheap_to_rebuild(&self, journal: &Journal) -> bool {
+        let entries = self.state.entry_count() + pending(journal, &self.state, |_| true);
+        // If replicas were skipped, their number is unknown.
+        entries <= INLINE_ENTRIES_MAX && !self.is_missing_replicas
     }
 
-    /// The state as of now with every entry that stands here.
-    fn of_all(own: LaneId, journal: &Journal, state: &StateReader) -> Result<Overlay, LaneError> {
+    /// Builds an overlay from the current committed state and every pending entry.
+    fn build(own: LaneId, journal: &Journal, state: &StateReader) -> Result<Overlay, LaneError> {
         let overlay = state.read_with_index(|applied_index, applied| {
             let mut overlay = Overlay::empty(applied_index, applied)?;
-            overlay.take(journal, applied, own)?;
-            overlay.take_copies(journal, applied, own);
+            overlay.apply_pending(journal, applied, own)?;
+            overlay.apply_replicas(journal, applied, own);
             Ok::<_, TableError>(overlay)
         });
         Ok(overlay??)
     }
 
-    /// Takes all that stands in the journal of a lane and was not taken.
-    fn take(
+    /// Applies all of a lane's journal entries that are not in the overlay yet.
+    fn apply_pending(
         &mut self,
         journal: &Journal,
         applied: &dyn Tables,
         lane: LaneId,
     ) -> Result<(), TableError> {
-        // What lies behind it in the file is not durable yet.
+        // Entries at or after the head are not durable yet.
         let end = journal.head(lane).next_seq;
         while let Some(next) = self.state.next(lane).filter(|next| *next < end)
-            && self.state.taken() < TAKEN_MAX
+            && self.state.entry_count() < OVERLAY_ENTRIES_MAX
         {
             let count = usize::try_from(PAGE.min(end - next)).expect("a page at most");
             let entries = journal.read(lane, next, count, PAGE_BYTES);
@@ -205,31 +206,32 @@ impl Overlay {
             if entries.is_empty() {
                 break;
             }
-            self.state.take(applied, &InJournal(journal), &entries)?;
+            self.state
+                .apply(applied, &JournalLookup(journal), &entries)?;
         }
         Ok(())
     }
 
-    /// The same of all siblings. A copy that cannot be read is among the lane's warnings, and keeps nobody from
-    /// selling: the store has the entry from its own lane.
-    fn take_copies(&mut self, journal: &Journal, applied: &dyn Tables, own: LaneId) {
+    /// Applies the pending replicas of all peers. An unreadable replica appears in the lane's warnings but
+    /// does not block sales, because the store gets the entry from the lane that wrote it.
+    fn apply_replicas(&mut self, journal: &Journal, applied: &dyn Tables, own: LaneId) {
         for lane in journal.heads().into_keys().filter(|lane| *lane != own) {
-            if let Err(error) = self.take(journal, applied, lane) {
-                tracing::warn!(%error, %lane, "copies of a lane's entries do not count");
-                self.leave_out(lane);
+            if let Err(error) = self.apply_pending(journal, applied, lane) {
+                tracing::warn!(%error, %lane, "skipped a lane's unreadable replicas");
+                self.skip_lane(lane);
             }
         }
     }
 
-    fn leave_out(&mut self, lane: LaneId) {
-        self.state.leave_out(lane);
-        self.lacks_copies = true;
+    fn skip_lane(&mut self, lane: LaneId) {
+        self.state.exclude_lane(lane);
+        self.is_missing_replicas = true;
     }
 }
 
-struct InJournal<'a>(&'a Journal);
+struct JournalLookup<'a>(&'a Journal);
 
-impl Journals for InJournal<'_> {
+impl Journals for JournalLookup<'_> {
     fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>, TableError> {
         let read = self.0.read(lane, seq, 1, PAGE_BYTES);
         Ok(read.map_err(|error| unreadable(&error))?.pop())
@@ -243,12 +245,12 @@ fn unreadable(error: &StorageError) -> TableError {
     }
 }
 
-/// The store's tables as this lane knows them at one moment.
+/// A snapshot of the store's tables in the tentative state.
 pub struct LaneTables<'a> {
     reader: &'a Shared,
     applied_index: u64,
     applied: &'a dyn Tables,
-    /// Brought up to date once somebody asks for it.
+    /// The overlay, which is brought up to date on first use.
     overlay: OnceCell<Arc<Overlay>>,
 }
 
@@ -263,28 +265,29 @@ impl LaneTables<'_> {
 
     fn tentative<T>(
         &self,
-        ask: impl FnOnce(&TentativeTables<'_>) -> Result<T, TableError>,
+        query: impl FnOnce(&TentativeTables<'_>) -> Result<T, TableError>,
     ) -> Result<T, TableError> {
-        let journal = InJournal(&self.reader.journal);
-        ask(&self.overlay()?.state.over(self.applied, &journal))
+        let journal = JournalLookup(&self.reader.journal);
+        query(&self.overlay()?.state.over(self.applied, &journal))
     }
 
-    /// Whether what was asked for here may lack something that the store has agreed on, or that has reached this lane.
+    /// Whether the results so far may be missing entries that the store has committed or that have reached
+    /// this lane.
     pub fn is_behind(&self) -> bool {
         let Some(overlay) = self.overlay.get() else {
             return false;
         };
         let (journal, own) = (&self.reader.journal, self.reader.lane);
         overlay.is_stale(self.applied_index)
-            || pending(journal, &overlay.state, |lane| lane != own) > TAKEN_AT_ONCE_MAX
+            || pending(journal, &overlay.state, |lane| lane != own) > INLINE_ENTRIES_MAX
     }
 
-    /// Receipts that the store has not applied, of such lanes and days.
-    pub fn unshared_receipts(
+    /// Counts the receipts of the selected lanes and days that the store has not applied yet.
+    pub fn unreplicated_receipts(
         &self,
         counts: impl Fn(LaneId, &BusinessDay) -> bool,
     ) -> Result<u64, TableError> {
-        self.tentative(|tables| tables.unshared_receipts(counts))
+        self.tentative(|tables| tables.unreplicated_receipts(counts))
     }
 }
 
@@ -311,18 +314,18 @@ impl Tables for LaneTables<'_> {
     }
 }
 
-/// Keeps what is known up to date where those who ask do not.
-async fn follow(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clock: SharedClock) {
-    let mut rest = REST;
-    while timeout(clock.as_ref(), rest, &mut closed).await.is_none() {
+/// The worker that rebuilds the overlay when readers cannot do so inline.
+async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clock: SharedClock) {
+    let mut pause = PAUSE_MIN;
+    while timeout(clock.as_ref(), pause, &mut closed).await.is_none() {
         let Some(shared) = reader.upgrade() else {
             return;
         };
         let began = clock.monotonic();
-        if let Err(error) = shared.keep_up() {
-            tracing::warn!(%error, "pending entries were not taken anew");
+        if let Err(error) = shared.rebuild_if_behind() {
+            tracing::warn!(%error, "failed to rebuild the tentative state");
         }
-        rest = REST.max((clock.monotonic() - began) * REST_PER_WORK);
+        pause = PAUSE_MIN.max((clock.monotonic() - began) * PAUSE_PER_WORK);
     }
 }
 
@@ -336,7 +339,7 @@ mod tests {
         CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, StoreView, apply,
     };
     use providers::Clock;
-    use sale::{Event, LocalTime, StockWork};
+    use sale::{Event, LocalTime, StockOperation};
     use storage::{FileDisk, StateDb};
     use tempfile::TempDir;
 
@@ -344,11 +347,11 @@ mod tests {
 
     const STORE: StoreId = StoreId([1; 16]);
     const OWN: LaneId = LaneId([2; 16]);
-    const SIBLING: LaneId = LaneId([3; 16]);
+    const PEER: LaneId = LaneId([3; 16]);
 
-    struct Stopped;
+    struct FrozenClock;
 
-    impl Clock for Stopped {
+    impl Clock for FrozenClock {
         fn wall_ms(&self) -> u64 {
             0
         }
@@ -360,8 +363,8 @@ mod tests {
         }
     }
 
-    /// A lane whose store applies by hand.
-    struct Shop {
+    /// A lane whose committed state the test advances manually.
+    struct Fixture {
         reader: TentativeReader,
         journal: Journal,
         state: StateDb,
@@ -370,17 +373,17 @@ mod tests {
         _folder: TempDir,
     }
 
-    impl Shop {
-        fn new() -> Shop {
+    impl Fixture {
+        fn new() -> Fixture {
             let folder = tempfile::tempdir().unwrap();
             let disk: SharedDisk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
             let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
             let (state, _) = StateDb::open(disk.clone()).unwrap();
-            let clock = Arc::new(Stopped);
+            let clock = Arc::new(FrozenClock);
             let applied = state.reader();
             let reader =
                 TentativeReader::start(OWN, journal.clone(), applied, clock, &disk).unwrap();
-            let mut shop = Shop {
+            let mut fixture = Fixture {
                 reader,
                 journal,
                 state,
@@ -388,7 +391,7 @@ mod tests {
                 heads: BTreeMap::new(),
                 _folder: folder,
             };
-            shop.apply(&Proposal::CreateStore {
+            fixture.apply(&Proposal::CreateStore {
                 store: STORE,
                 name: "Corner shop".to_owned(),
                 lane: OWN,
@@ -396,20 +399,20 @@ mod tests {
                 peer: "peer-1".to_owned(),
                 supports: CLUSTER_VERSION,
             });
-            shop.apply(&Proposal::Invite {
+            fixture.apply(&Proposal::Invite {
                 invitation: 1,
                 code_hash: [1; 32],
                 expires_ms: 1,
                 by: OWN,
             });
-            shop.apply(&Proposal::Admit {
+            fixture.apply(&Proposal::Admit {
                 invitation: 1,
-                lane: SIBLING,
+                lane: PEER,
                 lane_name: "Lane 2".to_owned(),
                 peer: "peer-2".to_owned(),
                 now_ms: 0,
             });
-            shop
+            fixture
         }
 
         fn apply(&mut self, command: &Proposal) {
@@ -427,8 +430,8 @@ mod tests {
             self.apply(&Proposal::Ingest { entries });
         }
 
-        /// What a lane writes as so many pieces come in, one after the other.
-        fn pieces(&mut self, lane: LaneId, count: u64) -> Vec<Entry> {
+        /// Builds `count` entries, each of which receives one unit of stock.
+        fn stock_entries(&mut self, lane: LaneId, count: u64) -> Vec<Entry> {
             let head = self.heads.entry(lane).or_default();
             let entries = (0..count).map(|_| {
                 let at = LocalTime {
@@ -438,7 +441,7 @@ mod tests {
                 let event = Event::StockMoved {
                     item: "tv".into(),
                     code: "tv".to_owned(),
-                    work: StockWork::Receive { reference: None },
+                    operation: StockOperation::Receive { reference: None },
                     milli: 1000,
                     before_milli: None,
                     lot: None,
@@ -463,17 +466,17 @@ mod tests {
             entries.collect()
         }
 
-        /// The same written to the journal here.
+        /// Builds `count` stock entries and writes them to the local journal.
         fn write(&mut self, lane: LaneId, count: u64) -> Vec<Entry> {
-            let entries = self.pieces(lane, count);
+            let entries = self.stock_entries(lane, count);
             match lane == OWN {
                 true => block_on(self.journal.append(entries.clone())).unwrap(),
-                false => drop(block_on(self.journal.store_copies(entries.clone())).unwrap()),
+                false => drop(block_on(self.journal.store_replicas(entries.clone())).unwrap()),
             }
             entries
         }
 
-        /// Pieces in stock, and whether the answer may lack something.
+        /// Returns the units in stock, and whether that result may be missing entries.
         fn stock(&self) -> (i64, bool) {
             let read = self.reader.read(|tables| {
                 let milli = StoreView::new(tables).stock_milli(&"tv".into()).unwrap();
@@ -484,74 +487,75 @@ mod tests {
     }
 
     #[test]
-    fn few_pending_entries_count_at_once_and_once() {
-        let mut shop = Shop::new();
-        let own = shop.write(OWN, 10);
-        let copies = shop.write(SIBLING, 5);
-        assert_eq!(shop.stock(), (15, false));
-        shop.ingest(own);
-        assert_eq!(shop.stock(), (15, false));
-        let elsewhere = shop.pieces(SIBLING, 7);
-        shop.ingest(copies);
-        shop.ingest(elsewhere);
-        assert_eq!(shop.stock(), (22, false));
+    fn a_few_pending_entries_are_visible_immediately_and_counted_once() {
+        let mut fixture = Fixture::new();
+        let own = fixture.write(OWN, 10);
+        let replicas = fixture.write(PEER, 5);
+        assert_eq!(fixture.stock(), (15, false));
+        fixture.ingest(own);
+        assert_eq!(fixture.stock(), (15, false));
+        let remote = fixture.stock_entries(PEER, 7);
+        fixture.ingest(replicas);
+        fixture.ingest(remote);
+        assert_eq!(fixture.stock(), (22, false));
     }
 
-    /// What others did meanwhile is known once a worker has taken everything anew; what this lane does, always.
+    /// Other lanes' changes become visible once the worker has rebuilt the overlay. This lane's own changes
+    /// are always visible.
     #[test]
-    fn many_pending_entries_hold_nobody_up_when_the_state_moves() {
-        const MANY: u64 = 2 * TAKEN_AT_ONCE_MAX;
+    fn many_pending_entries_do_not_block_readers_when_the_state_advances() {
+        const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
         let many = i64::try_from(MANY).unwrap();
-        let mut shop = Shop::new();
-        let own = shop.write(OWN, MANY);
-        assert_eq!(shop.stock(), (many, false));
-        let elsewhere = shop.pieces(SIBLING, 3);
-        shop.ingest(elsewhere);
-        assert_eq!(shop.stock(), (many, true));
-        shop.write(OWN, 1);
-        assert_eq!(shop.stock(), (many + 1, true));
-        shop.reader.0.keep_up().unwrap();
-        assert_eq!(shop.stock(), (many + 4, false));
-        shop.ingest(own);
-        assert_eq!(shop.stock(), (many + 4, false));
+        let mut fixture = Fixture::new();
+        let own = fixture.write(OWN, MANY);
+        assert_eq!(fixture.stock(), (many, false));
+        let remote = fixture.stock_entries(PEER, 3);
+        fixture.ingest(remote);
+        assert_eq!(fixture.stock(), (many, true));
+        fixture.write(OWN, 1);
+        assert_eq!(fixture.stock(), (many + 1, true));
+        fixture.reader.0.rebuild_if_behind().unwrap();
+        assert_eq!(fixture.stock(), (many + 4, false));
+        fixture.ingest(own);
+        assert_eq!(fixture.stock(), (many + 4, false));
     }
 
     #[test]
-    fn many_copies_at_once_count_a_moment_later() {
-        const MANY: u64 = 2 * TAKEN_AT_ONCE_MAX;
-        let mut shop = Shop::new();
-        shop.write(SIBLING, MANY);
-        shop.write(OWN, 1);
-        assert_eq!(shop.stock(), (1, true));
-        shop.reader.0.keep_up().unwrap();
-        assert_eq!(shop.stock(), (1 + i64::try_from(MANY).unwrap(), false));
+    fn a_large_batch_of_replicas_becomes_visible_after_a_rebuild() {
+        const MANY: u64 = 2 * INLINE_ENTRIES_MAX;
+        let mut fixture = Fixture::new();
+        fixture.write(PEER, MANY);
+        fixture.write(OWN, 1);
+        assert_eq!(fixture.stock(), (1, true));
+        fixture.reader.0.rebuild_if_behind().unwrap();
+        assert_eq!(fixture.stock(), (1 + i64::try_from(MANY).unwrap(), false));
     }
 
     #[test]
-    fn copies_that_could_not_be_read_once_count_again_although_the_store_stands_still() {
-        for (count, at_once) in [(5, (5, false)), (2 * TAKEN_AT_ONCE_MAX, (0, true))] {
-            let mut shop = Shop::new();
-            assert_eq!(shop.stock(), (0, false));
-            shop.write(SIBLING, count);
-            Arc::make_mut(&mut shop.reader.0.overlay()).leave_out(SIBLING);
-            assert_eq!(shop.stock(), at_once);
-            shop.reader.0.keep_up().unwrap();
-            assert_eq!(shop.stock(), (i64::try_from(count).unwrap(), false));
+    fn skipped_replicas_are_retried_even_if_the_state_does_not_advance() {
+        for (count, at_once) in [(5, (5, false)), (2 * INLINE_ENTRIES_MAX, (0, true))] {
+            let mut fixture = Fixture::new();
+            assert_eq!(fixture.stock(), (0, false));
+            fixture.write(PEER, count);
+            Arc::make_mut(&mut fixture.reader.0.overlay()).skip_lane(PEER);
+            assert_eq!(fixture.stock(), at_once);
+            fixture.reader.0.rebuild_if_behind().unwrap();
+            assert_eq!(fixture.stock(), (i64::try_from(count).unwrap(), false));
         }
     }
 
-    /// Prices do not wait for what lanes wrote, nor do they need it.
+    /// A price lookup neither needs nor waits for pending entries.
     #[test]
-    fn nothing_is_taken_for_a_price() {
-        let mut shop = Shop::new();
-        shop.write(OWN, 1);
-        let taken = |shop: &Shop| shop.reader.0.overlay().state.next(OWN);
-        let before = taken(&shop);
-        let read = shop.reader.read(|tables| {
+    fn a_price_lookup_applies_no_pending_entries() {
+        let mut fixture = Fixture::new();
+        fixture.write(OWN, 1);
+        let taken = |fixture: &Fixture| fixture.reader.0.overlay().state.next(OWN);
+        let before = taken(&fixture);
+        let read = fixture.reader.read(|tables| {
             let store = StoreView::new(tables);
             catalog::Reference::item(&store, &"tv".into()).is_none()
         });
         assert!(read.unwrap());
-        assert_eq!(taken(&shop), before);
+        assert_eq!(taken(&fixture), before);
     }
 }

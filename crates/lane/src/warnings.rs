@@ -1,4 +1,4 @@
-//! What does not work at this lane, in words for whoever looks at it.
+//! Collects human-readable warnings about problems on this lane.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,21 +12,21 @@ use tokio::sync::watch;
 use crate::Core;
 use crate::peripherals::Peripherals;
 use crate::peripherals::mail::MailQueue;
-use crate::start::{LaneParts, Tasks};
+use crate::start::{LaneDeps, Tasks};
 
-/// What is looked at.
-struct Watched {
-    /// What was found out at the start.
-    first: Option<String>,
+/// The sources of warnings.
+struct WarningSources {
+    /// The warning found at startup, if any.
+    startup_warning: Option<String>,
     discovery: Arc<dyn Discovery>,
     core: Core,
     mail: Option<Arc<MailQueue>>,
-    /// Why receipts are not signed that should be.
+    /// The reason that receipts are not being signed, if any.
     unsigned: watch::Receiver<Option<String>>,
 }
 
-impl Watched {
-    /// The damage that was met in each database.
+impl WarningSources {
+    /// Returns the corruption found in each database.
     fn damage(&self) -> impl Iterator<Item = String> {
         let met = [
             self.core.journal.damage(),
@@ -50,17 +50,17 @@ impl Watched {
             .map(|why| format!("Receipts are not signed: {why}."))
     }
 
-    /// Keeps the list.
+    /// Keeps the list of warnings up to date.
     async fn watch(self, warnings: watch::Sender<Vec<String>>) {
-        const LOOK_EVERY: Duration = Duration::from_secs(5);
+        const POLL_INTERVAL: Duration = Duration::from_secs(5);
         loop {
             let now: Vec<String> = self
-                .first
+                .startup_warning
                 .clone()
                 .into_iter()
                 .chain(self.damage())
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
-                .chain(self.discovery.unavailable())
+                .chain(self.discovery.unavailable_reason())
                 .chain(self.unsigned())
                 .chain(self.clock())
                 .collect();
@@ -69,46 +69,46 @@ impl Watched {
                 old.clone_from(&now);
                 changed
             });
-            self.core.clock.sleep(LOOK_EVERY).await;
+            self.core.clock.sleep(POLL_INTERVAL).await;
         }
     }
 }
 
-/// Keeps the list of what does not work. `damage` is what was found out at the start.
+/// Starts maintaining the list of warnings. `damage` describes any corruption found at startup.
 pub fn start(
     core: &Core,
-    parts: &LaneParts,
+    parts: &LaneDeps,
     damage: Option<String>,
     peripherals: &Peripherals,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Vec<String>> {
     let (warn, warnings) = watch::channel(Vec::new());
-    let watched = Watched {
+    let sources = WarningSources {
         core: core.clone(),
-        first: damage,
+        startup_warning: damage,
         mail: peripherals.mail.clone(),
         discovery: parts.discovery.clone(),
-        unsigned: peripherals.signatures.trouble.clone(),
+        unsigned: peripherals.signatures.fault.clone(),
     };
-    tasks.run(watched.watch(warn));
-    tasks.run(check_state(core.clone()));
+    tasks.spawn(sources.watch(warn));
+    tasks.spawn(scrub_state(core.clone()));
     warnings
 }
 
-/// Looks through the whole state for damage, over and over: one in a row that nobody reads, or that hides
-/// a row from whoever looks for it. What is found is among the lane's warnings, and the next start sets
-/// the state aside.
-async fn check_state(Core { state, clock, .. }: Core) {
-    /// Between two groups of rows. A state of 100,000 rows is looked through in about an hour.
-    const NEXT_ROWS_AFTER: Duration = Duration::from_secs(15);
+/// Continuously scrubs the state to find corruption in rows that are never read, or corruption that hides a
+/// row from lookups. Any finding appears in the lane's warnings, and the state is quarantined at the next
+/// start.
+async fn scrub_state(Core { state, clock, .. }: Core) {
+    /// The delay between batches of rows. A state of 100,000 rows is scrubbed in about an hour.
+    const SCRUB_INTERVAL: Duration = Duration::from_secs(15);
     let mut place = None;
     loop {
-        clock.sleep(NEXT_ROWS_AFTER).await;
-        match state.check_some(place.as_ref()) {
+        clock.sleep(SCRUB_INTERVAL).await;
+        match state.scrub(place.as_ref()) {
             Ok(next) => place = next,
             Err(StorageError::Damaged { .. }) => return,
-            // A disk that fails now and then is looked at again.
-            Err(error) => tracing::warn!("the state is not checked for damage: {error}"),
+            // The error may be transient, so try again later.
+            Err(error) => tracing::warn!("failed to check the state for corruption: {error}"),
         }
     }
 }

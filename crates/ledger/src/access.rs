@@ -1,4 +1,4 @@
-//! Badges, the tokens of programs, and wrong PINs that a manager should know about.
+//! Employee badges, API tokens, and reporting of failed PIN attempts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,10 +13,11 @@ use crate::store::{BOOK, row};
 use crate::{Entry, ExceptionKind, Outcome, StoreView, Table, TableError};
 
 const CREDENTIALS: &[u8] = b"credentials";
-/// The counts of wrong PINs for one employee, in the whole store on one day, that raise an exception.
-const WRONG_PINS_REPORTED: [u32; 3] = [3, 10, 100];
+/// An exception is raised when an employee's wrong PINs on one day, across the whole store, reach one of
+/// these counts.
+const WRONG_PIN_THRESHOLDS: [u32; 3] = [3, 10, 100];
 
-/// What a program may change with its token.
+/// The kind of data that an API token may change.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -28,23 +29,23 @@ pub enum TokenScope {
     Employees,
     Promotions,
     Settings,
-    /// Inviting lanes.
+    /// Permission to invite lanes.
     Invite,
 }
 
-/// Each has at most one credential: a badge, or a token.
+/// An employee or a program. Each holder has at most one credential: a badge or a token.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum CredentialHolder {
     Employee(EmployeeId),
     Program(String),
 }
 
-/// A badge or a token. Its secret is random and long, so a fast hash protects it.
+/// A badge or a token. The secret is long and random, so a fast hash is enough to protect it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Credential {
     #[serde(with = "serde_bytes")]
     hash: [u8; 32],
-    /// Empty for a badge, which has the rights of its holder.
+    /// Empty for a badge, which has the permissions of its holder.
     pub scopes: BTreeSet<TokenScope>,
 }
 
@@ -60,7 +61,7 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Meta, CREDENTIALS)?.unwrap_or_default())
     }
 
-    /// Whose badge or token this is.
+    /// Returns the holder of the badge or token with this secret.
     pub fn holder_of(&self, secret: &str) -> Result<Option<CredentialHolder>, TableError> {
         let hash = blake3::hash(secret.as_bytes());
         let mut all = self.credentials()?.into_iter();
@@ -69,7 +70,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn credential(
+    pub(crate) fn set_credential(
         &mut self,
         holder: &CredentialHolder,
         credential: Option<&Credential>,
@@ -80,11 +81,11 @@ impl Rules<'_, '_> {
             None => all.remove(holder),
         };
         self.put(Table::Meta, CREDENTIALS, &all)?;
-        let version = BookVersion(self.count(BOOK)?);
+        let version = BookVersion(self.increment(BOOK)?);
         Ok(Outcome::Changed { version })
     }
 
-    pub(crate) fn wrong_pin(
+    pub(crate) fn record_wrong_pin(
         &mut self,
         entry: &Entry,
         employee: &EmployeeId,
@@ -98,7 +99,7 @@ impl Rules<'_, '_> {
             _ => 1,
         };
         self.put(Table::Meta, &key, &(day, count))?;
-        if !WRONG_PINS_REPORTED.contains(&count) {
+        if !WRONG_PIN_THRESHOLDS.contains(&count) {
             return Ok(());
         }
         let lane = StoreView::new(self.tables).lane(entry.lane)?;
@@ -113,6 +114,6 @@ impl Rules<'_, '_> {
             .note(),
             None => exception::UnknownSignIns { count, day, lane }.note(),
         };
-        self.exception(ExceptionKind::WrongPins, Some(entry), note)
+        self.raise_for_entry(ExceptionKind::WrongPins, Some(entry), note)
     }
 }

@@ -1,4 +1,4 @@
-//! The rules of coming and going: who is let in, who has left, which of two copies goes on.
+//! Membership rules: admitting and retiring lanes, recovering the store, and fencing cloned lanes.
 
 use i18n::exception;
 use sale::LaneId;
@@ -6,12 +6,12 @@ use sale::LaneId;
 use crate::apply::{FOUNDER_NODE, Rules, refused};
 use crate::store::{LANES, STORE, row};
 use crate::{
-    BARRED_RUNS_KEPT, Epoch, ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Left,
-    LeftWhy, Outcome, Run, StoreRecord, StoreView, Table, TableError,
+    Departure, DepartureReason, Epoch, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head, Incarnation,
+    InvitationId, InvitationRecord, LaneRecord, Outcome, StoreRecord, StoreView, Table, TableError,
 };
 
-/// The rule that lets a machine that joins again take its own place.
-const JOINED_AGAIN: &str = "joined again";
+/// The rule name recorded when a machine rejoins and replaces its previous lane.
+const REJOINED: &str = "rejoined";
 
 impl Rules<'_, '_> {
     pub(crate) fn admit_invited(
@@ -31,22 +31,23 @@ impl Rules<'_, '_> {
             Some(user) => StoreView::new(self.tables).lane(user)?,
             None => None,
         };
-        // The answer was lost and the same machine asks again, perhaps from its beginning.
+        // The same machine may retry after a lost response, possibly with a new lane id.
         let is_repeated = used_by.is_some_and(|user| user.peer == peer && user.is_member());
         if record.used_by.is_some() && !is_repeated {
-            return refused("This invitation was used. Ask for a new code.");
+            return refused("This invitation has already been used. Ask for a new code.");
         }
         if now_ms > record.expires_ms && !is_repeated {
-            return refused("This invitation has run out. Ask for a new code.");
+            return refused("This invitation has expired. Ask for a new code.");
         }
         match known {
-            Some(known) if known.peer != peer => return refused("This lane is a member already."),
+            Some(known) if known.peer != peer => return refused("This lane is already a member."),
             Some(known) if !known.is_member() => {
                 return refused(
-                    "This lane has left the store. Join again with an empty folder, or with --again.",
+                    "This lane has left the store. Join again with an empty data directory, \
+                     or with --again.",
                 );
             }
-            // Its seat is its own, under whichever code it asks.
+            // An existing member keeps its membership, whichever invitation it uses.
             Some(known) => {
                 return Ok(Outcome::Admitted {
                     node: known.node,
@@ -60,21 +61,27 @@ impl Rules<'_, '_> {
             ..record
         };
         self.put(Table::Invitation, &key, &used)?;
-        self.replace_seats_of(peer, lane, now_ms)?;
-        let node = planted::instead("node-id-reused", FOUNDER_NODE, self.index);
+        self.retire_previous_lanes(peer, lane, now_ms)?;
+        let node = failpoints::instead("node-id-reused", FOUNDER_NODE, self.index);
         self.admit(lane, lane_name, peer, node, now_ms)
     }
 
-    /// A machine has one seat: whichever it had before is given up, be it that it never took it.
-    fn replace_seats_of(&mut self, peer: &str, by: LaneId, at_ms: u64) -> Result<(), TableError> {
+    /// Retires any lane previously admitted for this machine, even one that never started. A machine runs
+    /// only one lane.
+    fn retire_previous_lanes(
+        &mut self,
+        peer: &str,
+        by: LaneId,
+        at_ms: u64,
+    ) -> Result<(), TableError> {
         let lanes = StoreView::new(self.tables).lanes()?.into_iter();
         for lane in lanes.filter(|lane| lane.peer == peer && lane.is_member()) {
-            let left = Left {
-                why: LeftWhy::Replaced { by },
-                by: JOINED_AGAIN.to_owned(),
+            let departure = Departure {
+                reason: DepartureReason::Replaced { by },
+                by: REJOINED.to_owned(),
                 at_ms,
             };
-            self.leave(lane, left)?;
+            self.leave(lane, departure)?;
         }
         Ok(())
     }
@@ -87,7 +94,7 @@ impl Rules<'_, '_> {
         node: u64,
         admitted_ms: u64,
     ) -> Result<Outcome, TableError> {
-        let number = u32::try_from(self.count(LANES)?).unwrap_or(u32::MAX);
+        let number = u32::try_from(self.increment(LANES)?).unwrap_or(u32::MAX);
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         let record = LaneRecord {
             lane,
@@ -99,23 +106,23 @@ impl Rules<'_, '_> {
             admitted_ms,
             closed: false,
             supports: cluster_version,
-            left: None,
-            barred: Vec::new(),
+            departure: None,
+            fenced: Vec::new(),
             confirmed: Vec::new(),
         };
         self.put(Table::Lane, &lane.0, &record)?;
         Ok(Outcome::Admitted { node, number })
     }
 
-    fn leave(&mut self, mut lane: LaneRecord, left: Left) -> Result<(), TableError> {
-        lane.left = Some(left);
+    fn leave(&mut self, mut lane: LaneRecord, departure: Departure) -> Result<(), TableError> {
+        lane.departure = Some(departure);
         self.put(Table::Lane, &lane.lane.0, &lane)
     }
 
     pub(crate) fn retire(
         &mut self,
         lane: LaneId,
-        why: &LeftWhy,
+        reason: &DepartureReason,
         by: &str,
         at_ms: u64,
     ) -> Result<Outcome, TableError> {
@@ -127,17 +134,19 @@ impl Rules<'_, '_> {
             return Ok(Outcome::Done);
         }
         if lanes.iter().filter(|lane| lane.is_member()).count() == 1 {
-            return refused("The last lane of a store cannot leave it.");
+            return refused("The last lane of a store cannot be retired.");
         }
-        if *why == LeftWhy::NeverCame && record.head.next_seq > Head::default().next_seq {
-            return refused("This lane has begun to work.");
+        if *reason == DepartureReason::NeverStarted
+            && record.head.next_seq > Head::default().next_seq
+        {
+            return refused("This lane has already started.");
         }
-        let left = Left {
-            why: why.clone(),
+        let departure = Departure {
+            reason: reason.clone(),
             by: by.to_owned(),
             at_ms,
         };
-        self.leave(record.clone(), left)?;
+        self.leave(record.clone(), departure)?;
         self.raise_cluster_version()?;
         Ok(Outcome::Done)
     }
@@ -145,7 +154,7 @@ impl Rules<'_, '_> {
     pub(crate) fn recover(
         &mut self,
         epoch: Epoch,
-        keeper: LaneId,
+        survivor: LaneId,
         by: &str,
         at_ms: u64,
     ) -> Result<Outcome, TableError> {
@@ -168,7 +177,7 @@ impl Rules<'_, '_> {
         };
         self.put(Table::Meta, STORE, &record)?;
         let lanes = StoreView::new(self.tables).lanes()?.into_iter();
-        for lane in lanes.filter(|lane| lane.is_member() && lane.lane != keeper) {
+        for lane in lanes.filter(|lane| lane.is_member() && lane.lane != survivor) {
             let missing = exception::LaneMissing {
                 number: lane.number,
                 name: &lane.name,
@@ -180,20 +189,20 @@ impl Rules<'_, '_> {
                 None,
                 missing.note(),
             )?;
-            let left = Left {
-                why: LeftWhy::Missing {
+            let departure = Departure {
+                reason: DepartureReason::Missing {
                     epoch: epoch.number,
                 },
                 by: by.to_owned(),
                 at_ms,
             };
-            self.leave(lane, left)?;
+            self.leave(lane, departure)?;
         }
         self.raise_cluster_version()?;
         Ok(Outcome::Done)
     }
 
-    /// Raises the store's version to what all its members support.
+    /// Raises the cluster version to the highest version that all members support.
     pub(crate) fn raise_cluster_version(&mut self) -> Result<(), TableError> {
         let Some(store) = self.store()? else {
             return Ok(());
@@ -212,24 +221,25 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn bar(
+    pub(crate) fn fence(
         &mut self,
         lane: LaneId,
-        keeps: Run,
-        bars: Run,
+        active: Incarnation,
+        fenced: Incarnation,
     ) -> Result<Outcome, TableError> {
         let Some(mut record) = StoreView::new(self.tables).lane(lane)? else {
             return refused("This store has no such lane.");
         };
-        if record.barred.contains(&bars) {
+        if record.fenced.contains(&fenced) {
             return Ok(Outcome::Done);
         }
-        if keeps == bars || record.barred.contains(&keeps) || record.confirmed.contains(&bars) {
-            return refused("The other one was decided on before.");
+        if active == fenced || record.fenced.contains(&active) || record.confirmed.contains(&fenced)
+        {
+            return refused("The conflict between these incarnations has already been resolved.");
         }
-        remember(&mut record.barred, bars);
-        if !record.confirmed.contains(&keeps) {
-            remember(&mut record.confirmed, keeps);
+        remember(&mut record.fenced, fenced);
+        if !record.confirmed.contains(&active) {
+            remember(&mut record.confirmed, active);
         }
         let copied = exception::LaneCopied {
             number: record.number,
@@ -237,14 +247,14 @@ impl Rules<'_, '_> {
         };
         let copied = copied.note();
         self.put(Table::Lane, &lane.0, &record)?;
-        self.raise(ExceptionKind::LaneCopied, Some(lane), None, copied)?;
+        self.raise(ExceptionKind::LaneCloned, Some(lane), None, copied)?;
         Ok(Outcome::Done)
     }
 }
 
-fn remember(runs: &mut Vec<Run>, run: Run) {
-    runs.push(run);
-    if runs.len() > BARRED_RUNS_KEPT {
-        runs.remove(0);
+fn remember(incarnations: &mut Vec<Incarnation>, incarnation: Incarnation) {
+    incarnations.push(incarnation);
+    if incarnations.len() > FENCED_INCARNATIONS_KEPT {
+        incarnations.remove(0);
     }
 }

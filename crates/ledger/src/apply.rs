@@ -1,4 +1,4 @@
-//! The rules: how each command changes the store's state.
+//! Applies commands to the store's state.
 
 use std::collections::{BTreeMap, btree_map};
 
@@ -9,27 +9,27 @@ use i18n::exception;
 use sale::{Event, LaneId, Receipt};
 
 use crate::store::{
-    BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, carried_key, counter, day_key, encode, row,
+    BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, counter, day_key, encode, row, salvaged_key,
 };
 use crate::{
-    DayTotal, Entry, EntryError, Epoch, ExceptionKind, Fact, Hashed, InvitationRecord, LaneRecord,
-    Outcome, Proposal, StoreRecord, StoreView, Table, TableError, Tables,
+    DayTotal, Entry, EntryError, Epoch, ExceptionKind, Fact, HashedTables, InvitationRecord,
+    LaneRecord, Outcome, Proposal, StoreRecord, StoreView, Table, TableError, Tables,
 };
 
-/// How many promotion files are kept, so that open carts can be priced by the one they pinned.
+/// The number of promotion files retained, so that an open cart can be priced with the version it pinned.
 const PROMOTIONS_KEPT: usize = 16;
 
 /// The Raft node id of the lane that created the store. Later lanes get the log index of their
 /// admission, which is always larger.
 pub(crate) const FOUNDER_NODE: u64 = 1;
 
-/// Applies the command at log `index`. Fails only where the state cannot be read or written.
+/// Applies the command at log position `index`. Fails only if the state cannot be read or written.
 pub fn apply(
     tables: &mut dyn Tables,
     index: u64,
     command: &Proposal,
 ) -> Result<Outcome, TableError> {
-    let mut hashed = Hashed::new(tables)?;
+    let mut hashed = HashedTables::new(tables)?;
     let outcome = Rules {
         tables: &mut hashed,
         index,
@@ -54,7 +54,7 @@ impl Rules<'_, '_> {
     fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
         match command {
             Proposal::CreateStore { .. } if self.store()?.is_some() => {
-                refused("This store exists already.")
+                refused("This store already exists.")
             }
             Proposal::CreateStore {
                 store,
@@ -72,15 +72,15 @@ impl Rules<'_, '_> {
                 author,
                 at_ms,
                 records,
-            } => self.reference((author, *at_ms), records),
+            } => self.apply_reference((author, *at_ms), records),
             Proposal::Publish {
                 number,
                 after,
                 records,
-                left_out,
+                skipped,
                 at_ms,
                 ..
-            } => self.publish((*number, *after), *at_ms, records, left_out),
+            } => self.publish((*number, *after), *at_ms, records, skipped),
             Proposal::Invite {
                 invitation,
                 code_hash,
@@ -96,47 +96,53 @@ impl Rules<'_, '_> {
             } => self.admit_invited(*invitation, *lane, lane_name, peer, *now_ms),
             Proposal::Credential {
                 holder, credential, ..
-            } => self.credential(holder, credential.as_ref()),
+            } => self.set_credential(holder, credential.as_ref()),
             Proposal::HqCursor { cursor } => self.move_hq_cursor(*cursor),
             Proposal::Retire {
                 lane,
-                why,
+                reason,
                 by,
                 now_ms,
-            } => self.retire(*lane, why, by, *now_ms),
+            } => self.retire(*lane, reason, by, *now_ms),
             Proposal::Recover {
                 epoch,
-                keeper,
+                survivor,
                 by,
                 now_ms,
-            } => self.recover(*epoch, *keeper, by, *now_ms),
+            } => self.recover(*epoch, *survivor, by, *now_ms),
             Proposal::Claim { .. }
             | Proposal::Transfer { .. }
-            | Proposal::Away { .. }
-            | Proposal::Settle { .. } => self.apply_to_rights(command),
-            Proposal::Bar { lane, keeps, bars } => self.bar(*lane, *keeps, *bars),
+            | Proposal::LaneUnreachable { .. }
+            | Proposal::Settle { .. } => self.apply_reservation_command(command),
+            Proposal::Fence {
+                lane,
+                active,
+                fenced,
+            } => self.fence(*lane, *active, *fenced),
         }
     }
 
-    fn apply_to_rights(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
+    fn apply_reservation_command(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
         match command {
             Proposal::Claim {
                 lane,
                 entries,
-                wants,
-            } => self.ingest(entries).and_then(|_| self.claim(*lane, wants)),
-            Proposal::Transfer { take, give } => self.transfer(take, give),
-            Proposal::Away {
+                requests,
+            } => self
+                .ingest(entries)
+                .and_then(|_| self.claim(*lane, requests)),
+            Proposal::Transfer { incoming, outgoing } => self.transfer(incoming, outgoing),
+            Proposal::LaneUnreachable {
                 lane,
                 next_seq,
-                is_fenced,
-            } => self.away(*lane, *next_seq, *is_fenced),
+                leases_expired,
+            } => self.report_unreachable(*lane, *next_seq, *leases_expired),
             Proposal::Settle {
                 number,
                 settlement,
-                takes_published,
-            } => self.settle(*number, settlement, *takes_published),
-            _ => unreachable!("`apply` takes all other commands"),
+                accept_published,
+            } => self.settle(*number, settlement, *accept_published),
+            _ => unreachable!("`apply` handles all other commands"),
         }
     }
 
@@ -164,7 +170,7 @@ impl Rules<'_, '_> {
     ) -> Result<Outcome, TableError> {
         let record = InvitationRecord {
             code_hash,
-            expires_ms: expires_ms + planted::noise("clock-in-apply"),
+            expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
             used_by: None,
         };
         self.put(Table::Invitation, &invitation.to_be_bytes(), &record)?;
@@ -175,7 +181,9 @@ impl Rules<'_, '_> {
         let known = counter(self.tables, ENTRIES)?;
         let before = counter(self.tables, HQ_CURSOR)?;
         if cursor > known {
-            return refused("Head office names an entry that this store does not have.");
+            return refused(
+                "The head office cursor refers to an entry that this store does not have.",
+            );
         }
         if cursor > before {
             self.put(Table::Meta, HQ_CURSOR, &cursor)?;
@@ -192,7 +200,7 @@ impl Rules<'_, '_> {
         self.tables.set(table, key, Some(&encode(value)))
     }
 
-    pub(crate) fn count(&mut self, key: &[u8]) -> Result<u64, TableError> {
+    pub(crate) fn increment(&mut self, key: &[u8]) -> Result<u64, TableError> {
         let next = counter(self.tables, key)? + 1;
         self.put(Table::Meta, key, &next)?;
         Ok(next)
@@ -217,9 +225,9 @@ impl Rules<'_, '_> {
             let Some(lane) = known else {
                 continue;
             };
-            // An older entry was offered twice; a later one comes too early and is offered again.
-            if entry.seq < lane.head.next_seq && planted::is("ingest-dedupe-off") {
-                self.take(entry, lane)?;
+            // An older entry is a duplicate. A later one arrived too early and will be offered again.
+            if entry.seq < lane.head.next_seq && failpoints::is("ingest-dedupe-off") {
+                self.apply_entry(entry, lane)?;
             }
             if entry.seq != lane.head.next_seq {
                 continue;
@@ -227,8 +235,8 @@ impl Rules<'_, '_> {
             match entry.check_follows(store.store, &lane.head) {
                 Ok(head) => {
                     lane.head = head;
-                    self.no_longer_stranded(entry.lane, entry)?;
-                    self.take(entry, lane)?;
+                    self.settle_stranded(entry.lane, entry)?;
+                    self.apply_entry(entry, lane)?;
                 }
                 Err(error) => self.refuse_entry(entry, &error)?,
             }
@@ -240,11 +248,11 @@ impl Rules<'_, '_> {
                 self.put(Table::Lane, &id.0, &lane)?;
             }
         }
-        self.judge_suspicions()?;
+        self.review_suspected_overspends()?;
         Ok(Outcome::Ingested { next })
     }
 
-    /// Keeps a note of an entry that breaks its chain, once per entry.
+    /// Raises an exception for an entry that breaks its hash chain, at most once per entry.
     fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<(), TableError> {
         let known = StoreView::new(self.tables).exception_list()?;
         let noted = known.iter().any(|e| {
@@ -259,16 +267,16 @@ impl Rules<'_, '_> {
             lane: self.lane_number(entry.lane)?,
             reason: error,
         };
-        self.exception(ExceptionKind::BrokenChain, Some(entry), broken.note())
+        self.raise_for_entry(ExceptionKind::BrokenChain, Some(entry), broken.note())
     }
 
-    fn take(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<(), TableError> {
-        let global = self.count(ENTRIES)?;
+    fn apply_entry(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<(), TableError> {
+        let global = self.increment(ENTRIES)?;
         self.put(Table::Entry, &global.to_be_bytes(), entry)?;
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         let read = match entry.body() {
             Ok(body) if body.v > cluster_version => Err(format!(
-                "it has version {}, and the store keeps to version {cluster_version}",
+                "it has version {}, but the cluster version is {cluster_version}",
                 body.v
             )),
             read => read.map_err(|error| error.to_string()),
@@ -288,26 +296,26 @@ impl Rules<'_, '_> {
                     | Fact::SharesReturned { .. }
                     | Fact::Audit { .. }
                     | Fact::SellingResumed { .. }
-                    | Fact::CarriedOver { .. } => {}
+                    | Fact::Salvaged { .. } => {}
                 }
-                self.fact(entry, global, &body.fact)
+                self.apply_fact(entry, global, &body.fact)
             }
             Err(reason) => {
                 let lane = self.lane_number(entry.lane)?;
                 let unreadable = exception::Unreadable { lane, reason }.note();
-                self.exception(ExceptionKind::UnreadableFact, Some(entry), unreadable)
+                self.raise_for_entry(ExceptionKind::UnreadableFact, Some(entry), unreadable)
             }
         }
     }
 
-    fn fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<(), TableError> {
+    fn apply_fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<(), TableError> {
         match fact {
-            Fact::Register { event, .. } => self.event(entry, global, event),
-            Fact::CarriedOver { entry: original } => self.carried_over(entry, original),
+            Fact::Register { event, .. } => self.apply_event(entry, global, event),
+            Fact::Salvaged { entry: original } => self.apply_salvaged(entry, original),
             Fact::ClockCorrected { machine_ms, now_ms } => {
-                self.clock_wrong(entry, *machine_ms, *now_ms)
+                self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }
-            Fact::SharesReturned { shares } => self.shares_returned(entry.lane, shares),
+            Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
             Fact::LaneStarted { .. }
             | Fact::LaneClosed
             | Fact::Audit { .. }
@@ -315,33 +323,33 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
+    fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
         match event {
             Event::Completed { receipt, .. } => {
-                self.sold(entry, receipt)?;
-                self.receipt(entry, global, receipt)?;
+                self.record_sale(entry, receipt)?;
+                self.apply_receipt(entry, global, receipt)?;
                 self.check_offers(entry, receipt)?;
-                self.count_pieces(entry, receipt)?;
+                self.track_serials(entry, receipt)?;
             }
             Event::StockMoved { item, .. } => {
-                self.forget_last_piece(item)?;
+                self.clear_last_unit(item)?;
                 self.move_stock(&event.stock_moves())?;
             }
-            Event::Signing { what, .. } => self.signed(global, what)?,
-            Event::SignInFailed { employee, at } => self.wrong_pin(entry, employee, *at)?,
+            Event::Signing { event: what, .. } => self.record_signature(global, what)?,
+            Event::SignInFailed { employee, at } => self.record_wrong_pin(entry, employee, *at)?,
             _ => {}
         }
-        self.card(entry, event)?;
-        self.customers(entry, event)?;
-        self.day(entry, event)?;
-        self.follow_sale(entry, global, event)
+        self.apply_card_event(entry, event)?;
+        self.apply_customer_event(entry, event)?;
+        self.apply_day_event(entry, event)?;
+        self.track_open_sale(entry, global, event)
     }
 
-    /// Puts a receipt that a copy of a lane's disk gave out before a person, once, however many lanes
-    /// held it. Its number is likely to be that of another sale, too, and what is in that machine's
-    /// drawer nobody but a person can say: no rule counts it.
-    fn carried_over(&mut self, entry: &Entry, original: &Entry) -> Result<(), TableError> {
-        let key = carried_key(original.hash());
+    /// Flags a receipt issued by a cloned lane for review, once, no matter how many lanes salvaged it. The
+    /// receipt is not counted in any total: its number probably belongs to another sale as well, and only a
+    /// person can tell what is in that machine's drawer.
+    fn apply_salvaged(&mut self, entry: &Entry, original: &Entry) -> Result<(), TableError> {
+        let key = salvaged_key(original.hash());
         if self.tables.get(Table::Meta, &key)?.is_some() {
             return Ok(());
         }
@@ -363,10 +371,10 @@ impl Rules<'_, '_> {
             total: receipt.totals.total,
             lane,
         };
-        self.exception(ExceptionKind::SoldOnCopy, Some(entry), sold.note())
+        self.raise_for_entry(ExceptionKind::SoldOnClone, Some(entry), sold.note())
     }
 
-    fn sold(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+    fn record_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
         let key = day_key(&receipt.day, entry.lane);
         let mut total = row::<DayTotal>(self.tables, Table::Total, &key)?
             .unwrap_or_else(|| DayTotal::zero(receipt.totals.total.currency()));
@@ -379,68 +387,73 @@ impl Rules<'_, '_> {
                     day: &receipt.day,
                     reason,
                 };
-                self.exception(ExceptionKind::NotCounted, Some(entry), uncounted.note())?;
+                self.raise_for_entry(ExceptionKind::NotCounted, Some(entry), uncounted.note())?;
             }
         }
-        let skipped = usize::from(planted::is("stock-skips-a-line"));
+        let skipped = usize::from(failpoints::is("stock-skips-a-line"));
         for line in receipt.lines.iter().skip(skipped) {
             self.sell_stock(entry, receipt, line)?;
         }
         Ok(())
     }
 
-    fn reference(&mut self, by: (&str, u64), records: &[Record]) -> Result<Outcome, TableError> {
-        if let Some(reason) = self.objection(records)? {
+    fn apply_reference(
+        &mut self,
+        by: (&str, u64),
+        records: &[Record],
+    ) -> Result<Outcome, TableError> {
+        if let Some(reason) = self.refusal_reason(records)? {
             return refused(reason);
         }
-        let version = BookVersion(self.count(BOOK)?);
-        self.own_version(version, by, records)?;
-        // New items are counted once for all: an import has hundreds in one change.
+        let version = BookVersion(self.increment(BOOK)?);
+        self.record_local_version(version, by, records)?;
+        // Update the item count once at the end, because an import adds hundreds of items in one change.
         let mut new_items = 0;
         for record in records {
             match record {
-                Record::Item(item) => new_items += self.item(item, version)?,
-                other => self.record(other, version)?,
+                Record::Item(item) => new_items += self.upsert_item(item, version)?,
+                other => self.apply_record(other, version)?,
             }
         }
         self.count_items(new_items)?;
         Ok(Outcome::Changed { version })
     }
 
-    pub(crate) fn record(
+    pub(crate) fn apply_record(
         &mut self,
         record: &Record,
         version: BookVersion,
     ) -> Result<(), TableError> {
         match record {
             Record::Item(item) => self
-                .item(item, version)
+                .upsert_item(item, version)
                 .and_then(|new| self.count_items(new)),
             Record::Department(d) => self.put(Table::Department, d.id.0.as_bytes(), d),
             Record::Tax(tax) => self.put(Table::Tax, tax.id.0.as_bytes(), tax),
             Record::Employee(e) => self.put(Table::Employee, e.id.0.as_bytes(), e),
-            Record::Customer(customer) => self.customer(customer),
-            Record::Promotions(text) => self.promotions(text, version),
+            Record::Customer(customer) => self.import_customer(customer),
+            Record::Promotions(text) => self.set_promotions(text, version),
             Record::Stock { item, milli } => self.import_stock(item, *milli),
-            // A lane merges these before it proposes, because reading them depends on the release.
-            Record::Row(_) | Record::SomeSettings(_) => Ok(()),
-            Record::Recall(recall) => self.recall(recall),
+            // A lane resolves these into full records before proposing them, because parsing them depends on
+            // the release.
+            Record::Row(_) | Record::SettingsPatch(_) => Ok(()),
+            Record::Recall(recall) => self.apply_recall(recall),
             Record::Settings(settings) => self.put(Table::Settings, SETTINGS, settings),
         }
     }
 
-    /// Why these records cannot take effect together.
-    pub(crate) fn objection(&self, records: &[Record]) -> Result<Option<String>, TableError> {
+    /// Returns the reason these records cannot be applied together, if there is one.
+    pub(crate) fn refusal_reason(&self, records: &[Record]) -> Result<Option<String>, TableError> {
         Ok(self
             .mixed_currencies(records)?
-            .or(StoreView::new(self.tables).no_manager_left(records)?))
+            .or(StoreView::new(self.tables).last_manager_refusal(records)?))
     }
 
-    /// A store has one currency: amounts of two cannot be added up at a lane.
+    /// Rejects records that would give the store two currencies, because a lane cannot add such amounts.
     fn mixed_currencies(&self, records: &[Record]) -> Result<Option<String>, TableError> {
         let settings: Option<Settings> = row(self.tables, Table::Settings, SETTINGS)?;
         let mut currency = settings.unwrap_or_default().currency;
-        // Promotions are amounts in the currency in which they were checked.
+        // Promotions contain amounts in the currency they were validated against.
         let mut priced = counter(self.tables, ITEMS)? > 0
             || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty();
         for record in records {
@@ -475,7 +488,7 @@ impl Rules<'_, '_> {
         Ok(None)
     }
 
-    fn recall(&mut self, recall: &Recall) -> Result<(), TableError> {
+    fn apply_recall(&mut self, recall: &Recall) -> Result<(), TableError> {
         let key = recall.item.0.as_bytes();
         match recall.all_lots || !recall.lots.is_empty() {
             true => self.put(Table::Recall, key, recall),
@@ -490,14 +503,14 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Answers 1 for an item that the store did not have, otherwise 0.
-    fn item(&mut self, new: &Item, version: BookVersion) -> Result<u64, TableError> {
+    /// Inserts or updates an item. Returns 1 if the item is new, otherwise 0.
+    fn upsert_item(&mut self, new: &Item, version: BookVersion) -> Result<u64, TableError> {
         let key = new.id.0.as_bytes();
         let old: Option<Item> = row(self.tables, Table::Item, key)?;
         let mut item = new.clone();
         item.earlier_prices.clear();
         item.price_since = version;
-        item.price_since.0 += planted::noise("unordered-map-in-apply");
+        item.price_since.0 += failpoints::noise("unordered-map-in-apply");
         if let Some(old) = &old {
             item.price_since = old.price_since;
             item.earlier_prices = old.earlier_prices.clone();
@@ -536,21 +549,21 @@ impl Rules<'_, '_> {
         match holder {
             Some(holder) if holder == *item => return Ok(()),
             Some(before) => {
-                // Otherwise its next change of price would take the code back.
+                // Remove the code from the previous item, or that item's next price change would reclaim it.
                 if let Some(mut old) = row::<Item>(self.tables, Table::Item, before.0.as_bytes())? {
                     old.codes.retain(|own| own != code);
                     self.put(Table::Item, before.0.as_bytes(), &old)?;
                 }
                 let code = &key;
                 let moved = exception::CodeMoved { code, before, item }.note();
-                self.exception(ExceptionKind::CodeMoved, None, moved)?;
+                self.raise_for_entry(ExceptionKind::CodeMoved, None, moved)?;
             }
             None => {}
         }
         self.put(Table::Code, key.as_bytes(), item)
     }
 
-    fn promotions(&mut self, text: &str, version: BookVersion) -> Result<(), TableError> {
+    fn set_promotions(&mut self, text: &str, version: BookVersion) -> Result<(), TableError> {
         self.put(Table::Promotions, &version.0.to_be_bytes(), &text)?;
         let rows = self
             .tables
@@ -564,21 +577,23 @@ impl Rules<'_, '_> {
 }
 
 impl StoreView<'_> {
-    /// Why these records are refused, if they remove the last manager. A store without one lets anybody make changes.
-    pub fn no_manager_left(&self, records: &[Record]) -> Result<Option<String>, TableError> {
+    /// Returns a refusal reason if these records would remove the last manager. In a store without a manager,
+    /// anyone can make changes.
+    pub fn last_manager_refusal(&self, records: &[Record]) -> Result<Option<String>, TableError> {
         let changed = BTreeMap::from_iter(records.iter().filter_map(|record| match record {
-            Record::Employee(one) => Some((&one.id, one.manages())),
+            Record::Employee(one) => Some((&one.id, one.is_active_manager())),
             _ => None,
         }));
         if changed.is_empty() || changed.values().any(|manages| *manages) {
             return Ok(None);
         }
         let mut managers = self.employees()?;
-        managers.retain(Employee::manages);
+        managers.retain(Employee::is_active_manager);
         let is_last =
             !managers.is_empty() && managers.iter().all(|one| changed.contains_key(&one.id));
         Ok(is_last.then(|| {
-            "The store would have no manager left. Make somebody else a manager first.".to_owned()
+            "This would remove the store's last manager. Make someone else a manager first."
+                .to_owned()
         }))
     }
 }

@@ -1,111 +1,117 @@
-//! The rules about card payments: of which nobody knows what became of them, and what did in the end.
+//! Rules for card payments whose outcome is unknown or arrives late.
 //!
-//! The books count only what is on receipts, so what a card was charged or given besides goes to a
-//! person.
+//! The ledger counts only payments that appear on receipts. Any other charge or refund raises an exception
+//! for review.
 
 use i18n::{Note, exception};
-use sale::{CardAnswer, CardAsk, CardPaid, CardStored, CardWork, Event};
+use sale::{CardOperation, CardPayment, CardRequest, CardResponse, Event, OfflineCardPayment};
 
 use crate::apply::Rules;
-use crate::store::{row, stored_key};
-use crate::{Entry, ExceptionKind, StoredRecord, Table, TableError};
+use crate::store::{offline_card_key, row};
+use crate::{Entry, ExceptionKind, OfflineCardRecord, Table, TableError};
 
 impl Rules<'_, '_> {
-    pub(crate) fn card(&mut self, entry: &Entry, event: &Event) -> Result<(), TableError> {
+    pub(crate) fn apply_card_event(
+        &mut self,
+        entry: &Entry,
+        event: &Event,
+    ) -> Result<(), TableError> {
         match event {
-            Event::CardLeft {
-                ask,
-                doubt,
+            Event::CardDeferred {
+                request,
+                unknown_reason,
                 reason,
                 by,
                 ..
             } => {
                 let left = exception::CardLeft {
-                    doubt,
+                    doubt: unknown_reason,
                     by,
                     reason,
-                    request: ask.number,
+                    request: request.number,
                     lane: self.lane_number(entry.lane)?,
-                    terminal: &ask.terminal,
+                    terminal: &request.terminal,
                 };
-                let message = asked(ask).and(left.note());
-                self.exception(ExceptionKind::CardInDoubt, Some(entry), message)
+                let message = in_doubt_note(request).and(left.note());
+                self.raise_for_entry(ExceptionKind::CardInDoubt, Some(entry), message)
             }
-            Event::CardAnswered {
-                ask,
-                answer,
+            Event::CardResponded {
+                request,
+                response,
                 late: true,
                 at,
             } => {
-                if self.stray_answered(entry.lane, ask, answer, *at)? {
+                if self.record_reversal_response(entry.lane, request, response, *at)? {
                     return Ok(());
                 }
-                let is_shared = crate::StoreView::new(self.tables).is_card_shared(ask)?;
-                let Some(found) = found(ask, answer, is_shared) else {
+                let is_shared = crate::StoreView::new(self.tables).is_card_shared(request)?;
+                let Some(found) = resolution_note(request, response, is_shared) else {
                     return Ok(());
                 };
                 let answered = exception::CardAnswered {
-                    request: ask.number,
+                    request: request.number,
                     lane: self.lane_number(entry.lane)?,
-                    terminal: &ask.terminal,
+                    terminal: &request.terminal,
                 };
-                let message = asked(ask).and(answered.note()).and(found);
-                self.exception(ExceptionKind::CardFound, Some(entry), message)
+                let message = in_doubt_note(request).and(answered.note()).and(found);
+                self.raise_for_entry(ExceptionKind::CardResolved, Some(entry), message)
             }
-            Event::CardAsked { ask } => self.stray_asked(entry.lane, ask),
-            Event::CardCharged { stored, answer, .. } => self.charged(entry, stored, answer),
+            Event::CardRequested { request } => self.record_reversal_request(entry.lane, request),
+            Event::CardCharged {
+                payment, response, ..
+            } => self.record_offline_charge(entry, payment, response),
             _ => Ok(()),
         }
     }
 
-    /// Notes what became of a card payment that was taken while the acquirer could not be reached. Several
-    /// lanes may say it; the first one counts, for the terminal tells them all the same.
-    fn charged(
+    /// Records the final result of an offline card payment. Several lanes may report it. Only the first
+    /// report counts, because the terminal gives every lane the same result.
+    fn record_offline_charge(
         &mut self,
         entry: &Entry,
-        stored: &CardStored,
-        answer: &CardAnswer,
+        stored: &OfflineCardPayment,
+        response: &CardResponse,
     ) -> Result<(), TableError> {
-        let key = stored_key(&stored.of);
-        let record: Option<StoredRecord> = row(self.tables, Table::CardStored, &key)?;
+        let key = offline_card_key(&stored.source);
+        let record: Option<OfflineCardRecord> = row(self.tables, Table::OfflineCard, &key)?;
         let Some(mut record) = record else {
             return Ok(());
         };
-        if let Some(message) = unpaid(&record.stored, answer) {
-            self.exception(ExceptionKind::CardUnpaid, Some(entry), message)?;
+        if let Some(message) = unpaid_note(&record.payment, response) {
+            self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
         }
-        match answer {
-            CardAnswer::Approved { approval } => {
-                let (receipt, tender) = (&stored.of.receipt, stored.of.tender);
+        match response {
+            CardResponse::Approved { approval } => {
+                let (receipt, tender) = (&stored.source.receipt, stored.source.tender);
                 let mut sold = self.receipt_record(receipt)?;
                 sold.charged.insert(tender, approval.transaction.clone());
                 self.put(Table::Receipt, receipt.as_bytes(), &sold)?;
-                self.tables.set(Table::CardStored, &key, None)
+                self.tables.set(Table::OfflineCard, &key, None)
             }
-            CardAnswer::Declined { .. } => self.tables.set(Table::CardStored, &key, None),
-            CardAnswer::Doubtful { .. } => {
-                record.stored.told = true;
-                self.put(Table::CardStored, &key, &record)
+            CardResponse::Declined { .. } => self.tables.set(Table::OfflineCard, &key, None),
+            CardResponse::Unknown { .. } => {
+                record.payment.reported = true;
+                self.put(Table::OfflineCard, &key, &record)
             }
         }
     }
 }
 
-/// What a person has to know of a card that was charged later, or was not.
-fn unpaid(stored: &CardStored, answer: &CardAnswer) -> Option<Note> {
-    let CardPaid {
+/// Returns the exception message for an offline card payment that was not charged in full.
+fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) -> Option<Note> {
+    let CardPayment {
         approval, terminal, ..
     } = &stored.card;
     let amount = approval.amount;
-    let now = match answer {
-        CardAnswer::Approved { approval } if approval.amount >= amount => return None,
-        CardAnswer::Approved { approval } => {
+    let now = match response {
+        CardResponse::Approved { approval } if approval.amount >= amount => return None,
+        CardResponse::Approved { approval } => {
             let charged = approval.amount;
             exception::ChargedLess { charged, amount }.note()
         }
-        CardAnswer::Declined { reason } => exception::DeclinedLater { amount, reason }.note(),
-        CardAnswer::Doubtful { .. } if stored.told => return None,
-        CardAnswer::Doubtful { reason } => {
+        CardResponse::Declined { reason } => exception::DeclinedLater { amount, reason }.note(),
+        CardResponse::Unknown { .. } if stored.reported => return None,
+        CardResponse::Unknown { reason } => {
             let not_yet = exception::NotChargedYet {
                 amount,
                 reason,
@@ -115,49 +121,59 @@ fn unpaid(stored: &CardStored, answer: &CardAnswer) -> Option<Note> {
         }
     };
     let paid = exception::PaidOffline {
-        receipt: &stored.of.receipt,
+        receipt: &stored.source.receipt,
         brand: approval.brand.as_deref().unwrap_or("a card"),
         digits: approval.last_four.as_deref().unwrap_or("????"),
     };
     Some(paid.note().and(now))
 }
 
-/// What a request was for, whose outcome was not known.
-pub(crate) fn asked(ask: &CardAsk) -> Note {
-    match &ask.work {
-        CardWork::Pay { amount, tip: None } => exception::MaybeCharged { amount }.note(),
-        CardWork::Pay {
+/// Describes a card request whose outcome is unknown.
+pub(crate) fn in_doubt_note(request: &CardRequest) -> Note {
+    match &request.operation {
+        CardOperation::Pay { amount, tip: None } => exception::MaybeCharged { amount }.note(),
+        CardOperation::Pay {
             amount,
             tip: Some(tip),
         } => exception::MaybeChargedWithTip { amount, tip }.note(),
-        CardWork::Refund { amount, of, .. } => {
-            let receipt = &of.receipt;
+        CardOperation::Refund { amount, source, .. } => {
+            let receipt = &source.receipt;
             exception::MaybeRefunded { amount, receipt }.note()
         }
-        CardWork::Reverse { amount, .. } => exception::MaybeReversed { amount }.note(),
+        CardOperation::Reverse { amount, .. } => exception::MaybeReversed { amount }.note(),
     }
 }
 
-/// Its outcome, and what is left to do.
-fn found(ask: &CardAsk, answer: &CardAnswer, is_shared: bool) -> Option<Note> {
+/// Describes the late outcome of a card request and any action that is still needed.
+fn resolution_note(
+    request: &CardRequest,
+    response: &CardResponse,
+    is_shared: bool,
+) -> Option<Note> {
     let done = exception::CARD_DONE.note();
-    Some(match (&ask.work, answer) {
-        (_, CardAnswer::Doubtful { .. }) => return None,
-        (_, CardAnswer::Approved { .. }) if is_shared => done.and(exception::CARD_SHARED.note()),
-        (CardWork::Pay { .. }, CardAnswer::Approved { .. }) => {
+    Some(match (&request.operation, response) {
+        (_, CardResponse::Unknown { .. }) => return None,
+        (_, CardResponse::Approved { .. }) if is_shared => done.and(exception::CARD_SHARED.note()),
+        (CardOperation::Pay { .. }, CardResponse::Approved { .. }) => {
             done.and(exception::CHARGE_NOT_COUNTED.note())
         }
         (
-            CardWork::Refund { .. } | CardWork::Reverse { of: Some(_), .. },
-            CardAnswer::Approved { .. },
+            CardOperation::Refund { .. }
+            | CardOperation::Reverse {
+                source: Some(_), ..
+            },
+            CardResponse::Approved { .. },
         ) => done.and(exception::REFUND_NOT_COUNTED.note()),
-        (CardWork::Reverse { .. }, CardAnswer::Approved { .. }) => {
+        (CardOperation::Reverse { .. }, CardResponse::Approved { .. }) => {
             done.and(exception::NOTHING_LEFT.note())
         }
-        (CardWork::Reverse { .. }, CardAnswer::Declined { reason }) => {
+        (CardOperation::Reverse { .. }, CardResponse::Declined { reason }) => {
             exception::NotReversed { reason }.note()
         }
-        (CardWork::Pay { .. } | CardWork::Refund { .. }, CardAnswer::Declined { reason }) => {
+        (
+            CardOperation::Pay { .. } | CardOperation::Refund { .. },
+            CardResponse::Declined { reason },
+        ) => {
             let not_done = exception::CardNotDone { reason }.note();
             not_done.and(exception::NOTHING_LEFT.note())
         }

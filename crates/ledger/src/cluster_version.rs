@@ -1,37 +1,42 @@
-//! The version to which a store keeps while its lanes are updated, one after the other.
+//! The cluster version, which allows lanes to be upgraded one at a time.
 //!
-//! For as long as an update takes, lanes of two releases sell in one store. Each says at its start which version it
-//! supports. The store's version is the least that all its members support, and it never falls; it follows from the
-//! log alone, so that all lanes agree on it. Entries are written in the store's version. One above it counts nowhere,
-//! and a lane that does not support it does not start, nor is it let in.
+//! During an upgrade, lanes of two releases sell in the same store. Each lane reports at startup which
+//! version it supports. The cluster version is the highest version that all members support, and it never
+//! decreases. It is derived from the log alone, so all lanes agree on it. Entries are written in the cluster
+//! version. An entry with a higher version is not counted, and a lane that does not support the cluster
+//! version can neither start nor join.
 //!
-//! What an earlier release would misread stands behind a [`Gate`]. The rule, after CockroachDB's `pkg/clusterversion`:
+//! Anything that an earlier release would misread is guarded by a [`Gate`]. The policy follows CockroachDB's
+//! `pkg/clusterversion`:
 //!
-//! * Nothing is gated before the first tagged release. Until then a format changes together with all that reads it.
-//! * A release that adds to what is written, or changes what applying an entry writes, raises [`CLUSTER_VERSION`] by
-//!   one and adds a gate, `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
-//! * A gate is deleted, with the code for stores in front of it, once the oldest release that is supported has it.
+//! * Nothing is gated before the first tagged release. Until then, a format changes together with all its
+//!   readers.
+//! * A release that writes new data, or changes the effect of applying an entry, raises [`CLUSTER_VERSION`]
+//!   by one
+//!   and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
+//! * Once the oldest supported release includes a gate, the gate and the code for older versions are deleted.
 
 use crate::{LaneRecord, StoreView, TableError};
 
 /// The newest version that this release supports.
 pub const CLUSTER_VERSION: u16 = 1;
 
-/// Something that a store does only once all its lanes read it.
+/// A feature that is enabled only once all lanes of the store support it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gate {
-    /// The first version that has it.
+    /// The first cluster version that includes the feature.
     pub since: u16,
 }
 
 impl StoreView<'_> {
-    /// The version to which the store keeps; 0, in which nothing is behind a gate, while nothing is known of it.
+    /// Returns the cluster version. Returns 0, at which all gates are closed, if the store is not known yet.
     pub fn cluster_version(&self) -> Result<u16, TableError> {
         Ok(self.store()?.map_or(0, |store| store.cluster_version))
     }
 
-    /// Which lanes keep a gate closed, in words such as `lane 3 (Lane 3)`; `None` where it is open.
-    pub fn held_back_by(&self, gate: Gate) -> Result<Option<String>, TableError> {
+    /// Lists the lanes that keep `gate` closed, for example `lane 3 (Lane 3)`. Returns `None` if the gate is
+    /// open.
+    pub fn lanes_blocking(&self, gate: Gate) -> Result<Option<String>, TableError> {
         if gate.since <= self.cluster_version()? {
             return Ok(None);
         }

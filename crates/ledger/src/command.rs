@@ -1,4 +1,4 @@
-//! The commands of the replicated log, and what applying them answers.
+//! The commands of the replicated log and their outcomes.
 
 use std::collections::BTreeMap;
 
@@ -8,11 +8,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Credential, CredentialHolder, Entry, Epoch, Grant, InvitationId, LeftWhy, Run, Seq, Settlement,
-    Transfer, Want,
+    Credential, CredentialHolder, DepartureReason, Entry, Epoch, Grant, Incarnation, InvitationId,
+    Seq, Settlement, ShareRequest, Transfer,
 };
 
-/// The version of the command encoding that this release writes, the first byte of each.
+/// The version of the command encoding that this release writes. It is the first byte of every command.
 pub const COMMAND_FORMAT: u8 = 1;
 
 /// One entry of the replicated log.
@@ -28,115 +28,121 @@ pub enum Proposal {
         /// The newest version that the lane supports, see [`crate::CLUSTER_VERSION`].
         supports: u16,
     },
-    /// Journal entries of any lanes, offered by whoever holds them. Only the next entry of a lane
-    /// is taken, so offering twice changes nothing.
+    /// Journal entries of any lanes, offered by any lane that holds them. Only the next expected entry of
+    /// each lane is applied, so this command is idempotent.
     Ingest { entries: Vec<Entry> },
-    /// New or changed reference data; takes effect as one book version.
+    /// New or changed reference data. It takes effect as a single price book version.
     Reference {
         author: String,
         /// When the author made the change, by their lane's clock.
         at_ms: u64,
         records: Vec<Record>,
     },
-    /// Issues a badge or a token in place of the holder's last one; `None` revokes it.
+    /// Issues a badge or a token, replacing the holder's previous one. `None` revokes it.
     Credential {
         author: String,
         holder: CredentialHolder,
         credential: Option<Credential>,
     },
-    /// A one-time code was shown on a member lane.
+    /// Registers a one-time invitation code that a member lane has displayed.
     Invite {
         invitation: InvitationId,
-        /// BLAKE3 of the code. The code itself is in no log.
+        /// The BLAKE3 hash of the code. The code itself is never logged.
         #[serde(with = "serde_bytes")]
         code_hash: [u8; 32],
         expires_ms: u64,
         by: LaneId,
     },
-    /// A lane proved that it knows an invitation's code.
+    /// Admits a lane that has proved that it knows an invitation code.
     Admit {
         invitation: InvitationId,
         lane: LaneId,
         lane_name: String,
         peer: String,
-        /// The admitting lane's wall clock, which decides on expiry the same way everywhere.
+        /// The admitting lane's wall-clock time. It is recorded so that all lanes agree on whether the
+        /// invitation has expired.
         now_ms: u64,
     },
-    /// Head office holds every entry up to this global sequence.
+    /// Records that head office has every entry up to this global sequence number.
     HqCursor { cursor: u64 },
-    /// A lane leaves the store for good.
+    /// Permanently removes a lane from the store.
     Retire {
         lane: LaneId,
-        why: LeftWhy,
+        reason: DepartureReason,
         by: String,
         now_ms: u64,
     },
-    /// The store lost its majority for good and goes on with one lane; all others are missing until
-    /// they join again.
+    /// Continues the store on a single lane after it has permanently lost its quorum. All other lanes are
+    /// marked as missing until they rejoin.
     Recover {
         epoch: Epoch,
-        keeper: LaneId,
+        survivor: LaneId,
         by: String,
         now_ms: u64,
     },
-    /// What head office published, as one book version. Taken only where `after` is what the store took
-    /// last, so that asking twice, two leaders, a lost answer or a new epoch change nothing. See
-    /// [`catalog::ConflictRule`] for records that a manager has changed since.
+    /// Applies a head office publication as a single price book version. It is applied only if `after` is the
+    /// last publication that the store applied, so retries, competing leaders, lost responses and new epochs
+    /// are harmless. See [`catalog::ConflictRule`] for records that a manager has also changed.
     Publish {
-        /// Head office's own number, from 1. A store is sent only what is meant for it, so that
-        /// numbers may be left out.
+        /// The publication number assigned by head office, starting at 1. A store receives only the
+        /// publications addressed to it, so it may see gaps.
         number: u64,
         after: u64,
         author: String,
         /// When it was published, by head office's clock.
         at_ms: u64,
         records: Vec<Record>,
-        /// Why further records of it are left out, for a person: the lane that proposes this could not
-        /// use them.
+        /// Human-readable reasons why the proposing lane had to skip some of the publication's records.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        left_out: Vec<String>,
+        skipped: Vec<String>,
     },
-    /// Two processes claimed one lane at a time: the one that came second is barred.
-    Bar { lane: LaneId, keeps: Run, bars: Run },
-    /// A manager has dealt with an exception.
+    /// Fences the second of two processes that claimed the same lane at the same time.
+    Fence {
+        lane: LaneId,
+        active: Incarnation,
+        fenced: Incarnation,
+    },
+    /// Records a manager's decision on an exception.
     Settle {
         number: u64,
         settlement: Settlement,
-        /// Whether what it has held back of a publication takes effect now.
-        takes_published: bool,
+        /// Whether to apply the published records that the exception held back.
+        accept_published: bool,
     },
-    /// A lane asks for shares of scarce things. `entries` are ingested first: what it wants may come from them.
+    /// Requests shares of limited resources for a lane. `entries` are ingested first, because they may create
+    /// the requested supply.
     Claim {
         lane: LaneId,
         entries: Vec<Entry>,
-        wants: Vec<Want>,
+        requests: Vec<ShareRequest>,
     },
-    /// A lane whose journal ends before `next_seq` has not been reached for a while.
-    Away {
+    /// Reports that a lane has been unreachable for a while. `next_seq` is the end of its journal as last
+    /// seen.
+    LaneUnreachable {
         lane: LaneId,
         next_seq: Seq,
-        /// Whether all its shares have expired by now, see [`crate::fence_ms`].
-        is_fenced: bool,
+        /// Whether all of the lane's shares have expired. See [`crate::fence_ms`].
+        leases_expired: bool,
     },
-    /// Head office has balances from other stores for this one, and asks for some that it has.
+    /// Moves balances between this store and other stores, as directed by head office.
     Transfer {
-        take: Vec<Transfer>,
-        give: Vec<Transfer>,
+        incoming: Vec<Transfer>,
+        outgoing: Vec<Transfer>,
     },
 }
 
-/// What applying a command gives. Refusals are outcomes: they are as replicated as successes.
+/// The result of applying a command. A refusal is an outcome too, and is replicated like a success.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     Done,
-    /// The next sequence number wanted of each lane that was offered.
+    /// The next expected sequence number of each lane whose entries were offered.
     Ingested {
         next: BTreeMap<LaneId, Seq>,
     },
     Changed {
         version: BookVersion,
     },
-    /// A lane is a member now, under this node id and lane number.
+    /// The lane is now a member, with this node id and lane number.
     Admitted {
         node: u64,
         number: u32,
@@ -144,9 +150,9 @@ pub enum Outcome {
     Refused {
         reason: String,
     },
-    /// All that was ever given of each balance that was asked for.
-    Given(Vec<Transfer>),
-    /// One grant for each want, decided at this index of the log.
+    /// The cumulative amount transferred out of each requested balance.
+    Transferred(Vec<Transfer>),
+    /// One grant per request, decided at this log index.
     Granted {
         index: u64,
         grants: Vec<Grant>,
@@ -155,9 +161,12 @@ pub enum Outcome {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CommandError {
-    #[error("a command of format {found}; this release reads up to {COMMAND_FORMAT}")]
-    FromTheFuture { found: u8 },
-    #[error("a command cannot be read: {0}")]
+    #[error(
+        "the command has format {found}, but this release supports only formats up to \
+     {COMMAND_FORMAT}"
+    )]
+    UnsupportedFormat { found: u8 },
+    #[error("the command cannot be read: {0}")]
     Unreadable(String),
 }
 
@@ -189,7 +198,7 @@ fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CommandError> {
     match bytes.split_first() {
         Some((&COMMAND_FORMAT, body)) => cbor4ii::serde::from_slice(body)
             .map_err(|error| CommandError::Unreadable(error.to_string())),
-        Some((&found, _)) => Err(CommandError::FromTheFuture { found }),
+        Some((&found, _)) => Err(CommandError::UnsupportedFormat { found }),
         None => Err(CommandError::Unreadable("it is empty".to_owned())),
     }
 }

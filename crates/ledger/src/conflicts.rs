@@ -1,7 +1,9 @@
-//! Records that both head office and the store have changed, settled by the store's [`ConflictRule`].
+//! Resolves conflicts over records that both head office and the store have changed, using the store's
+//! [`ConflictRule`].
 //!
-//! A record is the store's own from a change in the store until a publication of it takes effect. What a rule holds
-//! back stays with its exception, so that a manager can still take it.
+//! A record counts as locally modified from the time the store changes it until a published version takes
+//! effect. If a rule holds back the published version, that version is stored with the exception so that a
+//! manager can still accept it.
 
 use catalog::{BookVersion, ConflictRule, Record, RecordKind, Reference};
 use i18n::{Note, exception, record};
@@ -9,14 +11,14 @@ use sale::LocalTime;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::publish::listed;
+use crate::publish::summarize;
 use crate::store::{BOOK, row};
 use crate::{ExceptionKind, Settlement, StoreView, Table, TableError};
 
-/// Who made a change in the store, and when.
+/// The author and time of a local change.
 type Change = (String, u64);
 
-/// Both versions of one record.
+/// The store's and head office's versions of a record.
 #[derive(Serialize, Deserialize)]
 struct Versions {
     ours: Record,
@@ -30,13 +32,14 @@ pub(crate) struct Conflict {
     is_held_back: bool,
 }
 
-/// Where the change is kept that made a book version. Prices know their version, so they need no row each.
+/// Returns the key of the change that created a price book version. Each price stores its version, so prices
+/// need no rows of their own.
 fn version_key(version: BookVersion) -> Vec<u8> {
     [b"changed/".as_slice(), &version.0.to_be_bytes()].concat()
 }
 
-/// The kind of a stored record, and where the store's last change of it is kept.
-fn place_of(record: &Record) -> Option<(RecordKind, Vec<u8>)> {
+/// Returns a record's kind and the key under which its last local change is stored.
+fn local_change_key(record: &Record) -> Option<(RecordKind, Vec<u8>)> {
     let (kind, id) = match record {
         Record::Item(item) => return Some((RecordKind::Prices, version_key(item.price_since))),
         Record::Promotions(_) => (RecordKind::Promotions, ""),
@@ -46,7 +49,7 @@ fn place_of(record: &Record) -> Option<(RecordKind, Vec<u8>)> {
         Record::Employee(employee) => (RecordKind::Employees, employee.id.0.as_str()),
         Record::Customer(customer) => (RecordKind::Customers, customer.id.0.as_str()),
         Record::Recall(recall) => (RecordKind::Recalls, recall.item.0.as_str()),
-        Record::Stock { .. } | Record::Row(_) | Record::SomeSettings(_) => return None,
+        Record::Stock { .. } | Record::Row(_) | Record::SettingsPatch(_) => return None,
     };
     Some((
         kind,
@@ -58,7 +61,7 @@ fn held_key(exception: u64) -> Vec<u8> {
     [b"held/".as_slice(), &exception.to_be_bytes()].concat()
 }
 
-/// Whether two versions conflict. Of an item only the price counts.
+/// Returns whether two versions of a record conflict. For items, only the price is compared.
 fn differ(one: &Record, other: &Record) -> bool {
     match (one, other) {
         (Record::Item(one), Record::Item(other)) => one.price != other.price,
@@ -66,7 +69,7 @@ fn differ(one: &Record, other: &Record) -> bool {
     }
 }
 
-/// `other`; for items, `base` with the price of `other`.
+/// Returns `base` with the price of `other` if both are items. Otherwise returns `other`.
 fn combined(base: &Record, other: &Record) -> Record {
     match (base, other) {
         (Record::Item(base), Record::Item(other)) => Record::Item(catalog::Item {
@@ -78,8 +81,8 @@ fn combined(base: &Record, other: &Record) -> Record {
 }
 
 impl Conflict {
-    /// What takes effect in place of the published record.
-    pub(crate) fn in_force(&self) -> Option<Record> {
+    /// Returns the record to apply instead of the published one, if any.
+    pub(crate) fn effective_record(&self) -> Option<Record> {
         let Versions { ours, theirs } = &self.versions;
         match theirs {
             _ if !self.is_held_back => Some(theirs.clone()),
@@ -88,7 +91,7 @@ impl Conflict {
         }
     }
 
-    fn in_words(&self) -> Note {
+    fn describe(&self) -> Note {
         let by = &self.by;
         let name = match (&self.versions.theirs, &self.versions.ours) {
             (Record::Item(theirs), Record::Item(ours)) => {
@@ -126,7 +129,7 @@ impl Conflict {
 }
 
 impl StoreView<'_> {
-    /// The record that another one would replace.
+    /// Returns the existing record that `new` would replace.
     fn replaced_by(&self, new: &Record) -> Result<Option<Record>, TableError> {
         let old = match new {
             Record::Item(item) => self.item(&item.id).map(Record::Item),
@@ -139,13 +142,14 @@ impl StoreView<'_> {
                 row(self.tables, Table::Customer, one.id.0.as_bytes())?.map(Record::Customer)
             }
             Record::Recall(one) => self.recall(&one.item).map(Record::Recall),
-            Record::Stock { .. } | Record::Row(_) | Record::SomeSettings(_) => None,
+            Record::Stock { .. } | Record::Row(_) | Record::SettingsPatch(_) => None,
         };
         self.check()?;
         Ok(old)
     }
 
-    /// `None` if a published record simply takes effect.
+    /// Returns the conflict between a published record and a local change, or `None` if the record can simply
+    /// be applied.
     pub(crate) fn conflict(
         &self,
         theirs: &Record,
@@ -154,7 +158,7 @@ impl StoreView<'_> {
         let ours = self
             .replaced_by(theirs)?
             .filter(|ours| differ(ours, theirs));
-        let Some(((kind, key), ours)) = ours.as_ref().and_then(place_of).zip(ours) else {
+        let Some(((kind, key), ours)) = ours.as_ref().and_then(local_change_key).zip(ours) else {
             return Ok(None);
         };
         let Some((by, at_ms)) = row::<Change>(self.tables, Table::Meta, &key)? else {
@@ -180,20 +184,24 @@ impl StoreView<'_> {
         }))
     }
 
-    /// What would take effect of published records.
-    pub fn as_published(
+    /// Returns the records that would take effect if `records` were published at `published_ms`.
+    pub fn preview_publication(
         &self,
         records: &[Record],
         published_ms: u64,
     ) -> Result<Vec<Record>, TableError> {
         let each = records.iter().map(|record| {
             let conflict = self.conflict(record, published_ms)?;
-            Ok(conflict.map_or_else(|| Some(record.clone()), |conflict| conflict.in_force()))
+            Ok(conflict.map_or_else(
+                || Some(record.clone()),
+                |conflict| conflict.effective_record(),
+            ))
         });
         each.filter_map(Result::transpose).collect()
     }
 
-    /// What an open exception has held back of a publication, but for records that have changed again since.
+    /// Returns the published records that an open exception holds back, excluding any that have changed again
+    /// since.
     pub fn held_back(&self, exception: u64) -> Result<Vec<Record>, TableError> {
         let held: Vec<Versions> =
             row(self.tables, Table::Meta, &held_key(exception))?.unwrap_or_default();
@@ -207,8 +215,8 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    /// Notes who is about to change records in the store.
-    pub(crate) fn own_version(
+    /// Records the author of a local change. Must be called before the change is applied.
+    pub(crate) fn record_local_version(
         &mut self,
         version: BookVersion,
         by: (&str, u64),
@@ -220,36 +228,36 @@ impl Rules<'_, '_> {
             .filter(|record| !matches!(record, Record::Item(_)))
         {
             if StoreView::new(self.tables).replaced_by(record)?.as_ref() != Some(record) {
-                self.own_record(record, by)?;
+                self.record_local_change(record, by)?;
             }
         }
         Ok(())
     }
 
-    pub(crate) fn own_record(
+    pub(crate) fn record_local_change(
         &mut self,
         record: &Record,
         by: (&str, u64),
     ) -> Result<(), TableError> {
-        place_of(record).map_or(Ok(()), |(_, key)| self.put(Table::Meta, &key, &by))
+        local_change_key(record).map_or(Ok(()), |(_, key)| self.put(Table::Meta, &key, &by))
     }
 
-    /// Puts a record of head office in force.
-    pub(crate) fn published_record(
+    /// Applies a record published by head office.
+    pub(crate) fn apply_published_record(
         &mut self,
         record: &Record,
         version: BookVersion,
     ) -> Result<(), TableError> {
-        if let Some((kind, key)) = place_of(record)
+        if let Some((kind, key)) = local_change_key(record)
             && kind != RecordKind::Prices
         {
             self.tables.set(Table::Meta, &key, None)?;
         }
-        self.record(record, version)
+        self.apply_record(record, version)
     }
 
-    /// Records the conflicts of one publication.
-    pub(crate) fn report(
+    /// Raises exceptions for the conflicts of one publication.
+    pub(crate) fn report_conflicts(
         &mut self,
         conflicts: Vec<Conflict>,
         published_ms: u64,
@@ -257,8 +265,8 @@ impl Rules<'_, '_> {
         let (kept, open): (Vec<_>, Vec<_>) = conflicts
             .into_iter()
             .partition(|one| one.rule == ConflictRule::Store);
-        if let Some(told) = listed(kept.iter().map(Conflict::in_words)) {
-            let number = self.raise(ExceptionKind::RecordConflict, None, None, told)?;
+        if let Some(message) = summarize(kept.iter().map(Conflict::describe)) {
+            let number = self.raise(ExceptionKind::RecordConflict, None, None, message)?;
             let settlement = Settlement {
                 by: Settlement::BY_RULE.to_owned(),
                 at: LocalTime {
@@ -269,7 +277,7 @@ impl Rules<'_, '_> {
             };
             self.record_settlement(number, &settlement)?;
         }
-        let Some(told) = listed(open.iter().map(Conflict::in_words)) else {
+        let Some(message) = summarize(open.iter().map(Conflict::describe)) else {
             return Ok(());
         };
         let held = Vec::from_iter(
@@ -278,20 +286,24 @@ impl Rules<'_, '_> {
                 .map(|one| one.versions),
         );
         if held.is_empty() {
-            return self.exception(ExceptionKind::RecordConflict, None, told);
+            return self.raise_for_entry(ExceptionKind::RecordConflict, None, message);
         }
-        let told = told.and(exception::KEEP_OR_TAKE.note());
-        let number = self.raise(ExceptionKind::RecordConflict, None, None, told)?;
+        let message = message.and(exception::KEEP_OR_TAKE.note());
+        let number = self.raise(ExceptionKind::RecordConflict, None, None, message)?;
         self.put(Table::Meta, &held_key(number), &held)
     }
 
-    /// Puts these records in force, and forgets what an exception has held back.
-    pub(crate) fn release(&mut self, exception: u64, records: &[Record]) -> Result<(), TableError> {
+    /// Applies `records` and discards the published versions that the exception held back.
+    pub(crate) fn release_held_back(
+        &mut self,
+        exception: u64,
+        records: &[Record],
+    ) -> Result<(), TableError> {
         if !records.is_empty() {
-            let version = BookVersion(self.count(BOOK)?);
+            let version = BookVersion(self.increment(BOOK)?);
             records
                 .iter()
-                .try_for_each(|record| self.published_record(record, version))?;
+                .try_for_each(|record| self.apply_published_record(record, version))?;
         }
         self.tables.set(Table::Meta, &held_key(exception), None)
     }

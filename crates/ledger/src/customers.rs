@@ -1,21 +1,25 @@
-//! The rules about what lanes say of customers, whatever order it reaches the store in.
+//! Rules for merging customer changes from different lanes, in whatever order they reach the store.
 //!
-//! - Of each field holds what was said of it last, by the lanes' clocks ([`Hlc`]); of two lanes at the
-//!   same moment, what the one with the greater id said. Where two lanes changed a field from the same
-//!   value to different ones, a person is told.
-//! - A file, or a publication of head office, that names a customer replaces all that was known; what
-//!   reaches the store after it holds from then on.
-//! - Two lanes that made different people known under one number: the fields are settled as above, and
-//!   a person looks at it.
-//! - Two customers that were found to be one: the first one's number stands for the second from then
-//!   on, for good, also in files and on lanes that have not heard of it. What the first bought and was
-//!   given counts as the second's. Where it was not known how the second is reached, or when they have
-//!   their birthday, what was known of the first holds; what decides on prices stays the second's own.
-//! - A customer who was erased is gone, and so is what they bought and were given. What was said of
-//!   them before, or by somebody who did not know it, is not kept; files that still name them change
-//!   nothing. The number can be given anew at a lane.
+//! - For each field, the last write wins, ordered by the lanes' clocks ([`Hlc`]) and then by lane id. If two
+//!   lanes
+//!   changed a field from the same value to different values, an exception is raised.
+//! - An import or a head office publication replaces the whole customer record. Changes that reach the store
+//!   after
+//!   it are applied on top.
+//! - If two lanes created different customers with the same number, the fields are merged as above and an
+//!   exception
+//!   is raised.
+//! - Merging one customer into another permanently makes the first number an alias of the second, including
+//!   in
+//!   imports and on lanes that have not seen the merge. The first customer's purchases and redemptions move
+//! to the
+//!   second. Missing contact details and birthday are copied from the first; fields that affect prices are
+//! not.
+//! - Erasing a customer also deletes their purchases and redemptions. Earlier changes, changes from lanes
+//!   that have
+//!   not seen the erasure, and later imports are ignored. A lane can reuse the number for a new customer.
 //!
-//! The entries that say it remain in the lanes' journals, whose chains would not hold without them.
+//! The original entries remain in the lanes' journals, because removing them would break the hash chains.
 
 use std::collections::BTreeMap;
 
@@ -26,75 +30,75 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::limits::given_key;
+use crate::limits::redemption_key;
 use crate::purchases::customer_prefix;
 use crate::store::{decode, encode, row};
-use crate::{Entry, ExceptionKind, GivenRecord, Hlc, StoreView, Table, TableError, Tables};
+use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
 
-/// When something was said, and on which lane.
+/// The time and lane of a write, which order concurrent writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Said {
+pub(crate) struct WriteVersion {
     at: Hlc,
-    on: LaneId,
+    lane: LaneId,
 }
 
-/// What a store notes of a customer besides what is known of them.
+/// Replication metadata for a customer.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct CustomerNotes {
-    /// When each field was last said at a lane.
+pub(crate) struct CustomerMetadata {
+    /// The last write to each field by a lane.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    said: BTreeMap<CustomerField, Said>,
-    /// What each field was before that.
+    last_write: BTreeMap<CustomerField, WriteVersion>,
+    /// The value of each field before that write.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     base: BTreeMap<CustomerField, String>,
-    /// The customer for whom the number stands.
+    /// The customer that this one was merged into.
     #[serde(skip_serializing_if = "Option::is_none")]
-    stands_for: Option<CustomerId>,
+    merged_into: Option<CustomerId>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    erased: Option<Said>,
+    erased: Option<WriteVersion>,
 }
 
-/// The fields that are taken over from a customer who was found to be another one.
-const TAKEN_OVER: [CustomerField; 3] = [
+/// The fields that a merge copies if the surviving customer has no value for them.
+const MERGED_FIELDS: [CustomerField; 3] = [
     CustomerField::Phone,
     CustomerField::Email,
     CustomerField::Birthday,
 ];
 
-/// The customer for whom a number stands: itself, unless it was found to be another one's.
-pub(crate) fn stands_for(
+/// Follows merges and returns the current id of `customer`.
+pub(crate) fn resolve_merged(
     tables: &dyn Tables,
     customer: &CustomerId,
 ) -> Result<CustomerId, TableError> {
     let mut id = customer.clone();
-    // Ends: a number stands for another only where that one did not stand for it.
-    while let Some(other) = notes(tables, &id)?.stands_for {
+    // This terminates because a merge never creates a cycle.
+    while let Some(other) = notes(tables, &id)?.merged_into {
         id = other;
     }
     Ok(id)
 }
 
-/// The customer to whom counts what happened under a number; none where they were erased.
-pub(crate) fn counts_to(
+/// Returns the customer to whom activity under this id is attributed, or `None` if that customer was erased.
+pub(crate) fn attributed_customer(
     tables: &dyn Tables,
     customer: &CustomerId,
 ) -> Result<Option<CustomerId>, TableError> {
-    let id = stands_for(tables, customer)?;
+    let id = resolve_merged(tables, customer)?;
     let erased = notes(tables, &id)?.erased.is_some();
     Ok((!erased).then_some(id))
 }
 
-fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerNotes, TableError> {
-    Ok(row(tables, Table::CustomerNotes, id.0.as_bytes())?.unwrap_or_default())
+fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata, TableError> {
+    Ok(row(tables, Table::CustomerMetadata, id.0.as_bytes())?.unwrap_or_default())
 }
 
-/// The rules, over any tables.
+/// Applies the customer rules to a set of tables.
 struct Customers<'a>(&'a mut dyn Tables);
 
 type Fields = BTreeMap<CustomerField, String>;
 
-/// What a person should look at.
+/// The message of an exception to raise, if any.
 type Conflict = Option<Note>;
 
 impl Customers<'_> {
@@ -102,50 +106,53 @@ impl Customers<'_> {
         self.0.set(table, key, Some(&encode(value)))
     }
 
-    fn known(&self, id: &CustomerId) -> Result<Option<Customer>, TableError> {
+    fn load(&self, id: &CustomerId) -> Result<Option<Customer>, TableError> {
         row(self.0, Table::Customer, id.0.as_bytes())
     }
 
-    /// Applies what was said at a lane; other events change nothing.
-    fn apply(&mut self, event: &Event, said: Said) -> Result<Conflict, TableError> {
+    /// Applies a customer event. Other events are ignored.
+    fn apply(&mut self, event: &Event, version: WriteVersion) -> Result<Conflict, TableError> {
         match event {
-            Event::CustomerKept {
+            Event::CustomerSaved {
                 customer,
                 created,
                 fields,
                 base,
                 ..
-            } => self.keep(customer, *created, (base, fields), said),
+            } => self.save(customer, *created, (base, fields), version),
             Event::CustomersMerged { from, into, .. } => self.merge(from, into),
-            Event::CustomerErased { customer, .. } => self.erase(customer, said).map(|()| None),
+            Event::CustomerErased { customer, .. } => self.erase(customer, version).map(|()| None),
             _ => Ok(None),
         }
     }
 
-    fn keep(
+    fn save(
         &mut self,
         customer: &CustomerId,
         created: bool,
         (base, fields): (&Fields, &Fields),
-        said: Said,
+        version: WriteVersion,
     ) -> Result<Conflict, TableError> {
-        let id = stands_for(self.0, customer)?;
+        let id = resolve_merged(self.0, customer)?;
         let mut notes = notes(self.0, &id)?;
         match notes.erased {
-            Some(erased) if created && said > erased => notes = CustomerNotes::default(),
-            Some(erased) if said > erased => {
+            Some(erased) if created && version > erased => notes = CustomerMetadata::default(),
+            Some(erased) if version > erased => {
                 let erased = exception::CustomerErased { customer: id };
                 return Ok(Some(erased.note()));
             }
             Some(_) => return Ok(None),
             None => {}
         }
-        let known = self.known(&id)?;
+        let known = self.load(&id)?;
         let twice = || exception::CustomerTwice { customer: &id }.note();
         let mut conflict = (created && known.is_some()).then(twice);
         let mut known = known.unwrap_or_else(|| Customer::new(id.clone()));
         for (field, text) in fields {
-            if let Some(other) = notes.said.get(field).filter(|other| other.on != said.on)
+            if let Some(other) = notes
+                .last_write
+                .get(field)
+                .filter(|other| other.lane != version.lane)
                 && base
                     .get(field)
                     .is_some_and(|base| notes.base.get(field) == Some(base))
@@ -157,17 +164,20 @@ impl Customers<'_> {
                         .map(|lane| lane.map_or(0, |lane| lane.number))
                 };
                 let twice = exception::CustomerChangedTwice {
-                    first: number(other.on)?,
-                    second: number(said.on)?,
+                    first: number(other.lane)?,
+                    second: number(version.lane)?,
                     field: field.name(),
                     customer: &id,
                 };
                 conflict.get_or_insert(twice.note());
             }
-            let is_newest = notes.said.get(field).is_none_or(|before| *before < said);
-            // What a later release lets be said is left out.
+            let is_newest = notes
+                .last_write
+                .get(field)
+                .is_none_or(|before| *before < version);
+            // Skip values that only a later release accepts.
             if is_newest && known.set(*field, text).is_ok() {
-                notes.said.insert(*field, said);
+                notes.last_write.insert(*field, version);
                 notes.base.remove(field);
                 notes
                     .base
@@ -175,12 +185,12 @@ impl Customers<'_> {
             }
         }
         self.put(Table::Customer, id.0.as_bytes(), &known)?;
-        self.put(Table::CustomerNotes, id.0.as_bytes(), &notes)?;
+        self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
         Ok(conflict)
     }
 
     fn merge(&mut self, from: &CustomerId, into: &CustomerId) -> Result<Conflict, TableError> {
-        let (from, into) = (stands_for(self.0, from)?, stands_for(self.0, into)?);
+        let (from, into) = (resolve_merged(self.0, from)?, resolve_merged(self.0, into)?);
         if from == into {
             return Ok(None);
         }
@@ -190,13 +200,15 @@ impl Customers<'_> {
             return Ok(Some(exception::MergedErased { from, into }.note()));
         }
         let mut known = self
-            .known(&into)?
+            .load(&into)?
             .unwrap_or_else(|| Customer::new(into.clone()));
-        if let Some(old) = self.known(&from)? {
-            for field in TAKEN_OVER {
+        if let Some(old) = self.load(&from)? {
+            for field in MERGED_FIELDS {
                 if known.text(field).is_empty() && known.set(field, &old.text(field)).is_ok() {
-                    let said = from_notes.said.get(&field).copied();
-                    into_notes.said.extend(said.map(|said| (field, said)));
+                    let version = from_notes.last_write.get(&field).copied();
+                    into_notes
+                        .last_write
+                        .extend(version.map(|version| (field, version)));
                 }
             }
             if known.name.is_empty() {
@@ -204,61 +216,62 @@ impl Customers<'_> {
             }
         }
         self.put(Table::Customer, into.0.as_bytes(), &known)?;
-        self.put(Table::CustomerNotes, into.0.as_bytes(), &into_notes)?;
-        from_notes = CustomerNotes {
-            stands_for: Some(into.clone()),
-            ..CustomerNotes::default()
+        self.put(Table::CustomerMetadata, into.0.as_bytes(), &into_notes)?;
+        from_notes = CustomerMetadata {
+            merged_into: Some(into.clone()),
+            ..CustomerMetadata::default()
         };
-        self.put(Table::CustomerNotes, from.0.as_bytes(), &from_notes)?;
+        self.put(Table::CustomerMetadata, from.0.as_bytes(), &from_notes)?;
         self.0.set(Table::Customer, from.0.as_bytes(), None)?;
         let taken = self.take_history(&from)?;
         self.add_history(&into, taken)?;
         Ok(None)
     }
 
-    fn erase(&mut self, customer: &CustomerId, said: Said) -> Result<(), TableError> {
-        let id = stands_for(self.0, customer)?;
+    fn erase(&mut self, customer: &CustomerId, version: WriteVersion) -> Result<(), TableError> {
+        let id = resolve_merged(self.0, customer)?;
         self.0.set(Table::Customer, id.0.as_bytes(), None)?;
-        let erased = CustomerNotes {
-            erased: Some(said),
-            ..CustomerNotes::default()
+        let erased = CustomerMetadata {
+            erased: Some(version),
+            ..CustomerMetadata::default()
         };
-        self.put(Table::CustomerNotes, id.0.as_bytes(), &erased)?;
+        self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;
         self.take_history(&id)?;
         Ok(())
     }
 
-    /// Takes away what is kept with what credit notes hold.
+    /// Removes and returns a balance from the credit table.
     fn take_credit(&mut self, key: &str) -> Result<i64, TableError> {
         let held = row(self.0, Table::Credit, key.as_bytes())?.unwrap_or(0);
         self.0.set(Table::Credit, key.as_bytes(), None)?;
         Ok(held)
     }
 
-    /// Takes away what is counted of a customer.
-    fn take_history(&mut self, id: &CustomerId) -> Result<Counted, TableError> {
+    /// Removes and returns a customer's balances and purchase history.
+    fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity, TableError> {
         let key = id.0.as_bytes();
         let history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
         self.0.set(Table::History, key, None)?;
-        let mut given = BTreeMap::new();
-        for promotion in history.given.keys() {
-            let key = given_key(promotion, Some(id));
-            if let Some(record) = row::<GivenRecord>(self.0, Table::Given, &key)? {
-                self.0.set(Table::Given, &key, None)?;
-                given.insert(promotion.clone(), record);
+        let mut redemptions = BTreeMap::new();
+        for promotion in history.redemptions.keys() {
+            let key = redemption_key(promotion, Some(id));
+            if let Some(record) = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)? {
+                self.0.set(Table::Redemptions, &key, None)?;
+                redemptions.insert(promotion.clone(), record);
             }
         }
-        Ok(Counted {
+        Ok(CustomerActivity {
             points: self.take_credit(&points_key(id))?,
             owed: self.take_credit(&account_key(id))?,
             history,
-            given,
+            redemptions,
             bought: self.take_rows(Table::Bought, id)?,
             purchases: self.take_rows(Table::Purchase, id)?,
         })
     }
 
-    /// Takes away a customer's rows of a table in which they have several: by the rest of the key.
+    /// Removes and returns a customer's rows in `table`, keyed by the part of the key after the customer
+    /// prefix.
     fn take_rows<T: DeserializeOwned>(
         &mut self,
         table: Table,
@@ -280,7 +293,7 @@ impl Customers<'_> {
         }
     }
 
-    fn add_history(&mut self, id: &CustomerId, more: Counted) -> Result<(), TableError> {
+    fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<(), TableError> {
         let key = id.0.as_bytes();
         let mut history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
         history.merge(more.history);
@@ -293,12 +306,12 @@ impl Customers<'_> {
                 self.put(Table::Credit, key.as_bytes(), &before.saturating_add(added))?;
             }
         }
-        for (promotion, record) in more.given {
-            let key = given_key(&promotion, Some(id));
-            let sum = row::<GivenRecord>(self.0, Table::Given, &key)?;
+        for (promotion, record) in more.redemptions {
+            let key = redemption_key(&promotion, Some(id));
+            let sum = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)?;
             let mut sum = sum.unwrap_or_default();
-            sum.join(record);
-            self.put(Table::Given, &key, &sum)?;
+            sum.merge(record);
+            self.put(Table::Redemptions, &key, &sum)?;
         }
         for (item, pieces) in more.bought {
             let key = [customer_prefix(id), item].concat();
@@ -313,86 +326,99 @@ impl Customers<'_> {
     }
 }
 
-/// Rows read at once.
+/// The number of rows read per scan.
 const PAGE: usize = 1000;
 
-/// What is counted of a customer.
-struct Counted {
+/// A customer's balances and purchase history.
+struct CustomerActivity {
     points: i64,
-    /// On account, in minor units.
+    /// The amount owed on account, in minor units.
     owed: i64,
     history: PurchaseHistory,
-    given: BTreeMap<String, GivenRecord>,
-    /// Pieces by item, as in its key.
+    redemptions: BTreeMap<String, RedemptionRecord>,
+    /// The number of units bought, by encoded item id.
     bought: BTreeMap<Vec<u8>, i64>,
-    /// Global sequences of receipts by their places, as in its key.
+    /// The global sequence numbers of receipts, by encoded [`crate::ReceiptPosition`].
     purchases: BTreeMap<Vec<u8>, u64>,
 }
 
 impl Rules<'_, '_> {
-    /// Applies what was said of customers.
-    pub(crate) fn customers(&mut self, entry: &Entry, event: &Event) -> Result<(), TableError> {
-        if !event.is_about_customers() {
+    /// Applies an event that creates, changes, merges or erases a customer.
+    pub(crate) fn apply_customer_event(
+        &mut self,
+        entry: &Entry,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        if !event.changes_customers() {
             return Ok(());
         }
-        // An entry whose body can be read has a stamp.
-        let said = Said {
-            at: entry.stamp().unwrap_or_default(),
-            on: entry.lane,
+        // An entry with a readable body always has a timestamp.
+        let version = WriteVersion {
+            at: entry.timestamp().unwrap_or_default(),
+            lane: entry.lane,
         };
-        let conflict = Customers(self.tables).apply(event, said)?;
-        if let Event::CustomerKept { customer, by, .. } = event
+        let conflict = Customers(self.tables).apply(event, version)?;
+        if let Event::CustomerSaved { customer, by, .. } = event
             && let Some(changed) = StoreView::new(self.tables).customer_of(customer)?
         {
-            self.own_record(
+            self.record_local_change(
                 &catalog::Record::Customer(changed),
-                (&by.0, said.at.wall_ms),
+                (&by.0, version.at.wall_ms),
             )?;
         }
         if let Event::CustomersMerged { .. } = event {
             self.merge_escrows()?;
         }
         match conflict {
-            Some(told) => self.exception(ExceptionKind::CustomerConflict, Some(entry), told),
+            Some(message) => {
+                self.raise_for_entry(ExceptionKind::CustomerConflict, Some(entry), message)
+            }
             None => Ok(()),
         }
     }
 
-    /// The customer to whom a receipt counts.
-    pub(crate) fn customer_on(&self, receipt: &Receipt) -> Result<Option<CustomerId>, TableError> {
+    /// Returns the customer to whom a receipt is attributed.
+    pub(crate) fn receipt_customer(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<Option<CustomerId>, TableError> {
         match &receipt.customer {
-            Some(customer) => counts_to(self.tables, customer),
+            Some(customer) => attributed_customer(self.tables, customer),
             None => Ok(None),
         }
     }
 
-    /// A customer as a file or head office has them.
-    pub(crate) fn customer(&mut self, customer: &Customer) -> Result<(), TableError> {
+    /// Stores a customer record from an import or from head office.
+    pub(crate) fn import_customer(&mut self, customer: &Customer) -> Result<(), TableError> {
         let key = customer.id.0.as_bytes();
         let notes = notes(self.tables, &customer.id)?;
-        if notes.stands_for.is_some() || notes.erased.is_some() {
+        if notes.merged_into.is_some() || notes.erased.is_some() {
             return Ok(());
         }
-        if notes != CustomerNotes::default() {
-            self.tables.set(Table::CustomerNotes, key, None)?;
+        if notes != CustomerMetadata::default() {
+            self.tables.set(Table::CustomerMetadata, key, None)?;
         }
         self.put(Table::Customer, key, customer)
     }
 }
 
 impl StoreView<'_> {
-    /// The customer for whom a number stands.
+    /// Looks up a customer by number, following merges.
     pub fn customer_of(&self, number: &CustomerId) -> Result<Option<Customer>, TableError> {
-        let id = stands_for(self.tables, number)?;
+        let id = resolve_merged(self.tables, number)?;
         row(self.tables, Table::Customer, id.0.as_bytes())
     }
 
-    /// The customer to whom counts what happened under a number; none where they were erased.
-    pub fn counts_to(&self, number: &CustomerId) -> Result<Option<CustomerId>, TableError> {
-        counts_to(self.tables, number)
+    /// Returns the customer to whom activity under this number is attributed, or `None` if that customer was
+    /// erased.
+    pub fn attributed_customer(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Option<CustomerId>, TableError> {
+        attributed_customer(self.tables, number)
     }
 
-    /// Customers after a number, in order of numbers, at most `limit`: a page of all of them.
+    /// Returns up to `limit` customers whose numbers come after `after`, in order.
     pub fn customers_after(
         &self,
         after: Option<&CustomerId>,

@@ -1,10 +1,10 @@
-//! The rules about days: business days of a lane and of the store, the sums of reports, suspended sales.
+//! Rules for business days of lanes and of the store, report tallies, and suspended sales.
 
 use std::collections::BTreeMap;
 
 use catalog::Reference;
 use i18n::exception;
-use sale::{BusinessDay, Cart, Event, LaneId, LaneStands, LocalTime, Receipt, Tally};
+use sale::{BusinessDay, Cart, Event, LaneDayStatus, LaneId, LocalTime, Receipt, Tally};
 
 use crate::apply::Rules;
 use crate::store::{day_key, row};
@@ -14,8 +14,12 @@ use crate::{
 };
 
 impl Rules<'_, '_> {
-    pub(crate) fn day(&mut self, entry: &Entry, event: &Event) -> Result<(), TableError> {
-        let day = self.follow_days(entry.lane, event)?;
+    pub(crate) fn apply_day_event(
+        &mut self,
+        entry: &Entry,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let day = self.track_business_day(entry.lane, event)?;
         if Tally::counts(event)
             && let Some(day) = day
         {
@@ -25,29 +29,30 @@ impl Rules<'_, '_> {
             self.put(Table::Tally, &key, &tally)?;
         }
         match event {
-            Event::Suspended { slip, open, .. } => self.suspended(slip, open),
+            Event::Suspended { ticket, open, .. } => self.suspend_sale(ticket, open),
             Event::Resumed {
-                slip, from: None, ..
-            } => self.resumed(entry, slip),
-            Event::Completed { receipt, .. } => self.late(entry, receipt),
+                ticket, from: None, ..
+            } => self.resume_sale(entry, ticket),
+            Event::Completed { receipt, .. } => self.record_late_receipt(entry, receipt),
             Event::StoreClosed {
                 day, lanes, by, at, ..
             } => {
                 let record = StoreDayRecord {
-                    on: entry.lane,
+                    closed_on: entry.lane,
                     by: by.clone(),
                     at: *at,
                     lanes: lanes.clone(),
                     late: BTreeMap::new(),
                 };
-                self.store_closed(day, &record)
+                self.close_store_day(day, &record)
             }
             _ => Ok(()),
         }
     }
 
-    /// Of two lanes that closed a day and could not reach each other, the first in the log did.
-    fn store_closed(
+    /// Closes a business day for the store. If two partitioned lanes both closed it, the first one in the log
+    /// wins.
+    fn close_store_day(
         &mut self,
         day: &BusinessDay,
         record: &StoreDayRecord,
@@ -58,8 +63,8 @@ impl Rules<'_, '_> {
         }
     }
 
-    /// Notes a receipt that came after its day was closed. It counts there like any other.
-    fn late(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+    /// Records a receipt that arrived after its business day was closed. It still counts toward that day.
+    fn record_late_receipt(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
         let Some(mut record) = StoreView::new(self.tables).store_day(&receipt.day)? else {
             return Ok(());
         };
@@ -67,23 +72,24 @@ impl Rules<'_, '_> {
         let was_away = record
             .lanes
             .iter()
-            .any(|at| at.number.to_string() == lane && at.stands == LaneStands::Missing);
+            .any(|at| at.number.to_string() == lane && at.status == LaneDayStatus::Missing);
         if was_away && !record.late.contains_key(&entry.lane) {
-            let told = exception::ClosedWithout {
+            let message = exception::ClosedWithout {
                 day: &receipt.day,
                 lane,
                 receipt: &receipt.id,
             };
-            self.exception(ExceptionKind::DayClosedWithout, Some(entry), told.note())?;
+            self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), message.note())?;
         }
         let late = record.late.entry(entry.lane).or_default();
         late.add(receipt.totals.total.minor());
         self.put(Table::StoreDay, receipt.day.0.as_bytes(), &record)
     }
 
-    /// The business day an event belongs to. Events that say nothing of a day belong to the one
-    /// that is open on their lane, or else to the one on which something last happened there.
-    fn follow_days(
+    /// Updates the lane's day state and returns the business day of `event`. An event without an explicit day
+    /// belongs to the lane's open day. If no day is open, the event's time decides, or else the day of the
+    /// lane's last activity.
+    fn track_business_day(
         &mut self,
         lane: LaneId,
         event: &Event,
@@ -102,7 +108,7 @@ impl Rules<'_, '_> {
                 after.closed = Some(day.clone());
                 Some(day.clone())
             }
-            _ => match (&before.open, time_of(event)) {
+            _ => match (&before.open, event_time(event)) {
                 (Some(open), _) => Some(open.clone()),
                 (None, Some(at)) => {
                     let settings = StoreView::new(self.tables).settings();
@@ -120,50 +126,50 @@ impl Rules<'_, '_> {
         Ok(day)
     }
 
-    fn suspended(&mut self, slip: &str, open: &Cart) -> Result<(), TableError> {
-        // Another lane may have taken it up from a copy before this entry was applied.
-        if row::<SuspendedRecord>(self.tables, Table::Suspended, slip.as_bytes())?.is_some() {
+    fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<(), TableError> {
+        // Another lane may have resumed the sale from a replica before this entry was applied.
+        if row::<SuspendedRecord>(self.tables, Table::Suspended, ticket.as_bytes())?.is_some() {
             return Ok(());
         }
-        self.hold(&Holder::Slip(slip.to_owned()), &[], &open.rights)?;
+        self.hold(&Holder::Ticket(ticket.to_owned()), &[], &open.reservations)?;
         let record = SuspendedRecord {
             open: Some(open.clone()),
             resumed_on: None,
         };
-        self.put(Table::Suspended, slip.as_bytes(), &record)
+        self.put(Table::Suspended, ticket.as_bytes(), &record)
     }
 
-    fn resumed(&mut self, entry: &Entry, slip: &str) -> Result<(), TableError> {
+    fn resume_sale(&mut self, entry: &Entry, ticket: &str) -> Result<(), TableError> {
         let known: SuspendedRecord =
-            row(self.tables, Table::Suspended, slip.as_bytes())?.unwrap_or_default();
+            row(self.tables, Table::Suspended, ticket.as_bytes())?.unwrap_or_default();
         if let Some(first) = known.resumed_on {
             let twice = exception::ResumedTwice {
-                slip,
+                slip: ticket,
                 first: self.lane_number(first)?,
                 second: self.lane_number(entry.lane)?,
             };
-            return self.exception(ExceptionKind::ResumedTwice, Some(entry), twice.note());
+            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), twice.note());
         }
         if let Some(open) = known.open {
-            self.hold(&Holder::Slip(slip.to_owned()), &open.rights, &[])?;
+            self.hold(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
         }
         let record = SuspendedRecord {
             open: None,
             resumed_on: Some(entry.lane),
         };
-        self.put(Table::Suspended, slip.as_bytes(), &record)
+        self.put(Table::Suspended, ticket.as_bytes(), &record)
     }
 }
 
 impl StoreView<'_> {
-    /// A business day of the whole store that was closed.
+    /// Returns the closing record of a business day, if the store has closed it.
     pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>, TableError> {
         row(self.tables, Table::StoreDay, day.0.as_bytes())
     }
 }
 
-/// When an event happened, where it says so.
-pub fn time_of(event: &Event) -> Option<LocalTime> {
+/// Returns the time of an event, if it has one.
+pub fn event_time(event: &Event) -> Option<LocalTime> {
     match event {
         Event::SignedIn { at, .. }
         | Event::SignedOut { at }
@@ -171,7 +177,7 @@ pub fn time_of(event: &Event) -> Option<LocalTime> {
         | Event::TenderStarted { at, .. }
         | Event::CartVoided { at, .. }
         | Event::Approved { at, .. }
-        | Event::Vouched { at, .. }
+        | Event::ApprovedRemotely { at, .. }
         | Event::Suspended { at, .. }
         | Event::Surrendered { at, .. }
         | Event::Resumed { at, .. }
@@ -187,16 +193,16 @@ pub fn time_of(event: &Event) -> Option<LocalTime> {
         | Event::DrawerCounted { at, .. }
         | Event::ReportedZ { at, .. }
         | Event::StockMoved { at, .. }
-        | Event::CustomerKept { at, .. }
+        | Event::CustomerSaved { at, .. }
         | Event::CustomersMerged { at, .. }
         | Event::CustomerErased { at, .. }
-        | Event::TrainingBegun { at, .. }
+        | Event::TrainingStarted { at, .. }
         | Event::TrainingEnded { at, .. }
-        | Event::CardCancelled { at, .. }
-        | Event::CardAnswered { at, .. }
+        | Event::CardCanceled { at, .. }
+        | Event::CardResponded { at, .. }
         | Event::CardCharged { at, .. }
-        | Event::CardLeft { at, .. } => Some(*at),
-        Event::CardAsked { ask } => Some(ask.at),
+        | Event::CardDeferred { at, .. } => Some(*at),
+        Event::CardRequested { request } => Some(request.at),
         _ => None,
     }
 }

@@ -1,10 +1,10 @@
-//! Second receipts of a sale that was taken over. Each waits for its lane to void it ([`sale::void_duplicate`]), unless a
-//! manager settles its exception first.
+//! Duplicate receipts for a sale that was taken over. The lane that issued a duplicate voids it
+//! ([`sale::void_duplicate`]), unless a manager settles its exception first.
 
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use sale::{Duplicate, LaneId, Receipt, Tender, credit_note_label};
+use sale::{DuplicateReceipt, LaneId, Receipt, Tender, store_credit_label};
 
 use crate::apply::Rules;
 use crate::store::row;
@@ -15,9 +15,9 @@ fn key(lane: LaneId) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
-    /// The duplicates that a lane has yet to void, by the numbers of their exceptions.
-    pub fn duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, Duplicate>, TableError> {
-        let all: BTreeMap<u64, Duplicate> =
+    /// Returns the duplicates that a lane still has to void, keyed by exception number.
+    pub fn duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, DuplicateReceipt>, TableError> {
+        let all: BTreeMap<u64, DuplicateReceipt> =
             row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default();
         let mut waiting = BTreeMap::new();
         for (number, duplicate) in all {
@@ -38,15 +38,16 @@ fn is_same(one: &Tender, other: &Tender) -> bool {
     }
 }
 
-/// Removes a tender from a list; answers whether it was there.
-fn take(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
+/// Removes a tender from a list and returns whether it was present.
+fn remove_tender(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
     let place = tenders.iter().position(|other| is_same(other, tender));
     place.map(|place| tenders.remove(place)).is_some()
 }
 
 impl Rules<'_, '_> {
-    /// `inherited` are the tenders that went from one of the two lanes to the other.
-    pub(crate) fn duplicate(
+    /// Raises an exception for a duplicate receipt. `inherited` lists the tenders that moved between the two
+    /// lanes in the takeover.
+    pub(crate) fn report_duplicate(
         &mut self,
         entry: &Entry,
         (first, second): (String, &Receipt),
@@ -65,9 +66,9 @@ impl Rules<'_, '_> {
         };
         let (mut message, mut posted_twice) = (twice.note(), Vec::new());
         for (number, tender) in (1..).zip(&second.tenders) {
-            // A card's answer may have come after the take-over.
-            if (matches!(tender, Tender::Card { .. }) || take(&mut inherited, tender))
-                && take(&mut earlier, tender)
+            // A card response may have arrived after the takeover.
+            if (matches!(tender, Tender::Card { .. }) || remove_tender(&mut inherited, tender))
+                && remove_tender(&mut earlier, tender)
             {
                 posted_twice.push(number);
                 message = message.and(
@@ -81,7 +82,7 @@ impl Rules<'_, '_> {
         let mut waiting = store.duplicates(entry.lane)?;
         let (lane, seq) = (Some(entry.lane), Some(entry.seq));
         let number = self.raise(ExceptionKind::FinishedTwice, lane, seq, message)?;
-        let duplicate = Duplicate {
+        let duplicate = DuplicateReceipt {
             receipt: second.id.clone(),
             first,
             posted_twice,
@@ -90,7 +91,7 @@ impl Rules<'_, '_> {
         self.put(Table::Meta, &key(entry.lane), &waiting)
     }
 
-    /// Adds to the exception what was done.
+    /// Adds the void and any store credit issued to the duplicate's exception.
     pub(crate) fn duplicate_voided(
         &mut self,
         lane: LaneId,
@@ -118,7 +119,7 @@ impl Rules<'_, '_> {
             } = tender
             {
                 let credited = exception::Credited {
-                    number: credit_note_label(note),
+                    number: store_credit_label(note),
                     amount: -*amount,
                 };
                 self.add_to_exception(number, credited.note())?;

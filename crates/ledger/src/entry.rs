@@ -1,7 +1,8 @@
-//! Journal entries: one writer each, hash-chained, stamped with a hybrid logical clock.
+//! Journal entries. Each journal has a single writer, is hash-chained, and is timestamped with a hybrid
+//! logical clock.
 //!
-//! What is hashed, stored, copied and shipped is the entry's bytes as its lane wrote them; no copy
-//! ever encodes an entry anew.
+//! Entries are hashed, stored, replicated and uploaded as the exact bytes that their lane wrote. They are
+//! never re-encoded.
 
 use std::fmt;
 
@@ -10,18 +11,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::{CLUSTER_VERSION, Fact};
 
-/// The largest entry, in bytes.
+/// The maximum size of an entry in bytes.
 pub const ENTRY_BYTES_MAX: usize = 1024 * 1024;
 
-/// A lane's running number of entries, from 1.
+/// The sequence number of an entry in its lane's journal, starting at 1.
 pub type Seq = u64;
 
-/// BLAKE3 over an entry's bytes.
+/// The BLAKE3 hash of an entry's bytes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct EntryHash(#[serde(with = "serde_bytes")] pub [u8; 32]);
 
 impl EntryHash {
-    /// What the first entry of a lane names as the hash before it.
+    /// The previous hash of a lane's first entry.
     pub const GENESIS: EntryHash = EntryHash([0; 32]);
 
     pub fn of(bytes: &[u8]) -> EntryHash {
@@ -41,9 +42,9 @@ impl fmt::Debug for EntryHash {
     }
 }
 
-/// A hybrid logical clock: wall milliseconds, and a counter for what shares a millisecond or comes
-/// while the wall clock is behind. What a lane writes after it has seen a sibling's stamp is stamped
-/// later than that. Source: Kulkarni et al., "Logical Physical Clocks", 2014.
+/// A hybrid logical clock timestamp: wall-clock milliseconds plus a counter. The counter orders events within
+/// one millisecond, or while the wall clock is behind. Anything a lane writes after seeing a peer's timestamp
+/// gets a later one. Source: Kulkarni et al., "Logical Physical Clocks", 2014.
 #[derive(
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
 )]
@@ -53,11 +54,13 @@ pub struct Hlc {
 }
 
 impl Hlc {
-    /// How far a sibling's stamp may be ahead of this lane's wall clock and still be followed. One
-    /// register whose clock is set to next year must not take the stamps of the store there.
+    /// The maximum amount by which a peer's timestamp may be ahead of this lane's wall clock and still be
+    /// merged. This prevents one lane with a wrong clock from pushing every lane's timestamps into the
+    /// future.
     pub const AHEAD_MS_MAX: u64 = 10 * 60 * 1000;
 
-    /// The stamp after `self` when the wall clock shows `wall_ms`. Never goes back.
+    /// Returns the next timestamp, given the wall-clock time `wall_ms`. The result is never earlier than
+    /// `self`.
     pub fn tick(self, wall_ms: u64) -> Hlc {
         let counted = |counter| Hlc { counter, ..self };
         let clocked = |wall_ms| Hlc {
@@ -67,13 +70,13 @@ impl Hlc {
         match self.counter.checked_add(1) {
             _ if wall_ms > self.wall_ms => clocked(wall_ms),
             Some(counter) => counted(counter),
-            // Out of numbers within a millisecond: only a sibling's made-up stamp comes to that.
+            // The counter overflowed, which only a forged timestamp from a peer can cause.
             None => clocked(self.wall_ms.saturating_add(1)),
         }
     }
 
-    /// The later of both, once a sibling's stamp was `seen` when the wall clock shows `wall_ms`. A
-    /// stamp that is more than [`Hlc::AHEAD_MS_MAX`] ahead of that is not followed.
+    /// Returns the later of `self` and a peer's timestamp `seen`. Ignores `seen` if it is more than
+    /// [`Hlc::AHEAD_MS_MAX`] ahead of `wall_ms`.
     pub fn merge(self, seen: Hlc, wall_ms: u64) -> Hlc {
         match seen.is_ahead_of(wall_ms) {
             true => self,
@@ -81,27 +84,28 @@ impl Hlc {
         }
     }
 
-    /// Whether this stamp is further ahead of a wall clock than is followed.
+    /// Returns whether this timestamp is too far ahead of `wall_ms` to be merged.
     pub fn is_ahead_of(self, wall_ms: u64) -> bool {
         self.wall_ms > wall_ms.saturating_add(Hlc::AHEAD_MS_MAX)
     }
 }
 
-/// What an entry says.
+/// The decoded contents of an entry.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EntryBody {
-    /// The version to which the store kept as far as its lane knew, see [`CLUSTER_VERSION`].
+    /// The cluster version known to the lane when it wrote the entry. See [`CLUSTER_VERSION`].
     pub v: u16,
     pub store: StoreId,
     pub lane: LaneId,
     pub seq: Seq,
-    /// Hash of the entry before it.
+    /// The hash of the previous entry.
     pub prev: EntryHash,
     pub hlc: Hlc,
     pub fact: Fact,
 }
 
-/// An entry as it is kept: its bytes, and what is needed to chain it without decoding it.
+/// An entry in stored form: its encoded bytes, plus the lane and sequence number so that it can be ordered
+/// without decoding.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     pub lane: LaneId,
@@ -118,9 +122,9 @@ pub enum EntryError {
         seq: Seq,
         reason: String,
     },
-    #[error("entry {lane:?}/{seq} has version {found}, which only a later release reads")]
-    FromTheFuture { lane: LaneId, seq: Seq, found: u16 },
-    #[error("entry {lane:?}/{seq} does not follow from the one before it: {reason}")]
+    #[error("entry {lane:?}/{seq} has version {found}, which requires a later release")]
+    UnsupportedVersion { lane: LaneId, seq: Seq, found: u16 },
+    #[error("entry {lane:?}/{seq} breaks the hash chain: {reason}")]
     BrokenChain {
         lane: LaneId,
         seq: Seq,
@@ -128,13 +132,13 @@ pub enum EntryError {
     },
 }
 
-/// The stamp in an entry's bytes. Any release can read it of any later one.
+/// Decodes only an entry's timestamp. This works for entries of any later release.
 #[derive(Deserialize)]
-struct Stamped {
+struct TimestampOnly {
     hlc: Hlc,
 }
 
-/// What of an entry's bytes matters for the chain. Any release can read this of any later one.
+/// Decodes only the fields needed to verify the hash chain. This works for entries of any later release.
 #[derive(Deserialize)]
 struct ChainLink {
     v: u16,
@@ -166,7 +170,8 @@ impl Entry {
         }
     }
 
-    /// The whole content. Fails on an entry of a later release, whose chain can still be checked.
+    /// Decodes the entry. Fails for an entry of a later release, although its hash chain can still be
+    /// verified.
     pub fn body(&self) -> Result<EntryBody, EntryError> {
         let read: Result<EntryBody, _> = cbor4ii::serde::from_slice(&self.bytes);
         let found = match &read {
@@ -174,7 +179,7 @@ impl Entry {
             Err(_) => self.link()?.v,
         };
         if found > CLUSTER_VERSION {
-            return Err(EntryError::FromTheFuture {
+            return Err(EntryError::UnsupportedVersion {
                 lane: self.lane,
                 seq: self.seq,
                 found,
@@ -183,7 +188,8 @@ impl Entry {
         read.map_err(|e| self.unreadable(e))
     }
 
-    /// What it says that happened at its lane's register; none also where it cannot be read.
+    /// Returns the register event in this entry, or `None` if it holds another kind of fact or cannot be
+    /// read.
     pub fn event(&self) -> Option<Event> {
         match self.body().ok()?.fact {
             Fact::Register { event, .. } => Some(event),
@@ -195,19 +201,20 @@ impl Entry {
         cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable(e))
     }
 
-    /// When it was written, by its lane's hybrid clock; also of an entry of a later release.
-    pub fn stamp(&self) -> Result<Hlc, EntryError> {
-        let stamped: Stamped =
+    /// Returns the entry's hybrid logical clock timestamp. This also works for entries of later releases.
+    pub fn timestamp(&self) -> Result<Hlc, EntryError> {
+        let stamped: TimestampOnly =
             cbor4ii::serde::from_slice(&self.bytes).map_err(|e| self.unreadable(e))?;
         Ok(stamped.hlc)
     }
 
-    /// The store that it says it is of.
+    /// Returns the id of the store recorded in the entry.
     pub fn store(&self) -> Result<StoreId, EntryError> {
         Ok(self.link()?.store)
     }
 
-    /// Checks that this entry is of `store`, is what it is labelled, and follows `before`.
+    /// Verifies that this entry belongs to `store`, that its contents match its lane and sequence number, and
+    /// that it continues the chain at `before`. Returns the new head.
     pub fn check_follows(&self, store: StoreId, before: &Head) -> Result<Head, EntryError> {
         let link = self.link()?;
         let broken = |reason: String| EntryError::BrokenChain {
@@ -219,13 +226,16 @@ impl Entry {
             return Err(broken(format!("it belongs to store {:?}", link.store)));
         }
         if (link.lane, link.seq) != (self.lane, self.seq) {
-            return Err(broken(format!("it is {:?}/{}", link.lane, link.seq)));
+            return Err(broken(format!(
+                "its contents identify it as {:?}/{}",
+                link.lane, link.seq
+            )));
         }
         if self.seq != before.next_seq {
-            return Err(broken(format!("entry {} is due", before.next_seq)));
+            return Err(broken(format!("expected entry {}", before.next_seq)));
         }
         if link.prev != before.hash {
-            return Err(broken("its hash of the one before differs".to_owned()));
+            return Err(broken("its previous hash does not match".to_owned()));
         }
         Ok(Head {
             next_seq: self.seq + 1,
@@ -240,7 +250,7 @@ impl fmt::Debug for Entry {
     }
 }
 
-/// The end of a lane's chain: the number its next entry gets, and the hash that entry names.
+/// The end of a lane's hash chain: the next sequence number and the hash of the last entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
     pub next_seq: Seq,

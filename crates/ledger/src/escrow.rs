@@ -1,94 +1,97 @@
-//! Escrow: who holds how much of what is scarce. Sources: O'Neil, "The Escrow Transactional Method", 1986;
-//! Balegas et al., "Extending Eventually Consistent Cloud Databases for Enforcing Numeric Invariants", 2015.
+//! Escrow accounting for limited resources. Sources: O'Neil, "The Escrow Transactional Method", 1986; Balegas
+//! et al., "Extending Eventually Consistent Cloud Databases for Enforcing Numeric Invariants", 2015.
 //!
-//! Invariant: a grant never exceeds the supply minus all shares and holds. A share ends only through an entry of
-//! its own lane's journal, which comes after everything that the lane drew from it, or on a manager's word.
+//! Invariant: a grant never exceeds the supply minus all shares and holds. A share ends only when a manager
+//! writes it off, or through an entry in its own lane's journal. That entry comes after every draw that the
+//! lane made on the share.
 
 use std::collections::BTreeMap;
 
-use catalog::{CustomerId, Reference, RightKind};
+use catalog::{CustomerId, Reference, ResourceKind};
 use sale::{
-    LaneId, Right, Risk, Scarce, Share, ShareId, Shortage, account_key, gift_card_key, points_key,
-    voucher_key,
+    LaneId, LimitedResource, Reservation, Risk, Share, ShareId, Shortage, account_key,
+    gift_card_key, points_key, voucher_key,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::{Rules, refused};
-use crate::customers::stands_for;
+use crate::customers::resolve_merged;
 use crate::store::{encode, row};
 use crate::{Outcome, StoreView, Table, TableError};
 
-const TOTALS: &[u8] = b"rights";
+const TOTALS: &[u8] = b"reservation-totals";
 
 /// A lane's request for a share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct Want {
-    /// The id that the share will have, and what a sale needs now.
+pub struct ShareRequest {
+    /// The id for the new share and the amount that a sale needs now.
     pub share: Share,
-    /// How many more units the lane expects to need soon.
-    pub ahead: i64,
+    /// The number of additional units that the lane expects to need soon.
+    pub prefetch: i64,
 }
 
-/// The answer to a [`Want`].
+/// The response to a [`ShareRequest`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Grant {
     pub units: i64,
     pub shortage: Option<Shortage>,
 }
 
-/// Who has a part of something scarce.
+/// The holder of part of a limited resource.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Holder {
     Share(LaneId, ShareId),
     /// The open sale of a lane.
     Sale(LaneId),
-    Slip(String),
+    Ticket(String),
 }
 
 impl Holder {
     pub fn lane(&self) -> Option<LaneId> {
         match self {
             Holder::Share(lane, _) | Holder::Sale(lane) => Some(*lane),
-            Holder::Slip(_) => None,
+            Holder::Ticket(_) => None,
         }
     }
 }
 
-/// Something scarce of which somebody has a part.
+/// The current holdings of one limited resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EscrowRecord {
-    pub what: Scarce,
-    pub parts: BTreeMap<Holder, i64>,
-    /// Whether the supply fell while it was held, through nobody's fault.
+    pub resource: LimitedResource,
+    pub holdings: BTreeMap<Holder, i64>,
+    /// Whether the supply legitimately decreased while it was held, for example because a return reversed
+    /// points.
     pub has_shrunk: bool,
 }
 
 impl EscrowRecord {
     pub fn held(&self) -> i64 {
-        self.parts
+        self.holdings
             .values()
             .fold(0, |sum, units| sum.saturating_add(*units))
     }
 }
 
-/// What became of the shares of one kind, in its units: `granted = spent + held + returned + reclaimed`.
+/// Share totals for one kind of resource, in that resource's units: `granted = spent + held + returned +
+/// reclaimed`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct RightTotals {
+pub struct ReservationTotals {
     pub granted: i64,
-    /// Drawn by sales.
+    /// Units drawn by sales.
     pub spent: i64,
-    /// Counted from the shares that exist now.
+    /// Units in the shares that currently exist.
     pub held: i64,
     pub returned: i64,
-    /// Written off by a manager.
+    /// Units written off by a manager.
     pub reclaimed: i64,
-    /// The value of what was spent without a share, in minor units.
+    /// The value spent without a share, in minor units.
     pub risked_minor: i64,
 }
 
-impl RightTotals {
-    pub fn adds_up(&self) -> bool {
+impl ReservationTotals {
+    pub fn is_balanced(&self) -> bool {
         [self.spent, self.held, self.returned, self.reclaimed]
             .into_iter()
             .fold(0, i64::saturating_add)
@@ -96,25 +99,26 @@ impl RightTotals {
     }
 }
 
-/// The same for every version of a thing.
-pub(crate) fn scarce_key(what: &Scarce) -> Vec<u8> {
-    let mut what = what.clone();
-    match &mut what {
-        Scarce::Offer { limit, .. } => *limit = 0,
-        Scarce::OpenSale { steps, .. } => *steps = 0,
+/// Returns a resource's key. It omits fields that change over time, such as an offer's limit.
+pub(crate) fn resource_key(resource: &LimitedResource) -> Vec<u8> {
+    let mut resource = resource.clone();
+    match &mut resource {
+        LimitedResource::Offer { limit, .. } => *limit = 0,
+        LimitedResource::OpenSale { steps, .. } => *steps = 0,
         _ => {}
     }
-    encode(&what)
+    encode(&resource)
 }
 
 impl StoreView<'_> {
-    /// The units that no receipt has spent; negative if too many were.
-    pub fn supply(&self, what: &Scarce) -> Result<i64, TableError> {
+    /// Returns the number of units that no receipt has spent. The result is negative if the resource was
+    /// overspent.
+    pub fn supply(&self, resource: &LimitedResource) -> Result<i64, TableError> {
         let credit = |key: &str| Ok(self.credit_minor(key)?.unwrap_or(0));
         let unused = |key: &str| Ok(i64::from(self.coupon_used(key)?.is_none()));
-        let merged = |customer: &CustomerId| stands_for(self.tables, customer);
-        match what {
-            Scarce::Offer {
+        let merged = |customer: &CustomerId| resolve_merged(self.tables, customer);
+        match resource {
+            LimitedResource::Offer {
                 promotion,
                 day,
                 customer,
@@ -122,11 +126,11 @@ impl StoreView<'_> {
             } => {
                 let customer = customer.as_ref().map(merged).transpose()?;
                 let given = match (day, &customer) {
-                    (Some(day), _) => self.given(promotion, customer.as_ref())?.on(day),
-                    (None, None) => self.given(promotion, None)?.times,
+                    (Some(day), _) => self.redemptions(promotion, customer.as_ref())?.on(day),
+                    (None, None) => self.redemptions(promotion, None)?.times,
                     (None, Some(id)) => self
                         .history(id)?
-                        .given
+                        .redemptions
                         .get(promotion)
                         .copied()
                         .unwrap_or(0)
@@ -134,36 +138,36 @@ impl StoreView<'_> {
                 };
                 Ok(i64::from(*limit).saturating_sub_unsigned(given))
             }
-            Scarce::Coupon(code) => unused(code),
-            Scarce::Voucher(number) => unused(&voucher_key(number)),
-            Scarce::GiftCard(number) => credit(&gift_card_key(number)),
-            Scarce::CreditNote(number) => credit(number),
-            Scarce::Points(customer) => credit(&points_key(&merged(customer)?)),
-            Scarce::Account(customer) => {
+            LimitedResource::Coupon(code) => unused(code),
+            LimitedResource::Voucher(number) => unused(&voucher_key(number)),
+            LimitedResource::GiftCard(number) => credit(&gift_card_key(number)),
+            LimitedResource::StoreCredit(number) => credit(number),
+            LimitedResource::Points(customer) => credit(&points_key(&merged(customer)?)),
+            LimitedResource::Account(customer) => {
                 let limit = self.settings().account_limit_minor.unwrap_or(i64::MAX);
                 Ok(limit.saturating_sub(credit(&account_key(&merged(customer)?))?))
             }
-            Scarce::Refund(receipt) => self.refundable(receipt),
-            Scarce::Unreceipted { day, person } => {
+            LimitedResource::Refund(receipt) => self.refundable(receipt),
+            LimitedResource::Unreceipted { day, person } => {
                 let settings = self.settings();
                 let most = settings.unreceipted_returns.day_max(settings.currency);
                 Ok(most.saturating_sub(self.unreceipted_minor(day, person)?))
             }
-            Scarce::Serial { .. } => Ok(1 - self.piece(what)?.sold),
-            Scarce::Stock(item) => self.stock_milli(item),
-            Scarce::OfflineCards => self.offline_left_minor(),
-            Scarce::Slip(slip) => Ok(self
-                .suspended(slip)?
+            LimitedResource::Serial { .. } => Ok(1 - self.serial_record(resource)?.sold),
+            LimitedResource::Stock(item) => self.stock_milli(item),
+            LimitedResource::OfflineCards => self.offline_allowance_minor(),
+            LimitedResource::SuspendedSale(ticket) => Ok(self
+                .suspended(ticket)?
                 .is_some_and(|r| r.open.is_some())
                 .into()),
-            Scarce::OpenSale {
+            LimitedResource::OpenSale {
                 lane,
-                handover,
+                takeover_id,
                 steps,
             } => {
                 let open = self
-                    .open_record(*lane)?
-                    .filter(|open| !open.is_taken && open.handover == *handover);
+                    .open_sale_record(*lane)?
+                    .filter(|open| !open.is_taken_over && open.handover == *takeover_id);
                 Ok(open
                     .is_some_and(|open| open.entries.len() as u64 == *steps)
                     .into())
@@ -171,12 +175,12 @@ impl StoreView<'_> {
         }
     }
 
-    fn offline_left_minor(&self) -> Result<i64, TableError> {
+    fn offline_allowance_minor(&self) -> Result<i64, TableError> {
         let settings = self.settings();
         let waiting = self
-            .cards_stored()?
+            .offline_cards()?
             .into_iter()
-            .map(|one| one.stored.card.approval.amount.minor());
+            .map(|one| one.payment.card.approval.amount.minor());
         Ok(waiting.fold(
             settings.offline_cards.sum_max(settings.currency),
             i64::saturating_sub,
@@ -187,7 +191,8 @@ impl StoreView<'_> {
         let known = self
             .receipt(receipt)?
             .filter(|r| r.entry.is_some() && r.voided_by.is_none());
-        // It falls with every return, so a lane that has missed one asks for too much.
+        // The supply decreases with every return, so a lane that has missed a return requests more than is
+        // available.
         Ok(known.map_or(0, |record| {
             let back = |line| record.returned_milli.get(line).copied().unwrap_or(0);
             let left = record
@@ -198,48 +203,49 @@ impl StoreView<'_> {
         }))
     }
 
-    pub fn escrow(&self, what: &Scarce) -> Result<EscrowRecord, TableError> {
-        let mut what = what.clone();
-        if let Scarce::Points(id)
-        | Scarce::Account(id)
-        | Scarce::Offer {
+    pub fn escrow(&self, resource: &LimitedResource) -> Result<EscrowRecord, TableError> {
+        let mut resource = resource.clone();
+        if let LimitedResource::Points(id)
+        | LimitedResource::Account(id)
+        | LimitedResource::Offer {
             customer: Some(id), ..
-        } = &mut what
+        } = &mut resource
         {
-            *id = stands_for(self.tables, id)?;
+            *id = resolve_merged(self.tables, id)?;
         }
-        let known: Option<EscrowRecord> = row(self.tables, Table::Escrow, &scarce_key(&what))?;
-        let (parts, has_shrunk) = known
-            .map(|known| (known.parts, known.has_shrunk))
+        let known: Option<EscrowRecord> =
+            row(self.tables, Table::Escrow, &resource_key(&resource))?;
+        let (holdings, has_shrunk) = known
+            .map(|known| (known.holdings, known.has_shrunk))
             .unwrap_or_default();
         Ok(EscrowRecord {
-            what,
-            parts,
+            resource,
+            holdings,
             has_shrunk,
         })
     }
 
-    /// Everything of which somebody has a part.
+    /// Returns all resources that currently have a holder.
     pub fn escrows(&self) -> Result<Vec<EscrowRecord>, TableError> {
         self.list(Table::Escrow)
     }
 
-    /// The units that can still be granted.
-    pub fn free(&self, record: &EscrowRecord) -> Result<i64, TableError> {
-        if planted::is("grants-ignore-each-other") {
-            return self.supply(&record.what);
+    /// Returns the number of units that can still be granted.
+    pub fn available(&self, record: &EscrowRecord) -> Result<i64, TableError> {
+        if failpoints::is("grants-ignore-each-other") {
+            return self.supply(&record.resource);
         }
-        if record.what.kind() == RightKind::Refund && !record.parts.is_empty() {
+        if record.resource.kind() == ResourceKind::Refund && !record.holdings.is_empty() {
             return Ok(0);
         }
         Ok(self
-            .supply(&record.what)?
+            .supply(&record.resource)?
             .saturating_sub(record.held())
             .max(0))
     }
 
-    /// How many lanes share what is scarce.
-    pub fn sharing_lanes(&self) -> Result<i64, TableError> {
+    /// Returns the number of active lanes that compete for limited resources. The result is at least 1.
+    pub fn active_lane_count(&self) -> Result<i64, TableError> {
         Ok(self
             .lanes()?
             .iter()
@@ -248,35 +254,42 @@ impl StoreView<'_> {
             .max(1) as i64)
     }
 
-    pub fn right_totals(&self) -> Result<BTreeMap<RightKind, RightTotals>, TableError> {
-        let mut totals: BTreeMap<RightKind, RightTotals> =
+    pub fn reservation_totals(
+        &self,
+    ) -> Result<BTreeMap<ResourceKind, ReservationTotals>, TableError> {
+        let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
             row(self.tables, Table::Meta, TOTALS)?.unwrap_or_default();
         for record in self.escrows()? {
             let shares = record
-                .parts
+                .holdings
                 .iter()
                 .filter(|(holder, _)| matches!(holder, Holder::Share(..)));
-            let held = &mut totals.entry(record.what.kind()).or_default().held;
+            let held = &mut totals.entry(record.resource.kind()).or_default().held;
             *held = shares.fold(*held, |sum, (_, units)| sum.saturating_add(*units));
         }
         Ok(totals)
     }
 }
 
-type Column = fn(&mut RightTotals) -> &mut i64;
+type Column = fn(&mut ReservationTotals) -> &mut i64;
 
 impl Rules<'_, '_> {
-    /// Proposing it twice grants nothing twice, or a share that the lane does not know and will return.
-    pub(crate) fn claim(&mut self, lane: LaneId, wants: &[Want]) -> Result<Outcome, TableError> {
+    /// Grants shares to a lane. A repeated proposal either grants nothing new, or grants a share that the
+    /// lane does not recognize and will return.
+    pub(crate) fn claim(
+        &mut self,
+        lane: LaneId,
+        requests: &[ShareRequest],
+    ) -> Result<Outcome, TableError> {
         if !StoreView::new(self.tables)
             .lane(lane)?
             .is_some_and(|lane| lane.is_member())
         {
             return refused("This lane does not belong to the store.");
         }
-        let grants = wants
+        let grants = requests
             .iter()
-            .map(|want| self.grant(lane, want))
+            .map(|request| self.grant(lane, request))
             .collect::<Result<_, _>>()?;
         Ok(Outcome::Granted {
             index: self.index,
@@ -284,49 +297,59 @@ impl Rules<'_, '_> {
         })
     }
 
-    fn grant(&mut self, lane: LaneId, Want { share, ahead }: &Want) -> Result<Grant, TableError> {
+    fn grant(
+        &mut self,
+        lane: LaneId,
+        ShareRequest { share, prefetch }: &ShareRequest,
+    ) -> Result<Grant, TableError> {
         let store = StoreView::new(self.tables);
-        let (holder, needed) = (Holder::Share(lane, share.id), share.right.units.max(0));
-        let mut record = store.escrow(&share.right.what)?;
-        let (free, before) = (store.free(&record)?, record.parts.get(&holder).copied());
+        let (holder, needed) = (
+            Holder::Share(lane, share.id),
+            share.reservation.units.max(0),
+        );
+        let mut record = store.escrow(&share.reservation.resource)?;
+        let (free, before) = (
+            store.available(&record)?,
+            record.holdings.get(&holder).copied(),
+        );
         let units = match before {
             Some(units) => units,
-            // Half of what is left stays for whoever needs it first.
-            None if needed <= free && *ahead > 0 => {
-                needed + ((free - needed) / (2 * store.sharing_lanes()?)).min(*ahead)
+            // Keep half of the remainder for whichever lane needs it first.
+            None if needed <= free && *prefetch > 0 => {
+                needed + ((free - needed) / (2 * store.active_lane_count()?)).min(*prefetch)
             }
-            None if needed <= free || share.right.is_divisible() => needed.min(free).max(0),
+            None if needed <= free || share.reservation.is_divisible() => needed.min(free).max(0),
             None => 0,
         };
         let other = record
-            .parts
+            .holdings
             .keys()
             .find(|holder| holder.lane() != Some(lane));
         let shortage = match other {
             _ if units >= needed => None,
-            Some(Holder::Slip(slip)) => Some(Shortage::OnSlip(slip.clone())),
+            Some(Holder::Ticket(ticket)) => Some(Shortage::OnTicket(ticket.clone())),
             Some(Holder::Share(lane, _) | Holder::Sale(lane)) => Some(Shortage::AtLane(
                 store.lane(*lane)?.map_or(0, |lane| lane.number),
             )),
-            None => Some(Shortage::NotThere),
+            None => Some(Shortage::Unavailable),
         };
         if units > 0 && before.is_none() {
-            self.count_rights(&record.what, units, |sum| &mut sum.granted)?;
-            record.parts.insert(holder, units);
+            self.add_to_totals(&record.resource, units, |sum| &mut sum.granted)?;
+            record.holdings.insert(holder, units);
             self.put_escrow(record)?;
         }
         Ok(Grant { units, shortage })
     }
 
-    /// Moves what is held under the numbers of merged customers to those for whom they now stand.
+    /// Moves holdings under the numbers of merged customers to the surviving customers.
     pub(crate) fn merge_escrows(&mut self) -> Result<(), TableError> {
         for old in StoreView::new(self.tables).escrows()? {
-            let mut new = StoreView::new(self.tables).escrow(&old.what)?;
-            if new.what != old.what {
+            let mut new = StoreView::new(self.tables).escrow(&old.resource)?;
+            if new.resource != old.resource {
                 self.tables
-                    .set(Table::Escrow, &scarce_key(&old.what), None)?;
-                for (holder, units) in old.parts {
-                    *new.parts.entry(holder).or_default() += units;
+                    .set(Table::Escrow, &resource_key(&old.resource), None)?;
+                for (holder, units) in old.holdings {
+                    *new.holdings.entry(holder).or_default() += units;
                 }
                 self.put_escrow(new)?;
             }
@@ -335,74 +358,79 @@ impl Rules<'_, '_> {
     }
 
     pub(crate) fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<(), TableError> {
-        record.parts.retain(|_, units| *units > 0);
-        let value = (!record.parts.is_empty()).then(|| encode(&record));
-        self.tables
-            .set(Table::Escrow, &scarce_key(&record.what), value.as_deref())
+        record.holdings.retain(|_, units| *units > 0);
+        let value = (!record.holdings.is_empty()).then(|| encode(&record));
+        self.tables.set(
+            Table::Escrow,
+            &resource_key(&record.resource),
+            value.as_deref(),
+        )
     }
 
-    fn count_rights(
+    fn add_to_totals(
         &mut self,
-        what: &Scarce,
+        resource: &LimitedResource,
         units: i64,
         column: Column,
     ) -> Result<(), TableError> {
-        let mut totals: BTreeMap<RightKind, RightTotals> =
+        let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
             row(self.tables, Table::Meta, TOTALS)?.unwrap_or_default();
-        let sum = column(totals.entry(what.kind()).or_default());
+        let sum = column(totals.entry(resource.kind()).or_default());
         *sum = sum.saturating_add(units);
         self.put(Table::Meta, TOTALS, &totals)
     }
 
-    /// Takes off a lane's shares what a sale drew from them.
+    /// Deducts the units that a sale drew from its lane's shares.
     pub(crate) fn draw(
         &mut self,
         lane: LaneId,
         drawn: &[Share],
         risk: Option<&Risk>,
     ) -> Result<(), TableError> {
-        for Share { id, right } in drawn {
-            let mut record = StoreView::new(self.tables).escrow(&right.what)?;
-            // It may have been written off.
-            let Some(left) = record.parts.get_mut(&Holder::Share(lane, *id)) else {
+        for Share { id, reservation } in drawn {
+            let mut record = StoreView::new(self.tables).escrow(&reservation.resource)?;
+            // The share may have been written off.
+            let Some(left) = record.holdings.get_mut(&Holder::Share(lane, *id)) else {
                 continue;
             };
-            let units = right.units.clamp(0, *left);
+            let units = reservation.units.clamp(0, *left);
             *left -= units;
-            self.count_rights(&right.what, units, |sum| &mut sum.spent)?;
+            self.add_to_totals(&reservation.resource, units, |sum| &mut sum.spent)?;
             self.put_escrow(record)?;
         }
         let mut taken = risk.into_iter().flat_map(|risk| &risk.taken);
         taken.try_for_each(|one| {
-            self.count_rights(&one.right.what, one.worth_minor, |sum| {
+            self.add_to_totals(&one.reservation.resource, one.worth_minor, |sum| {
                 &mut sum.risked_minor
             })
         })
     }
 
-    /// Replaces what a sale holds.
+    /// Replaces the reservations that a sale holds.
     pub(crate) fn hold(
         &mut self,
         holder: &Holder,
-        before: &[Right],
-        after: &[Right],
+        before: &[Reservation],
+        after: &[Reservation],
     ) -> Result<(), TableError> {
         let dropped = before
             .iter()
             .filter(|old| !after.contains(old))
-            .map(|right| (&right.what, 0));
+            .map(|reservation| (&reservation.resource, 0));
         let new = after
             .iter()
-            .filter(|new| !before.contains(new) && !planted::is("sale-holds-nothing"));
-        for (what, units) in dropped.chain(new.map(|right| (&right.what, right.units))) {
-            let mut record = StoreView::new(self.tables).escrow(what)?;
-            record.parts.insert(holder.clone(), units);
+            .filter(|new| !before.contains(new) && !failpoints::is("sale-holds-nothing"));
+        for (resource, units) in
+            dropped.chain(new.map(|reservation| (&reservation.resource, reservation.units)))
+        {
+            let mut record = StoreView::new(self.tables).escrow(resource)?;
+            record.holdings.insert(holder.clone(), units);
             self.put_escrow(record)?;
         }
         Ok(())
     }
 
-    pub(crate) fn shares_returned(
+    pub(crate) fn return_shares(
         &mut self,
         lane: LaneId,
         ids: &[ShareId],
@@ -410,10 +438,14 @@ impl Rules<'_, '_> {
         self.end_shares(lane, |id| ids.contains(id), |sum| &mut sum.returned)
     }
 
-    /// Frees all that a lane holds, although it may have spent it.
+    /// Releases everything that a lane holds, even though the lane may have spent it.
     pub(crate) fn write_off(&mut self, lane: LaneId) -> Result<(), TableError> {
-        if let Some(mut open) = StoreView::new(self.tables).open_record(lane)? {
-            self.hold(&Holder::Sale(lane), &std::mem::take(&mut open.rights), &[])?;
+        if let Some(mut open) = StoreView::new(self.tables).open_sale_record(lane)? {
+            self.hold(
+                &Holder::Sale(lane),
+                &std::mem::take(&mut open.reservations),
+                &[],
+            )?;
             self.put(Table::OpenSale, &lane.0, &open)?;
         }
         self.end_shares(lane, |_| true, |sum| &mut sum.reclaimed)
@@ -427,11 +459,11 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         for mut record in StoreView::new(self.tables).escrows()? {
             let before = record.held();
-            record.parts.retain(
+            record.holdings.retain(
                 |holder, _| !matches!(holder, Holder::Share(of, id) if *of == lane && ends(id)),
             );
             if record.held() != before {
-                self.count_rights(&record.what, before - record.held(), column)?;
+                self.add_to_totals(&record.resource, before - record.held(), column)?;
                 self.put_escrow(record)?;
             }
         }

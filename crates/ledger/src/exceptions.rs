@@ -1,4 +1,4 @@
-//! The inbox: what no rule could settle waits here until a manager says what was done about it.
+//! The exception inbox. Problems that no rule can resolve stay here until a manager settles them.
 
 use i18n::{Note, Text, headline};
 use sale::{LaneId, LocalTime};
@@ -11,22 +11,22 @@ use crate::{Entry, ExceptionKind, ExceptionRecord, Outcome, Seq, StoreView, Tabl
 
 const SETTLED: &[u8] = b"exceptions-settled";
 
-/// A manager's decision on an exception. It moves no money: a pay-out or a sale does that.
+/// A decision on an exception. It moves no money; that requires a separate payout or sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Settlement {
-    /// The manager's number, the lane whose entry settled it, or `rule`.
+    /// The manager's employee number, the lane whose entry settled the exception, or `rule`.
     pub by: String,
     pub at: LocalTime,
-    /// In the manager's words.
+    /// A free-text description of the decision.
     pub decision: String,
 }
 
 impl Settlement {
-    pub const BY_RULE: &str = sale::BY_RULE;
+    pub const BY_RULE: &str = sale::SYSTEM_EMPLOYEE;
 }
 
 impl ExceptionKind {
-    /// What happened, in a few words.
+    /// Returns a short description of this kind of exception.
     pub fn headline(self) -> Text {
         match self {
             Self::UnreadableFact => headline::UNREADABLE_FACT,
@@ -42,24 +42,24 @@ impl ExceptionKind {
             Self::AccountErased => headline::ACCOUNT_ERASED,
             Self::AccountOverLimit => headline::ACCOUNT_OVER_LIMIT,
             Self::LaneMissing => headline::LANE_MISSING,
-            Self::LaneCopied => headline::LANE_COPIED,
-            Self::SoldOnCopy => headline::SOLD_ON_COPY,
-            Self::NotPublished => headline::NOT_PUBLISHED,
+            Self::LaneCloned => headline::LANE_COPIED,
+            Self::SoldOnClone => headline::SOLD_ON_COPY,
+            Self::RecordsRejected => headline::NOT_PUBLISHED,
             Self::CardInDoubt => headline::CARD_IN_DOUBT,
-            Self::CardFound => headline::CARD_FOUND,
+            Self::CardResolved => headline::CARD_FOUND,
             Self::CardUnpaid => headline::CARD_UNPAID,
             Self::CustomerConflict => headline::CUSTOMER_CONFLICT,
             Self::WrongPins => headline::WRONG_PINS,
             Self::OfferOverLimit => headline::OFFER_OVER_LIMIT,
             Self::SerialSoldTwice => headline::SERIAL_SOLD_TWICE,
             Self::SaleStranded => headline::SALE_STRANDED,
-            Self::RightsStranded => headline::RIGHTS_STRANDED,
+            Self::ReservationsStranded => headline::RESERVATIONS_STRANDED,
             Self::FinishedTwice => headline::FINISHED_TWICE,
             Self::PaymentsDiffer => headline::PAYMENTS_DIFFER,
             Self::StrayCharge => headline::STRAY_CHARGE,
             Self::StockBelowZero => headline::STOCK_BELOW_ZERO,
             Self::RecordConflict => headline::RECORD_CONFLICT,
-            Self::DayClosedWithout => headline::DAY_CLOSED_WITHOUT,
+            Self::LateReceipts => headline::DAY_CLOSED_WITHOUT,
             Self::ClockWrong => headline::CLOCK_WRONG,
         }
     }
@@ -72,16 +72,16 @@ impl StoreView<'_> {
         Ok(record.is_some_and(|record| record.settled.is_none()))
     }
 
-    /// How many exceptions are not settled.
-    pub fn open_exceptions(&self) -> Result<u64, TableError> {
+    /// Returns the number of unsettled exceptions.
+    pub fn open_exception_count(&self) -> Result<u64, TableError> {
         Ok(self
-            .exceptions()?
+            .exception_count()?
             .saturating_sub(counter(self.tables, SETTLED)?))
     }
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn exception(
+    pub(crate) fn raise_for_entry(
         &mut self,
         kind: ExceptionKind,
         entry: Option<&Entry>,
@@ -91,7 +91,7 @@ impl Rules<'_, '_> {
             .map(drop)
     }
 
-    /// Records an exception and answers its number.
+    /// Records an exception and returns its number.
     pub(crate) fn raise(
         &mut self,
         kind: ExceptionKind,
@@ -99,7 +99,7 @@ impl Rules<'_, '_> {
         seq: Option<Seq>,
         message: Note,
     ) -> Result<u64, TableError> {
-        let number = self.count(EXCEPTIONS)?;
+        let number = self.increment(EXCEPTIONS)?;
         let record = ExceptionRecord {
             number,
             kind,
@@ -113,7 +113,7 @@ impl Rules<'_, '_> {
         Ok(number)
     }
 
-    /// Adds to an exception what has happened since.
+    /// Appends a follow-up note to an exception.
     pub(crate) fn add_to_exception(&mut self, number: u64, more: Note) -> Result<(), TableError> {
         let key = number.to_be_bytes();
         let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
@@ -123,8 +123,8 @@ impl Rules<'_, '_> {
         self.put(Table::Exception, &key, &record)
     }
 
-    /// Reports a wrong clock, unless it is before a person already.
-    pub(crate) fn clock_wrong(
+    /// Reports a wrong clock, unless the lane already has an open exception for it.
+    pub(crate) fn report_wrong_clock(
         &mut self,
         entry: &Entry,
         machine_ms: u64,
@@ -144,35 +144,36 @@ impl Rules<'_, '_> {
             format!("{} {}", at.business_day(), at.hour_minute())
         });
         let lane = self.lane_number(entry.lane)?;
-        let told = i18n::exception::ClockWrong { lane, machine, now };
+        let message = i18n::exception::ClockWrong { lane, machine, now };
         let (lane, seq) = (Some(entry.lane), Some(entry.seq));
-        let number = self.raise(ExceptionKind::ClockWrong, lane, seq, told.note())?;
+        let number = self.raise(ExceptionKind::ClockWrong, lane, seq, message.note())?;
         self.put(Table::Meta, &key, &number)
     }
 
-    /// A manager's decision. For stranded rights it is the write-off.
+    /// Applies a manager's decision. Settling an exception for stranded reservations writes them off.
     pub(crate) fn settle(
         &mut self,
         number: u64,
         settlement: &Settlement,
-        takes_published: bool,
+        accept_published: bool,
     ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
-        let taken = match takes_published {
+        let taken = match accept_published {
             true => store.held_back(number)?,
             false => Vec::new(),
         };
-        if takes_published && taken.is_empty() && store.is_open(number)? {
+        if accept_published && taken.is_empty() && store.is_open(number)? {
             return refused(format!(
-                "Exception {number} holds nothing back from head office, or that has been changed since. Nothing was settled."
+                "Exception {number} has no head office changes to accept, or the records \
+                 have changed since. Nothing was settled."
             ));
         }
-        if let Some(reason) = self.objection(&taken)? {
+        if let Some(reason) = self.refusal_reason(&taken)? {
             return refused(format!("{reason} Nothing was settled."));
         }
-        self.release(number, &taken)?;
+        self.release_held_back(number, &taken)?;
         if let Some(ExceptionRecord {
-            kind: ExceptionKind::RightsStranded,
+            kind: ExceptionKind::ReservationsStranded,
             lane: Some(lane),
             settled: None,
             ..
@@ -183,7 +184,7 @@ impl Rules<'_, '_> {
         self.record_settlement(number, settlement)
     }
 
-    /// The first decision stands. Proposing it again changes nothing.
+    /// Marks an exception as settled. The first decision is final, and repeating it has no effect.
     pub(crate) fn record_settlement(
         &mut self,
         number: u64,
@@ -195,20 +196,20 @@ impl Rules<'_, '_> {
         };
         match record.settled.replace(settlement.clone()) {
             None => {
-                self.count(SETTLED)?;
+                self.increment(SETTLED)?;
                 self.put(Table::Exception, &key, &record)?;
             }
             Some(first) if first == *settlement => {}
             Some(Settlement { by, decision, .. }) => {
                 return refused(format!(
-                    "Employee {by} has settled exception {number} already: {decision}"
+                    "Employee {by} has already settled exception {number}: {decision}"
                 ));
             }
         }
         Ok(Outcome::Done)
     }
 
-    /// A lane as people know it, by the number on its receipts.
+    /// Returns the lane number printed on receipts, for use in messages.
     pub(crate) fn lane_number(&self, lane: LaneId) -> Result<String, TableError> {
         let record = StoreView::new(self.tables).lane(lane)?;
         Ok(record.map_or_else(|| lane.short(), |record| record.number.to_string()))

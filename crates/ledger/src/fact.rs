@@ -1,4 +1,4 @@
-//! What can happen on a lane.
+//! The facts that a lane records in its journal.
 
 use catalog::CustomerId;
 use sale::{Event, ShareId};
@@ -9,42 +9,43 @@ use crate::{Entry, Seq};
 /// The content of a journal entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fact {
-    /// The lane's process began. The first entry of every journal, and one for each start.
+    /// The lane's process started. This is the first entry of every journal and is written again on every
+    /// restart.
     LaneStarted {
         name: String,
         release: String,
         /// The newest version that it supports, see [`crate::CLUSTER_VERSION`].
         supports: u16,
     },
-    /// The lane's process ended in good order.
+    /// The lane's process shut down cleanly.
     LaneClosed,
-    /// The lane can sell again. It could not, because its journal could not be made durable: for
-    /// `reason`, since `since_ms` by its own wall clock.
+    /// The lane can sell again after its journal could not be written. `reason` is the cause, and `since_ms`
+    /// is the lane's wall-clock time when the failure began.
     SellingResumed { reason: String, since_ms: u64 },
-    /// Something happened on the register. `request` is the id under which a caller asked for it,
-    /// on every event of that command, so that a command sent twice counts once.
+    /// A register event. `request` is the caller's idempotency key. It is stored on every event of a command,
+    /// so that a command sent twice is executed once.
     Register {
         event: Event,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         request: Option<String>,
     },
-    /// Something was done outside the register. `by` is an employee's number, a program or head office.
+    /// An action performed outside the register. `by` is an employee number, a program or head office.
     Audit { by: String, action: AuditAction },
-    /// An entry that another machine wrote under a lane's id, in a journal that parts from the one
-    /// that the store has of that lane: a copy of its disk was at work. Kept here as it was written,
-    /// by a lane that held it, so that it is not lost with that machine.
-    CarriedOver { entry: Entry },
+    /// An entry from a forked journal, written by a clone of a lane's disk. A lane that held a replica of the
+    /// entry preserves it here unchanged, so that it is not lost with the clone.
+    Salvaged { entry: Entry },
     /// The lane will never draw on these shares again.
     SharesReturned { shares: Vec<ShareId> },
-    /// The machine's clock said `machine_ms` when others, or a person, knew that it was `now_ms`.
+    /// The machine's clock read `machine_ms` when the correct time, according to other machines or a person,
+    /// was `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },
 }
 
-/// What the audit trail records.
+/// An action recorded in the audit trail.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum AuditAction {
-    /// Written before the store is asked to agree, so that a crash cannot hide a change.
+    /// Reference data changes. They are journaled before being proposed, so that a crash cannot hide them.
     Changed(Vec<AuditedChange>),
     /// The store refused the changes that end at entry `seq` of this journal, or did not answer in time.
     Unconfirmed {
@@ -54,10 +55,10 @@ pub enum AuditAction {
     ViewedCustomers(Vec<CustomerId>),
 }
 
-/// One value before and after a change; `None` where there is none.
+/// A value before and after a change. `None` means that the value was absent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AuditedChange {
-    /// Such as `item 4011 price`.
+    /// The name of the value, such as `item 4011 price`.
     pub what: String,
     pub before: Option<String>,
     pub after: Option<String>,

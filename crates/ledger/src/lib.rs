@@ -1,8 +1,8 @@
-//! The store's books: journal entries and their chain, the commands of the replicated log, and the
-//! rules by which they change the store's state.
+//! The store's ledger: hash-chained journal entries, the commands of the replicated log, and the rules by
+//! which they change the store's state.
 //!
-//! `apply` is pure: no clock, no randomness, no I/O, no unordered iteration. The same commands in
-//! the same order give the same state, and the same state hash, on every lane.
+//! `apply` is pure: it uses no clock, randomness, I/O or unordered iteration. The same commands in the same
+//! order produce the same state, and the same state hash, on every lane.
 
 mod access;
 mod admission;
@@ -42,27 +42,27 @@ pub use access::{Credential, CredentialHolder, TokenScope};
 pub use apply::apply;
 pub use cluster_version::{CLUSTER_VERSION, Gate};
 pub use command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
-pub use day::time_of;
+pub use day::event_time;
 pub use entry::{ENTRY_BYTES_MAX, Entry, EntryBody, EntryError, EntryHash, Head, Hlc, Seq};
-pub use escrow::{EscrowRecord, Grant, Holder, RightTotals, Want};
+pub use escrow::{EscrowRecord, Grant, Holder, ReservationTotals, ShareRequest};
 pub use exceptions::Settlement;
 pub use fact::{AuditAction, AuditedChange, Fact};
-pub use limits::GIVEN_DAYS_KEPT;
-pub use membership::{BARRED_RUNS_KEPT, Epoch, Left, LeftWhy, Run};
+pub use limits::REDEMPTION_DAYS_KEPT;
+pub use membership::{Departure, DepartureReason, Epoch, FENCED_INCARNATIONS_KEPT, Incarnation};
 pub use publish::PUBLICATIONS_KEPT;
-pub use purchases::ReceiptPlace;
+pub use purchases::ReceiptPosition;
 pub use records::{
-    DayTotal, ExceptionKind, ExceptionRecord, GivenRecord, InvitationId, InvitationRecord,
-    LaneDayRecord, LaneRecord, PublishedRecord, ReceiptRecord, StoreDayRecord, StoreRecord,
-    StoredRecord, SuspendedRecord, TakenPublication, TotalError,
+    AppliedPublication, DayTotal, ExceptionKind, ExceptionRecord, InvitationId, InvitationRecord,
+    LaneDayRecord, LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord,
+    StoreDayRecord, StoreRecord, SuspendedRecord, TotalError,
 };
 pub use sale::{CartId, LaneId, StoreId};
 pub use signing::text_to_sign;
 pub use store::StoreView;
 pub use tables::{
-    HASHES_KEPT, Hashed, MemoryTables, Row, StateHash, Table, TableError, Tables, computed_hash,
-    hashes_at, stored_hash,
+    HASHES_KEPT, HashedTables, MemoryTables, Row, StateHash, Table, TableError, Tables,
+    computed_hash, hash_history, stored_hash,
 };
 pub use tentative::{Journals, TentativeState, TentativeTables};
-pub use transfers::{Transfer, balances_raised};
+pub use transfers::{Transfer, credited_balances};
 pub use wallet::{Wallet, fence_ms};

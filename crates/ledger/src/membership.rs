@@ -1,22 +1,22 @@
-//! Who belongs to the store: admission, leaving, a lane whose disk was copied, a new epoch.
+//! Types that describe store membership: departures, process incarnations and epochs.
 //!
-//! Invariants: a node id and a lane number are given out once; a lane that has left is never let in
-//! again under its old id, but what it sold before is taken like any other lane's; of two processes
-//! that claim one lane, the first that was confirmed is never barred for the sake of the other.
+//! Invariants: node ids and lane numbers are never reused. A lane that has left is never readmitted under its
+//! old id, but its earlier sales are ingested like any others. If two processes claim the same lane, the one
+//! that was confirmed first is never fenced in favor of the other.
 
 use std::fmt;
 
 use sale::LaneId;
 use serde::{Deserialize, Serialize};
 
-/// Which of a store's epochs: one begins when the store is created, the next when it is recovered
-/// after losing its majority for good.
+/// Identifies an epoch of a store. The first epoch starts when the store is created. A new one starts
+/// whenever the store is recovered after permanently losing its quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Epoch {
-    /// From 1.
+    /// The epoch number, starting at 1.
     pub number: u32,
-    /// Random, so that two lanes that recover one store apart from each other are found out; 0 in
-    /// the first epoch.
+    /// A random value that distinguishes two independent recoveries of the same store. It is 0 in the first
+    /// epoch.
     pub mark: u32,
 }
 
@@ -40,42 +40,43 @@ impl fmt::Display for Epoch {
     }
 }
 
-/// One run of a lane's process, at random; two at a time are two processes with one lane's disk.
+/// A random id for one execution of a lane's process. Two concurrent incarnations mean that the lane's disk
+/// was cloned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct Run(pub u64);
+pub struct Incarnation(pub u64);
 
-/// How many barred runs of a lane are remembered, newest last.
-pub const BARRED_RUNS_KEPT: usize = 16;
+/// The number of fenced incarnations remembered per lane.
+pub const FENCED_INCARNATIONS_KEPT: usize = 16;
 
-/// That a lane has left the store, and why.
+/// Records when and why a lane left the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Left {
-    pub why: LeftWhy,
-    /// Who said so: an employee's number, or the rule's name.
+pub struct Departure {
+    pub reason: DepartureReason,
+    /// The employee number or the name of the rule that removed the lane.
     pub by: String,
     pub at_ms: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum LeftWhy {
-    /// A manager retired it.
+pub enum DepartureReason {
+    /// A manager retired the lane.
     Retired,
-    /// The same machine joined again, as this lane.
+    /// The same machine rejoined as the lane `by`.
     Replaced { by: LaneId },
-    /// It was admitted, and never began to work.
-    NeverCame,
-    /// It could not be reached when the store was recovered into this epoch.
+    /// The lane was admitted but never started.
+    NeverStarted,
+    /// The lane was unreachable when the store was recovered into this epoch.
     Missing { epoch: u32 },
 }
 
-impl LeftWhy {
-    /// For the person at the lane that has left.
-    pub fn in_words(&self) -> &'static str {
+impl DepartureReason {
+    /// Returns an explanation to show at the lane that has left.
+    pub fn description(&self) -> &'static str {
         match self {
-            LeftWhy::Retired => "a manager took this lane out of the store",
-            LeftWhy::Replaced { .. } => "this machine joined the store again as a new lane",
-            LeftWhy::NeverCame => "this lane was let in but did not begin to work in time",
-            LeftWhy::Missing { .. } => {
+            DepartureReason::Retired => "a manager removed this lane from the store",
+            DepartureReason::Replaced { .. } => "this machine rejoined the store as a new lane",
+            DepartureReason::NeverStarted => "this lane was admitted but did not start in time",
+            DepartureReason::Missing { .. } => {
                 "the store was recovered on another lane while this one was missing"
             }
         }

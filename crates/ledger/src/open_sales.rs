@@ -1,11 +1,11 @@
-//! The open sale of each lane: where its events are, what it holds, and who has taken it over.
+//! Tracks each lane's open sale: its events, its reservations, and whether another lane has taken it over.
 
 use catalog::Reference;
 use i18n::exception;
 use money::Money;
 use sale::{
-    CardAnswer, CardTransaction, CardWork, Cart, CartId, Event, LaneId, OpenSale, Receipt,
-    Register, Right, StrayCharge, TakenFrom, Tender, evolve,
+    CardOperation, CardResponse, CardTransaction, Cart, CartId, Event, LaneId, OpenSale, Receipt,
+    Register, Reservation, StrayCharge, TakeoverSource, Tender, evolve,
 };
 use serde::{Deserialize, Serialize};
 
@@ -17,45 +17,46 @@ use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, Tab
 pub(crate) struct OpenSaleRecord {
     /// See [`Cart::handover`].
     pub handover: String,
-    /// The global sequences of its events.
+    /// The global sequence numbers of the sale's events.
     pub entries: Vec<u64>,
-    pub rights: Vec<Right>,
+    pub reservations: Vec<Reservation>,
     /// See [`sale::Risk::seen`].
     pub seen: Vec<(LaneId, Seq)>,
-    pub is_taken: bool,
+    pub is_taken_over: bool,
 }
 
-/// A take-over, and what each side counted as paid at the old lane, in minor units.
+/// A takeover, with the payments that each lane recorded as made at the old lane. Amounts are in minor units.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct HandoverRecord {
     cart: CartId,
-    from: TakenFrom,
+    from: TakeoverSource,
     to: u32,
     counted_minor: i64,
-    /// The tenders that came along.
+    /// The tenders that moved with the sale.
     tenders: Vec<Tender>,
-    /// Whether the new lane has yet to hear from the card terminal.
+    /// Whether the new lane is still waiting for a response from the card terminal.
     awaits_card: bool,
-    /// The charge that it heard of then.
+    /// The charge reported in that response.
     inherited: Option<CardTransaction>,
-    /// Whether a third lane, or a person, may count a charge that the new lane does not.
+    /// Whether a third lane or a person may have accounted for a charge that the new lane has not.
     is_unclear: bool,
-    /// The old lane's tenders, from when it gives the sale up until they are compared.
-    kept: Option<Vec<Tender>>,
+    /// The old lane's tenders, stored from the time it surrenders the sale until they are reconciled.
+    old_tenders: Option<Vec<Tender>>,
 }
 
 impl HandoverRecord {
-    /// Whether the new lane counts a card payment.
+    /// Returns whether the new lane has recorded this card charge.
     fn counts(&self, charge: &CardTransaction) -> bool {
         let is_it = |tender: &Tender| matches!(tender, Tender::Card { card, .. } if card.approval.transaction == *charge);
         self.inherited.as_ref() == Some(charge) || self.tenders.iter().any(is_it)
     }
 
-    /// Takes out of `kept` the charges that only the old lane has, as far as the customer has paid too much.
-    fn take_strays(&self, kept: &mut Vec<Tender>) -> Vec<StrayCharge> {
-        let mut excess = paid_minor(kept).saturating_sub(self.counted_minor);
+    /// Removes and returns the charges in `old_tenders` that only the old lane knows about, up to the amount
+    /// that the customer overpaid.
+    fn take_strays(&self, old_tenders: &mut Vec<Tender>) -> Vec<StrayCharge> {
+        let mut excess = paid_minor(old_tenders).saturating_sub(self.counted_minor);
         let mut strays = Vec::new();
-        kept.retain(|tender| match tender {
+        old_tenders.retain(|tender| match tender {
             Tender::Card { amount, card }
                 if (1..=excess).contains(&amount.minor())
                     && !self.is_unclear
@@ -75,11 +76,11 @@ impl HandoverRecord {
     }
 }
 
-/// How a sale ended first.
+/// The first outcome recorded for a sale.
 #[derive(Serialize, Deserialize)]
 enum FinishedRecord {
     Receipt(String),
-    /// Kept only for a sale that was taken over.
+    /// Recorded only for a sale that was taken over.
     Voided,
 }
 
@@ -87,14 +88,18 @@ fn finished_key(cart: CartId) -> Vec<u8> {
     [&cart.lane.0[..], &cart.number.to_be_bytes()].concat()
 }
 
-/// What was really paid: a card that was only read is never charged without a receipt.
+/// Returns the amount actually paid. Offline card payments are excluded, because they are never charged
+/// without a receipt.
 fn paid_minor(tenders: &[Tender]) -> i64 {
     let paid = tenders.iter().filter(|tender| !tender.is_charged_later());
     paid.fold(0, |sum, tender| sum.saturating_add(tender.amount().minor()))
 }
 
 impl StoreView<'_> {
-    pub(crate) fn open_record(&self, lane: LaneId) -> Result<Option<OpenSaleRecord>, TableError> {
+    pub(crate) fn open_sale_record(
+        &self,
+        lane: LaneId,
+    ) -> Result<Option<OpenSaleRecord>, TableError> {
         row(self.tables, Table::OpenSale, &lane.0)
     }
 
@@ -102,40 +107,44 @@ impl StoreView<'_> {
         row(self.tables, Table::Handover, name.as_bytes())
     }
 
-    /// The number of the lane that made the take-over with this name.
-    pub fn taker(&self, handover: &str) -> Result<Option<u32>, TableError> {
+    /// Returns the number of the lane that performed the takeover named `handover`.
+    pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>, TableError> {
         Ok(self.handover(handover)?.map(|record| record.to))
     }
 
-    /// Whether two lanes have asked the terminal about a request, so that either may have counted it.
-    pub fn is_card_shared(&self, ask: &sale::CardAsk) -> Result<bool, TableError> {
-        let first = self.handover(&ask.cart.handover(0))?;
-        Ok(ask.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
+    /// Returns whether two lanes have queried the terminal about this request, so that either may have
+    /// recorded the payment.
+    pub fn is_card_shared(&self, request: &sale::CardRequest) -> Result<bool, TableError> {
+        let first = self.handover(&request.cart.takeover_id(0))?;
+        Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
     }
 
-    /// A lane's open sale, unless it was taken over.
+    /// Returns a lane's open sale, unless it was taken over.
     pub fn open_sale_of(&self, lane: &LaneRecord) -> Result<Option<OpenSale>, TableError> {
-        let Some(record) = self.open_record(lane.lane)?.filter(|open| !open.is_taken) else {
+        let Some(record) = self
+            .open_sale_record(lane.lane)?
+            .filter(|open| !open.is_taken_over)
+        else {
             return Ok(None);
         };
         let mut register = Register::default();
-        let lost = usize::from(planted::is("take-over-loses-a-scan"));
+        let lost = usize::from(failpoints::is("takeover-loses-a-scan"));
         for global in &record.entries[..record.entries.len() - lost] {
             let Some(event) = self.event(*global)? else {
                 return Ok(None);
             };
             evolve(&mut register, &event);
         }
-        let card = register.cards.open.map(|open| open.ask);
+        let card = register.cards.in_flight.map(|open| open.request);
         Ok(register.cart.map(|cart| OpenSale {
-            from: TakenFrom {
+            from: TakeoverSource {
                 lane: lane.lane,
                 number: lane.number,
                 steps: record.entries.len() as u64,
                 has_card: card.is_some(),
             },
             cart: Cart {
-                rights: record.rights,
+                reservations: record.reservations,
                 ..cart
             },
             card,
@@ -144,61 +153,64 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    /// Follows a lane's open sale. A receipt has been counted before, so its rights are no longer needed.
-    pub(crate) fn follow_sale(
+    /// Updates a lane's open sale for `event`. If the event is a receipt, it has already been counted, so its
+    /// reservations are released.
+    pub(crate) fn track_open_sale(
         &mut self,
         entry: &Entry,
         global: u64,
         event: &Event,
     ) -> Result<(), TableError> {
-        let mut open = StoreView::new(self.tables).open_record(entry.lane)?;
-        let before = open.as_ref().map(|open| open.rights.clone());
+        let mut open = StoreView::new(self.tables).open_sale_record(entry.lane)?;
+        let before = open.as_ref().map(|open| open.reservations.clone());
         match event {
-            Event::CartOpened { cart, .. } => open = Some(self.opened(cart.handover(0), &[])?),
+            Event::CartOpened { cart, .. } => {
+                open = Some(self.new_open_sale(cart.takeover_id(0), &[])?)
+            }
             Event::Resumed {
-                slip,
+                ticket,
                 open: cart,
                 from,
                 ..
             } => {
                 if let Some(from) = from {
-                    self.taken_over(entry, slip, cart, from)?;
+                    self.record_takeover(entry, ticket, cart, from)?;
                 }
-                open = Some(self.opened(cart.handover(), &cart.rights)?);
+                open = Some(self.new_open_sale(cart.takeover_id(), &cart.reservations)?);
             }
-            Event::RightsHeld {
-                rights,
+            Event::ReservationsHeld {
+                reservations,
                 drawn,
                 risk,
                 ..
             } => {
                 self.draw(entry.lane, drawn, risk.as_deref())?;
                 if let Some(open) = &mut open {
-                    open.rights.clone_from(rights);
+                    open.reservations.clone_from(reservations);
                     if let Some(risk) = risk {
                         open.seen.clone_from(&risk.seen);
                     }
                 }
             }
-            Event::CardAnswered { ask, answer, .. } => {
-                self.inherited_card(entry, ask, Some(answer))?
-            }
-            Event::CardLeft { ask, .. } => self.inherited_card(entry, ask, None)?,
+            Event::CardResponded {
+                request, response, ..
+            } => self.inherited_card(entry, request, Some(response))?,
+            Event::CardDeferred { request, .. } => self.inherited_card(entry, request, None)?,
             Event::Completed { receipt, .. } => {
-                self.finished(entry, receipt)?;
+                self.record_finished_sale(entry, receipt)?;
                 open = None;
             }
             Event::Surrendered { open: cart, .. } => {
-                self.compare(entry, &cart.handover(), |record| {
-                    record.kept = Some(cart.tenders.clone())
+                self.reconcile_payments(entry, &cart.takeover_id(), |record| {
+                    record.old_tenders = Some(cart.tenders.clone())
                 })?;
                 open = None;
             }
-            Event::CartVoided { cart, .. } => match open.take().filter(|open| open.is_taken) {
-                Some(old) => self.compare(entry, &old.handover, |record| {
-                    record.kept = Some(Vec::new())
+            Event::CartVoided { cart, .. } => match open.take().filter(|open| open.is_taken_over) {
+                Some(old) => self.reconcile_payments(entry, &old.handover, |record| {
+                    record.old_tenders = Some(Vec::new())
                 })?,
-                None => self.given_up(entry, *cart)?,
+                None => self.record_voided_sale(entry, *cart)?,
             },
             Event::Suspended { .. } => open = None,
             _ => {}
@@ -206,18 +218,19 @@ impl Rules<'_, '_> {
         self.put_open_sale(entry.lane, before, open, global)
     }
 
-    /// `before` is what the lane's sale held before the entry `global`, if there was one.
+    /// Stores a lane's open sale. `before` holds the sale's reservations before the entry `global`, or `None`
+    /// if no sale was open.
     fn put_open_sale(
         &mut self,
         lane: LaneId,
-        before: Option<Vec<Right>>,
+        before: Option<Vec<Reservation>>,
         open: Option<OpenSaleRecord>,
         global: u64,
     ) -> Result<(), TableError> {
         if before.is_none() && open.is_none() {
             return Ok(());
         }
-        let after = open.as_ref().map_or(&[][..], |open| &open.rights);
+        let after = open.as_ref().map_or(&[][..], |open| &open.reservations);
         self.hold(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
         let value = open.map(|mut open| {
             open.entries.push(global);
@@ -226,51 +239,55 @@ impl Rules<'_, '_> {
         self.tables.set(Table::OpenSale, &lane.0, value.as_deref())
     }
 
-    fn opened(&self, handover: String, rights: &[Right]) -> Result<OpenSaleRecord, TableError> {
-        // Without a quorum, a take-over can reach the store before the sale does.
-        let is_taken = StoreView::new(self.tables).handover(&handover)?.is_some();
+    fn new_open_sale(
+        &self,
+        handover: String,
+        reservations: &[Reservation],
+    ) -> Result<OpenSaleRecord, TableError> {
+        // Without a quorum, a takeover can reach the store before the sale does.
+        let is_taken_over = StoreView::new(self.tables).handover(&handover)?.is_some();
         Ok(OpenSaleRecord {
             handover,
-            is_taken,
-            rights: rights.to_vec(),
+            is_taken_over,
+            reservations: reservations.to_vec(),
             ..OpenSaleRecord::default()
         })
     }
 
-    fn taken_over(
+    fn record_takeover(
         &mut self,
         entry: &Entry,
         name: &str,
         cart: &Cart,
-        from: &TakenFrom,
+        from: &TakeoverSource,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
         let to = store.lane(entry.lane)?.map_or(0, |lane| lane.number);
-        if let Some(first) = store.taker(name)? {
+        if let Some(first) = store.takeover_lane(name)? {
             let twice = exception::TakenOverTwice {
                 lane: from.number,
                 first,
                 second: to,
             };
-            self.compare(entry, name, |record| record.is_unclear = true)?;
-            return self.exception(ExceptionKind::ResumedTwice, Some(entry), twice.note());
+            self.reconcile_payments(entry, name, |record| record.is_unclear = true)?;
+            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), twice.note());
         }
         if let Some(mut old) = store
-            .open_record(from.lane)?
+            .open_sale_record(from.lane)?
             .filter(|old| old.handover == name)
         {
             self.hold(
                 &Holder::Sale(from.lane),
-                &std::mem::take(&mut old.rights),
+                &std::mem::take(&mut old.reservations),
                 &[],
             )?;
-            old.is_taken = true;
+            old.is_taken_over = true;
             self.put(Table::OpenSale, &from.lane.0, &old)?;
-            self.no_longer_stranded(from.lane, entry)?;
+            self.settle_stranded(from.lane, entry)?;
         }
-        // A request that is passed on before its answer is known has two more lanes that may count it.
-        if let Some(earlier) = cart.turn.checked_sub(2).filter(|_| from.has_card) {
-            self.compare(entry, &cart.id.handover(earlier), |record| {
+        // If a pending card request is handed over again, two other lanes may record its payment.
+        if let Some(earlier) = cart.takeovers.checked_sub(2).filter(|_| from.has_card) {
+            self.reconcile_payments(entry, &cart.id.takeover_id(earlier), |record| {
                 record.is_unclear |= record.awaits_card
             })?;
         }
@@ -283,43 +300,44 @@ impl Rules<'_, '_> {
             awaits_card: from.has_card,
             inherited: None,
             is_unclear: false,
-            kept: None,
+            old_tenders: None,
         };
         self.put(Table::Handover, name.as_bytes(), &record)
     }
 
-    /// Counts what became of a card request that came with a sale; `None` if it was left to a person.
+    /// Records the outcome of a card request that moved with a sale. `response` is `None` if the request was
+    /// left for manual review.
     fn inherited_card(
         &mut self,
         entry: &Entry,
-        ask: &sale::CardAsk,
-        answer: Option<&CardAnswer>,
+        request: &sale::CardRequest,
+        response: Option<&CardResponse>,
     ) -> Result<(), TableError> {
-        let Some(inherited) = &ask.inherited else {
+        let Some(inherited) = &request.inherited else {
             return Ok(());
         };
-        let minor = match (answer, &ask.work) {
-            (Some(CardAnswer::Doubtful { .. }), _) => return Ok(()),
-            (Some(CardAnswer::Approved { approval }), CardWork::Pay { amount, .. }) => {
+        let minor = match (response, &request.operation) {
+            (Some(CardResponse::Unknown { .. }), _) => return Ok(()),
+            (Some(CardResponse::Approved { approval }), CardOperation::Pay { amount, .. }) => {
                 amount.minor().min(approval.amount.minor())
             }
-            (Some(CardAnswer::Approved { .. }), work) => work.amount().minor().saturating_neg(),
+            (Some(CardResponse::Approved { .. }), work) => work.amount().minor().saturating_neg(),
             _ => 0,
         };
-        self.compare(entry, &inherited.handover, |record| {
+        self.reconcile_payments(entry, &inherited.takeover_id, |record| {
             if std::mem::take(&mut record.awaits_card) {
                 record.counted_minor = record.counted_minor.saturating_add(minor);
-                record.is_unclear |= answer.is_none();
-                if let Some(CardAnswer::Approved { approval }) = answer {
+                record.is_unclear |= response.is_none();
+                if let Some(CardResponse::Approved { approval }) = response {
                     record.inherited = Some(approval.transaction.clone());
                 }
             }
         })
     }
 
-    /// Once both sides of a take-over have reported, finds the money that only one of them knows of. A card charge at the
-    /// old lane is reversed; anything else goes to a person.
-    fn compare(
+    /// Reconciles payments once both lanes of a takeover have reported. A card charge known only to the old
+    /// lane is reversed. Any other difference raises an exception.
+    fn reconcile_payments(
         &mut self,
         entry: &Entry,
         name: &str,
@@ -331,11 +349,11 @@ impl Rules<'_, '_> {
         };
         let currency = store.settings().currency;
         report(&mut record);
-        if let Some(mut kept) = record.kept.take_if(|_| !record.awaits_card) {
-            for charge in record.take_strays(&mut kept) {
-                self.stray_found(entry, (record.from.lane, record.to), charge)?;
+        if let Some(mut old_tenders) = record.old_tenders.take_if(|_| !record.awaits_card) {
+            for charge in record.take_strays(&mut old_tenders) {
+                self.report_stray_charge(entry, (record.from.lane, record.to), charge)?;
             }
-            let [paid, counted] = [paid_minor(&kept), record.counted_minor]
+            let [paid, counted] = [paid_minor(&old_tenders), record.counted_minor]
                 .map(|minor| Money::from_minor(minor, currency));
             if paid != counted {
                 let differs = exception::PaymentsDiffer {
@@ -344,22 +362,24 @@ impl Rules<'_, '_> {
                     paid,
                     counted,
                 };
-                self.exception(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
+                self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
             }
         }
         self.put(Table::Handover, name.as_bytes(), &record)
     }
 
-    /// Notes that a sale was voided after a take-over: the old lane may have finished it.
-    fn given_up(&mut self, entry: &Entry, cart: CartId) -> Result<(), TableError> {
+    /// Records that a sale was voided after a takeover. The old lane may have completed it.
+    fn record_voided_sale(&mut self, entry: &Entry, cart: CartId) -> Result<(), TableError> {
         if StoreView::new(self.tables)
-            .handover(&cart.handover(0))?
+            .handover(&cart.takeover_id(0))?
             .is_none()
         {
             return Ok(());
         }
         match row(self.tables, Table::Finished, &finished_key(cart))? {
-            Some(FinishedRecord::Receipt(receipt)) => self.finished_and_voided(entry, &receipt),
+            Some(FinishedRecord::Receipt(receipt)) => {
+                self.report_finished_and_voided(entry, &receipt)
+            }
             _ => self.put(
                 Table::Finished,
                 &finished_key(cart),
@@ -368,25 +388,32 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn finished_and_voided(&mut self, entry: &Entry, receipt: &str) -> Result<(), TableError> {
-        let told = exception::FinishedAndVoided { receipt };
-        self.exception(ExceptionKind::PaymentsDiffer, Some(entry), told.note())
+    fn report_finished_and_voided(
+        &mut self,
+        entry: &Entry,
+        receipt: &str,
+    ) -> Result<(), TableError> {
+        let message = exception::FinishedAndVoided { receipt };
+        self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), message.note())
     }
 
-    /// The first receipt of a sale stands; a second one is voided by its lane, see `duplicates`.
-    fn finished(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+    /// Records a sale's receipt. The first receipt is valid. A second one is voided by its lane; see
+    /// `duplicates`.
+    fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
         if receipt.voids_duplicate() {
             return self.duplicate_voided(entry.lane, receipt);
         }
         let key = finished_key(receipt.cart);
         match row(self.tables, Table::Finished, &key)? {
             Some(FinishedRecord::Receipt(_)) => {
-                match StoreView::new(self.tables).duplicated_by(receipt)? {
-                    Some((first, inherited)) => self.duplicate(entry, (first, receipt), inherited),
+                match StoreView::new(self.tables).original_of_duplicate(receipt)? {
+                    Some((first, inherited)) => {
+                        self.report_duplicate(entry, (first, receipt), inherited)
+                    }
                     None => Ok(()),
                 }
             }
-            Some(FinishedRecord::Voided) => self.finished_and_voided(entry, &receipt.id),
+            Some(FinishedRecord::Voided) => self.report_finished_and_voided(entry, &receipt.id),
             None => self.put(
                 Table::Finished,
                 &key,
@@ -397,9 +424,9 @@ impl Rules<'_, '_> {
 }
 
 impl StoreView<'_> {
-    /// If this is the second receipt of a sale that was taken over: the first one, and the tenders that went from one
-    /// of their lanes to the other.
-    pub(crate) fn duplicated_by(
+    /// If `receipt` is the second receipt of a sale that was taken over, returns the id of the first receipt
+    /// and the tenders that moved between the two lanes.
+    pub(crate) fn original_of_duplicate(
         &self,
         receipt: &Receipt,
     ) -> Result<Option<(String, Vec<Tender>)>, TableError> {
@@ -408,14 +435,14 @@ impl StoreView<'_> {
         else {
             return Ok(None);
         };
-        // The two receipts have in common what was paid before the sale left the lane of one of them.
+        // Both receipts include the tenders paid before the sale left the earlier of their two lanes.
         let lanes = [&first, &receipt.id]
             .map(|id| id.split('-').next().and_then(|number| number.parse().ok()));
         for turn in 0.. {
-            match self.handover(&receipt.cart.handover(turn))? {
+            match self.handover(&receipt.cart.takeover_id(turn))? {
                 Some(record) if !lanes.contains(&Some(record.from.number)) => {}
                 Some(record) => return Ok(Some((first, record.tenders))),
-                // A slip that was resumed twice has been reported as such.
+                // A ticket that was resumed twice has its own exception.
                 None if turn == 0 => break,
                 None => return Ok(Some((first, Vec::new()))),
             }

@@ -1,11 +1,11 @@
-//! Tables seen through changes that are not written into them.
+//! An in-memory overlay of changes on top of read-only tables.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use crate::{Row, Table, TableError, Tables};
 
-/// Rows by table and key, as they were changed; none where a row was removed.
+/// Changed rows by table and key. `None` marks a deleted row.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChangedRows(BTreeMap<Table, BTreeMap<Vec<u8>, Option<Vec<u8>>>>);
 
@@ -18,7 +18,7 @@ impl ChangedRows {
         self.0.entry(table).or_default().insert(key, value);
     }
 
-    /// The changed rows of a table.
+    /// Iterates over the changed rows of `table`.
     pub fn of(&self, table: Table) -> impl Iterator<Item = (&[u8], Option<&[u8]>)> {
         let rows = self.0.get(&table).into_iter().flatten();
         rows.map(|(key, value)| (key.as_slice(), value.as_deref()))
@@ -44,7 +44,8 @@ impl ChangedRows {
         }
     }
 
-    /// Costs what it answers, however many rows were changed.
+    /// Scans `below` with the changes applied. The cost depends on the size of the result, not on the number
+    /// of changed rows.
     pub fn scan(
         &self,
         below: &dyn Tables,
@@ -89,22 +90,22 @@ impl ChangedRows {
     }
 }
 
-/// Tables with changes over them that are not written.
-pub(crate) struct Over<'a> {
+/// Tables that buffer writes in memory and leave the underlying tables unchanged.
+pub(crate) struct Overlay<'a> {
     below: &'a dyn Tables,
     pub changed: ChangedRows,
 }
 
-impl<'a> Over<'a> {
-    pub fn new(below: &'a dyn Tables) -> Over<'a> {
-        Over {
+impl<'a> Overlay<'a> {
+    pub fn new(below: &'a dyn Tables) -> Overlay<'a> {
+        Overlay {
             below,
             changed: ChangedRows::default(),
         }
     }
 }
 
-impl Tables for Over<'_> {
+impl Tables for Overlay<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         self.changed.get(self.below, table, key)
     }
@@ -125,15 +126,14 @@ mod tests {
     use super::*;
     use crate::MemoryTables;
 
-    /// Every part of a table is the same through changes as where they are written.
     #[test]
-    fn changed_rows_are_scanned_in_their_places() {
+    fn scanning_an_overlay_matches_scanning_the_written_tables() {
         let mut below = MemoryTables::default();
         for key in [b"b", b"d", b"f", b"h"] {
             below.set(Table::Stock, key, Some(b"old")).unwrap();
         }
         let mut written = below.clone();
-        let mut over = Over::new(&below);
+        let mut over = Overlay::new(&below);
         let changes: [(&[u8], Option<&[u8]>); 7] = [
             (b"a", Some(b"new")),
             (b"b", None),

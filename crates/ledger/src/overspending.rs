@@ -1,53 +1,58 @@
-//! Finds what was spent beyond its supply, which only a risk or a write-off can lead to.
+//! Detects resources that were spent beyond their supply. Only an accepted risk or a write-off can cause
+//! this.
 //!
-//! A lane that was cut off may have spent what a sibling beside it had just added. So it is blamed only once the
-//! store has applied everything that it had seen.
+//! An offline lane may have spent value that a reachable peer had just added. Overspending is therefore
+//! reported only after the store has applied every entry that the lane had seen.
 
 use i18n::{Note, exception};
 use money::Money;
-use sale::{Event, LaneId, Receipt, ReceiptCode, Scarce};
+use sale::{Event, LaneId, LimitedResource, Receipt, ReceiptCode};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::escrow::scarce_key;
+use crate::escrow::resource_key;
 use crate::store::{encode, row};
 use crate::{Entry, ExceptionKind, Fact, Seq, StoreView, Table, TableError};
 
-const SUSPICIONS: &[u8] = b"suspicions";
+const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
 
 #[derive(Serialize, Deserialize)]
-struct Suspicion {
-    what: Scarce,
+struct SuspectedOverspend {
+    resource: LimitedResource,
     seen: Vec<(LaneId, Seq)>,
     entry: (LaneId, Seq),
     kind: ExceptionKind,
     message: Note,
 }
 
-/// A piece with a serial number.
+/// The sales state of one serial-numbered unit.
 #[derive(Default, Serialize, Deserialize)]
-pub(crate) struct PieceRecord {
+pub(crate) struct SerialRecord {
     /// Sales minus returns.
     pub sold: i64,
     /// The last receipt that sold it.
     receipt: String,
-    /// Whether it has come back with that receipt.
+    /// Whether the unit was returned against that receipt.
     is_refunded: bool,
 }
 
 impl StoreView<'_> {
-    pub(crate) fn piece(&self, what: &Scarce) -> Result<PieceRecord, TableError> {
-        Ok(row(self.tables, Table::Piece, &scarce_key(what))?.unwrap_or_default())
+    pub(crate) fn serial_record(
+        &self,
+        resource: &LimitedResource,
+    ) -> Result<SerialRecord, TableError> {
+        Ok(row(self.tables, Table::Serial, &resource_key(resource))?.unwrap_or_default())
     }
 
-    pub(crate) fn has_come_back(
+    pub(crate) fn is_serial_returned(
         &self,
-        piece: &Scarce,
+        piece: &LimitedResource,
         receipt: Option<&str>,
     ) -> Result<bool, TableError> {
-        let known: Option<PieceRecord> = row(self.tables, Table::Piece, &scarce_key(piece))?;
-        // If one buyer has it, and that is the last one, an earlier receipt is used up.
-        let is_resold = |piece: &PieceRecord| {
+        let known: Option<SerialRecord> = row(self.tables, Table::Serial, &resource_key(piece))?;
+        // If the unit is currently with its most recent buyer, an earlier receipt cannot be used to return
+        // it.
+        let is_resold = |piece: &SerialRecord| {
             piece.sold == 1
                 && !piece.is_refunded
                 && receipt.is_some_and(|receipt| receipt != piece.receipt)
@@ -69,46 +74,49 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    /// Reports that the receipt in an entry has overspent something, unless entries on their way may explain it.
-    pub(crate) fn overspent(
+    /// Reports that the receipt in `entry` overspent a resource. The report is deferred if entries that are
+    /// not yet applied could explain it.
+    pub(crate) fn report_overspend(
         &mut self,
         entry: &Entry,
-        what: Scarce,
+        resource: LimitedResource,
         kind: ExceptionKind,
         message: Note,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        // It spends again what the first receipt of its sale spent, and its void gives that back.
+        // A duplicate receipt repeats the spending of the original, and voiding the duplicate reverses that.
         if let Ok(Fact::Register {
             event: Event::Completed { receipt, .. },
             ..
         }) = entry.body().map(|body| body.fact)
-            && store.duplicated_by(&receipt)?.is_some()
+            && store.original_of_duplicate(&receipt)?.is_some()
         {
             return Ok(());
         }
-        let mut seen = store.open_record(entry.lane)?.unwrap_or_default().seen;
-        if seen.is_empty() && store.escrow(&what)?.has_shrunk {
+        let mut seen = store.open_sale_record(entry.lane)?.unwrap_or_default().seen;
+        if seen.is_empty() && store.escrow(&resource)?.has_shrunk {
             return Ok(());
         }
         seen.retain(|(lane, _)| *lane != entry.lane);
         if store.has_applied(&seen)? {
-            return self.exception(kind, Some(entry), message);
+            return self.raise_for_entry(kind, Some(entry), message);
         }
-        let mut all: Vec<Suspicion> =
-            row(self.tables, Table::Meta, SUSPICIONS)?.unwrap_or_default();
-        all.push(Suspicion {
-            what,
+        let mut all: Vec<SuspectedOverspend> =
+            row(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?.unwrap_or_default();
+        all.push(SuspectedOverspend {
+            resource,
             seen,
             entry: (entry.lane, entry.seq),
             kind,
             message,
         });
-        self.put(Table::Meta, SUSPICIONS, &all)
+        self.put(Table::Meta, SUSPECTED_OVERSPENDS, &all)
     }
 
-    pub(crate) fn judge_suspicions(&mut self) -> Result<(), TableError> {
-        let Some(all) = row::<Vec<Suspicion>>(self.tables, Table::Meta, SUSPICIONS)? else {
+    pub(crate) fn review_suspected_overspends(&mut self) -> Result<(), TableError> {
+        let Some(all) =
+            row::<Vec<SuspectedOverspend>>(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?
+        else {
             return Ok(());
         };
         let mut waiting = Vec::new();
@@ -116,41 +124,45 @@ impl Rules<'_, '_> {
             let store = StoreView::new(self.tables);
             if !store.has_applied(&one.seen)? {
                 waiting.push(one);
-            } else if store.supply(&one.what)? < 0 {
+            } else if store.supply(&one.resource)? < 0 {
                 self.raise(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;
             }
         }
         let value = (!waiting.is_empty()).then(|| encode(&waiting));
-        self.tables.set(Table::Meta, SUSPICIONS, value.as_deref())
+        self.tables
+            .set(Table::Meta, SUSPECTED_OVERSPENDS, value.as_deref())
     }
 
-    fn was_written_off(&self, kind: catalog::RightKind) -> Result<bool, TableError> {
-        let totals = StoreView::new(self.tables).right_totals()?;
+    fn was_written_off(&self, kind: catalog::ResourceKind) -> Result<bool, TableError> {
+        let totals = StoreView::new(self.tables).reservation_totals()?;
         Ok(totals.get(&kind).is_some_and(|sum| sum.reclaimed > 0))
     }
 
-    /// Reports the limits of offers that a receipt has exceeded.
+    /// Reports any offer limits that a receipt exceeded.
     pub(crate) fn check_offers(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
         let open = StoreView::new(self.tables)
-            .open_record(entry.lane)?
+            .open_sale_record(entry.lane)?
             .unwrap_or_default();
-        for right in open.rights {
-            let Scarce::Offer {
+        for reservation in open.reservations {
+            let LimitedResource::Offer {
                 promotion, limit, ..
-            } = &right.what
+            } = &reservation.resource
             else {
                 continue;
             };
             let count = StoreView::new(self.tables)
-                .supply(&right.what)?
+                .supply(&reservation.resource)?
                 .saturating_neg()
-                .min(right.units);
-            // Without a risk or a write-off, the limit has been raised since the sale got its rights.
-            if count > 0 && (!open.seen.is_empty() || self.was_written_off(right.what.kind())?) {
+                .min(reservation.units);
+            // Without a risk or a write-off, the only explanation is that the limit was raised after the sale
+            // obtained its reservations.
+            if count > 0
+                && (!open.seen.is_empty() || self.was_written_off(reservation.resource.kind())?)
+            {
                 let part = receipt
                     .totals
                     .promotions
@@ -167,41 +179,47 @@ impl Rules<'_, '_> {
                     lane: self.lane_number(entry.lane)?,
                 }
                 .note();
-                self.overspent(entry, right.what, ExceptionKind::OfferOverLimit, message)?;
+                self.report_overspend(
+                    entry,
+                    reservation.resource,
+                    ExceptionKind::OfferOverLimit,
+                    message,
+                )?;
             }
         }
         Ok(())
     }
 
-    /// Counts the serial numbers that a receipt takes back and sells.
-    pub(crate) fn count_pieces(
+    /// Records the serial numbers that a receipt sells and returns.
+    pub(crate) fn track_serials(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
         let mut pieces = Vec::from_iter(receipt.lines.iter().filter_map(|line| {
-            let of = line.takes_back().map(|(receipt, ..)| receipt);
-            Some((line.detail.returned.is_none(), line.piece()?, of))
+            let of = line.receipted_return().map(|(receipt, ..)| receipt);
+            Some((line.detail.returned.is_none(), line.serialized_item()?, of))
         }));
         pieces.sort();
-        for (is_sold, what, of) in pieces {
-            let before = StoreView::new(self.tables).piece(&what)?;
-            // A return with a receipt of this store may be applied before its sale. For any other, no sale is to come.
-            let may_be_early = of.is_some_and(|of| !ReceiptCode::is_others(of));
+        for (is_sold, resource, of) in pieces {
+            let before = StoreView::new(self.tables).serial_record(&resource)?;
+            // A return against one of this store's receipts may be applied before the sale. For any other
+            // return, no sale will follow.
+            let may_be_early = of.is_some_and(|of| !ReceiptCode::is_from_other_store(of));
             let after = match is_sold {
-                true => PieceRecord {
+                true => SerialRecord {
                     sold: before.sold + 1,
                     receipt: receipt.id.clone(),
                     is_refunded: false,
                 },
-                false => PieceRecord {
+                false => SerialRecord {
                     sold: before.sold - i64::from(before.sold > 0 || may_be_early),
                     receipt: before.receipt.clone(),
                     is_refunded: before.is_refunded || of == Some(&before.receipt),
                 },
             };
-            self.put(Table::Piece, &scarce_key(&what), &after)?;
-            if let Scarce::Serial { serial, item } = &what
+            self.put(Table::Serial, &resource_key(&resource), &after)?;
+            if let LimitedResource::Serial { serial, item } = &resource
                 && is_sold
                 && after.sold > 1
             {
@@ -212,7 +230,7 @@ impl Rules<'_, '_> {
                     second: &receipt.id,
                 }
                 .note();
-                self.overspent(entry, what, ExceptionKind::SerialSoldTwice, message)?;
+                self.report_overspend(entry, resource, ExceptionKind::SerialSoldTwice, message)?;
             }
         }
         Ok(())

@@ -1,10 +1,9 @@
-//! Taking what head office publishes: each publication once, in head office's order, and all of it that
-//! this store can use.
+//! Applies head office publications exactly once and in order.
 //!
-//! Invariant: what a store has taken is written with what it changed, so that no publication is taken
-//! twice or left out, whoever proposes it however often. A record that cannot be used is before a
-//! person and blocks neither the others of its publication nor the publications behind it. What
-//! the store has changed itself is settled in `conflicts`.
+//! Invariant: the number of the last applied publication is written together with its changes, so no
+//! publication is repeated or skipped, however often it is proposed. An unusable record raises an exception
+//! and blocks neither the rest of its publication nor later ones. Conflicts with local changes are resolved
+//! in `conflicts`.
 
 use std::slice;
 
@@ -14,49 +13,49 @@ use i18n::{Note, exception};
 use crate::apply::{Rules, refused};
 use crate::store::{BOOK, PUBLISHED};
 use crate::{
-    ExceptionKind, Outcome, PublishedRecord, StoreView, Table, TableError, TakenPublication,
+    AppliedPublication, ExceptionKind, Outcome, PublishedRecord, StoreView, Table, TableError,
 };
 
-/// Publications of which a store remembers the book version.
+/// The number of recent publications whose price book version is remembered.
 pub const PUBLICATIONS_KEPT: usize = 64;
 
-/// Reasons that one exception names; more are only counted.
+/// The maximum number of reasons listed in one exception. Any others are only counted.
 const REASONS_SHOWN: usize = 10;
 
 impl Rules<'_, '_> {
-    /// Takes publication `number` where `after` is what the store took last.
+    /// Applies publication `number` if `after` is the last publication that the store applied.
     pub(crate) fn publish(
         &mut self,
         (number, after): (u64, u64),
         at_ms: u64,
         records: &[Record],
-        left_out: &[String],
+        skipped: &[String],
     ) -> Result<Outcome, TableError> {
         let published = StoreView::new(self.tables).published()?;
         if after != published.last || number <= after {
             return refused(format!(
-                "The store has taken head office's publications up to {}.",
+                "The store has applied head office's publications up to {}.",
                 published.last
             ));
         }
-        let version = BookVersion(self.count(BOOK)?);
-        self.note_taken(published, TakenPublication { number, version })?;
-        let (mut reasons, mut conflicts) = (left_out.to_vec(), Vec::new());
-        // A new manager comes before the old one goes.
-        let (last, first): (Vec<_>, Vec<_>) = records
-            .iter()
-            .partition(|record| matches!(record, Record::Employee(one) if !one.manages()));
+        let version = BookVersion(self.increment(BOOK)?);
+        self.record_applied(published, AppliedPublication { number, version })?;
+        let (mut reasons, mut conflicts) = (skipped.to_vec(), Vec::new());
+        // Add new managers before removing old ones.
+        let (last, first): (Vec<_>, Vec<_>) = records.iter().partition(
+            |record| matches!(record, Record::Employee(one) if !one.is_active_manager()),
+        );
         for record in first.into_iter().chain(last) {
-            match self.objection(slice::from_ref(record))? {
+            match self.refusal_reason(slice::from_ref(record))? {
                 None => {
                     if let Record::Customer(customer) = record {
-                        self.note_published(&customer.id)?;
+                        self.mark_published(&customer.id)?;
                     }
                     match StoreView::new(self.tables).conflict(record, at_ms)? {
-                        None => self.published_record(record, version)?,
+                        None => self.apply_published_record(record, version)?,
                         Some(conflict) => {
-                            if let Some(settled) = conflict.in_force() {
-                                self.published_record(&settled, version)?;
+                            if let Some(settled) = conflict.effective_record() {
+                                self.apply_published_record(&settled, version)?;
                             }
                             conflicts.push(conflict);
                         }
@@ -65,47 +64,47 @@ impl Rules<'_, '_> {
                 Some(reason) => reasons.push(reason),
             }
         }
-        self.report(conflicts, at_ms)?;
+        self.report_conflicts(conflicts, at_ms)?;
         if !reasons.is_empty() {
-            let of = records.len() + left_out.len();
-            self.exception(
-                ExceptionKind::NotPublished,
+            let of = records.len() + skipped.len();
+            self.raise_for_entry(
+                ExceptionKind::RecordsRejected,
                 None,
-                in_words(number, of, &reasons),
+                rejection_note(number, of, &reasons),
             )?;
         }
         Ok(Outcome::Changed { version })
     }
 
-    fn note_taken(
+    fn record_applied(
         &mut self,
         mut published: PublishedRecord,
-        taken: TakenPublication,
+        applied: AppliedPublication,
     ) -> Result<(), TableError> {
-        let is_first = !published.recent.iter().any(|t| t.number == taken.number);
-        if !(is_first && planted::is("publication-taken-twice")) {
-            published.last = taken.number;
+        let is_first = !published.recent.iter().any(|t| t.number == applied.number);
+        if !(is_first && failpoints::is("publication-applied-twice")) {
+            published.last = applied.number;
         }
-        published.recent.push(taken);
+        published.recent.push(applied);
         let surplus = published.recent.len().saturating_sub(PUBLICATIONS_KEPT);
         published.recent.drain(..surplus);
         self.put(Table::Meta, PUBLISHED, &published)
     }
 }
 
-/// The first few notes, and how many more there are.
-pub(crate) fn listed(notes: impl ExactSizeIterator<Item = Note>) -> Option<Note> {
+/// Joins the first few notes and appends the number of remaining ones.
+pub(crate) fn summarize(notes: impl ExactSizeIterator<Item = Note>) -> Option<Note> {
     let count = notes.len().saturating_sub(REASONS_SHOWN);
     let more = (count > 0).then(|| exception::AndMore { count }.note());
     notes.take(REASONS_SHOWN).chain(more).reduce(Note::and)
 }
 
-fn in_words(number: u64, of: usize, reasons: &[String]) -> Note {
+fn rejection_note(number: u64, of: usize, reasons: &[String]) -> Note {
     let count = reasons.len();
-    let reasons = listed(reasons.iter().map(|words| exception::Told { words }.note()));
-    let told = exception::NotPublished { number, count, of }.note();
+    let reasons = summarize(reasons.iter().map(|words| exception::Told { words }.note()));
+    let message = exception::NotPublished { number, count, of }.note();
     reasons
         .into_iter()
-        .fold(told, Note::and)
+        .fold(message, Note::and)
         .and(exception::PUBLISH_AGAIN.note())
 }

@@ -1,7 +1,7 @@
-//! The receipts of each customer, the newest first: where they are in the store's books.
+//! An index of each customer's receipts, newest first.
 //!
-//! One small row for each receipt with a customer. A customer who was found to be another one takes theirs
-//! along, and one who was erased leaves none.
+//! There is one small row per receipt that has a customer. Merging a customer moves their rows, and erasing a
+//! customer deletes them.
 
 use std::cmp::Reverse;
 
@@ -12,23 +12,23 @@ use crate::apply::Rules;
 use crate::store::decode;
 use crate::{StoreView, Table, TableError};
 
-/// Where a receipt stands among those of its customer: the newest first.
+/// The position of a receipt in its customer's list, which is ordered newest first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ReceiptPlace {
-    /// When it was priced.
+pub struct ReceiptPosition {
+    /// The time the receipt was priced.
     unix_ms: Reverse<u64>,
     id: String,
 }
 
-impl ReceiptPlace {
-    pub fn of(receipt: &Receipt) -> ReceiptPlace {
-        ReceiptPlace {
+impl ReceiptPosition {
+    pub fn of(receipt: &Receipt) -> ReceiptPosition {
+        ReceiptPosition {
             unix_ms: Reverse(receipt.priced_at.unix_ms),
             id: receipt.id.clone(),
         }
     }
 
-    /// Rows are in the order of places.
+    /// Returns the row key. Keys sort in the same order as positions.
     fn key(&self, customer: &CustomerId) -> Vec<u8> {
         let newest_first = u64::MAX - self.unix_ms.0;
         let prefix = customer_prefix(customer);
@@ -40,43 +40,47 @@ impl ReceiptPlace {
         .concat()
     }
 
-    fn read(rest: &[u8]) -> Option<ReceiptPlace> {
+    fn read(rest: &[u8]) -> Option<ReceiptPosition> {
         let (newest_first, id) = rest.split_first_chunk()?;
-        Some(ReceiptPlace {
+        Some(ReceiptPosition {
             unix_ms: Reverse(u64::MAX - u64::from_be_bytes(*newest_first)),
             id: String::from_utf8(id.to_vec()).ok()?,
         })
     }
 }
 
-/// What the keys of a customer's rows begin with. No id holds a zero byte.
+/// Returns the key prefix of a customer's rows. Customer ids never contain a zero byte.
 pub(crate) fn customer_prefix(customer: &CustomerId) -> Vec<u8> {
     [customer.0.as_bytes(), &[0]].concat()
 }
 
 impl Rules<'_, '_> {
-    /// Puts a receipt on the list of its customer. `global` is the sequence of its entry.
-    pub(crate) fn purchase(&mut self, receipt: &Receipt, global: u64) -> Result<(), TableError> {
-        let Some(customer) = self.customer_on(receipt)? else {
+    /// Adds a receipt to its customer's list. `global` is the global sequence number of its entry.
+    pub(crate) fn index_purchase(
+        &mut self,
+        receipt: &Receipt,
+        global: u64,
+    ) -> Result<(), TableError> {
+        let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
-        let key = ReceiptPlace::of(receipt).key(&customer);
+        let key = ReceiptPosition::of(receipt).key(&customer);
         self.put(Table::Purchase, &key, &global)
     }
 }
 
 impl StoreView<'_> {
-    /// The receipts of a customer behind a place, the newest first, at most `limit`: their places, and
-    /// the global sequences of their entries.
+    /// Returns the positions and global sequence numbers of up to `limit` of a customer's receipts, newest
+    /// first, starting after `after`.
     pub fn purchases(
         &self,
         customer: &CustomerId,
-        after: Option<&ReceiptPlace>,
+        after: Option<&ReceiptPosition>,
         limit: usize,
-    ) -> Result<Vec<(ReceiptPlace, u64)>, TableError> {
+    ) -> Result<Vec<(ReceiptPosition, u64)>, TableError> {
         let prefix = customer_prefix(customer);
         let from = match after {
-            Some(place) => [place.key(customer).as_slice(), &[0]].concat(),
+            Some(position) => [position.key(customer).as_slice(), &[0]].concat(),
             None => prefix.clone(),
         };
         let rows = self.tables.scan(Table::Purchase, &from, limit)?;
@@ -85,11 +89,11 @@ impl StoreView<'_> {
             .map_while(|(key, value)| Some((key.strip_prefix(prefix.as_slice())?, value)));
         theirs
             .map(|(rest, value)| {
-                let place = ReceiptPlace::read(rest).ok_or_else(|| TableError {
+                let position = ReceiptPosition::read(rest).ok_or_else(|| TableError {
                     action: "read",
-                    reason: "the place of a receipt is none".to_owned(),
+                    reason: "a receipt position is malformed".to_owned(),
                 })?;
-                Ok((place, decode(value)?))
+                Ok((position, decode(value)?))
             })
             .collect()
     }

@@ -1,19 +1,19 @@
-//! What lanes ask of the store, answered from its tables: those that it has applied, or those of a
+//! Queries that lanes run against the store's tables, either the applied ones or those of a
 //! [`crate::TentativeState`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{CustomerId, ItemId};
 use sale::{
-    BusinessDay, CardTransaction, Cart, Event, GivenBefore, LaneAtClose, LaneStands, OpenSale,
-    PromotionUses, PurchaseHistory, Receipt, ReceiptCode, Scarce, Signature, Signing, SoldReceipt,
-    Tender,
+    BusinessDay, CardTransaction, Cart, Event, LaneAtClose, LaneDayStatus, LimitedResource,
+    OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, Signature,
+    SigningEvent, SoldReceipt, Tender,
 };
 
-use crate::{LaneRecord, ReceiptPlace, StoreView, TableError};
+use crate::{LaneRecord, ReceiptPosition, StoreView, TableError};
 
 impl StoreView<'_> {
-    /// What an entry says that happened at a register, by its global sequence.
+    /// Returns the register event in the entry with this global sequence number.
     pub(crate) fn event(&self, global: u64) -> Result<Option<Event>, TableError> {
         let Some(after) = global.checked_sub(1) else {
             return Ok(None);
@@ -23,7 +23,7 @@ impl StoreView<'_> {
         Ok(found.and_then(|(_, entry)| entry.event()))
     }
 
-    /// The receipt in an entry.
+    /// Returns the receipt in the entry with this global sequence number.
     pub(crate) fn receipt_in(&self, global: u64) -> Result<Option<Receipt>, TableError> {
         Ok(match self.event(global)? {
             Some(Event::Completed { receipt, .. }) => Some(*receipt),
@@ -31,24 +31,24 @@ impl StoreView<'_> {
         })
     }
 
-    /// A receipt by its name here, with what became of it: `elsewhere` is what it says where another store
-    /// made it out.
+    /// Looks up a receipt by its local name, together with its returns, refunds and void status. `foreign`
+    /// supplies the contents of a receipt issued by another store.
     pub fn sold_receipt(
         &self,
         name: &str,
-        elsewhere: Option<Receipt>,
+        foreign: Option<Receipt>,
     ) -> Result<Option<SoldReceipt>, TableError> {
         let record = self.receipt(name)?.unwrap_or_default();
         let found = match record.entry {
             Some(global) => self.receipt_in(global)?,
             None => None,
         };
-        let Some(mut receipt) = found.or(elsewhere) else {
+        let Some(mut receipt) = found.or(foreign) else {
             return Ok(None);
         };
         if let Some(global) = record.signed
-            && let Some(Event::Signing { what, .. }) = self.event(global)?
-            && let Signing::Signed { link } = what
+            && let Some(Event::Signing { event, .. }) = self.event(global)?
+            && let SigningEvent::Signed { link } = event
         {
             receipt.detail.signature = Some(Signature::Signed(link));
         }
@@ -60,12 +60,13 @@ impl StoreView<'_> {
             receipt,
             returned_milli: record.returned_milli,
             refunded_minor: record.refunded_minor,
-            is_others: ReceiptCode::is_others(name),
+            is_from_other_store: ReceiptCode::is_from_other_store(name),
         }))
     }
 
-    /// The receipts of a customer, the newest first, behind one of them, at most `limit`; `None` where
-    /// nobody has the number. Those of whoever was found to be the same customer are among them.
+    /// Returns up to `limit` of a customer's receipts, newest first, starting after the receipt `after`.
+    /// Includes the receipts of merged customers. Returns `None` if the customer or the receipt `after` is
+    /// unknown.
     pub fn receipts_of(
         &self,
         number: &CustomerId,
@@ -74,7 +75,7 @@ impl StoreView<'_> {
     ) -> Result<Option<Vec<Receipt>>, TableError> {
         let after = match after {
             Some(id) => match self.sold_receipt(id, None)? {
-                Some(sold) => Some(ReceiptPlace::of(&sold.receipt)),
+                Some(sold) => Some(ReceiptPosition::of(&sold.receipt)),
                 None => return Ok(None),
             },
             None => None,
@@ -89,8 +90,8 @@ impl StoreView<'_> {
         Ok(Some(receipts))
     }
 
-    /// How every lane of the store stands to a business day, in order of their numbers. `is_known` says of
-    /// which all is known that they sold.
+    /// Returns each lane's status for a business day, in order of lane number. `is_known` tells whether all
+    /// of a lane's sales are known.
     pub fn lanes_at_close(
         &self,
         day: &BusinessDay,
@@ -99,35 +100,35 @@ impl StoreView<'_> {
         let lanes = self.lanes()?.into_iter().filter(LaneRecord::is_member);
         let standing = lanes.map(|lane| {
             let open = self.lane_day(lane.lane)?.open;
-            let stands = match (is_known(&lane), open) {
-                (false, _) => LaneStands::Missing,
-                (true, Some(open)) if open <= *day => LaneStands::Open,
-                (true, _) => LaneStands::Closed,
+            let status = match (is_known(&lane), open) {
+                (false, _) => LaneDayStatus::Missing,
+                (true, Some(open)) if open <= *day => LaneDayStatus::Open,
+                (true, _) => LaneDayStatus::Closed,
             };
             Ok(LaneAtClose {
                 number: lane.number,
                 name: lane.name,
-                stands,
+                status,
             })
         });
         standing.collect()
     }
 
-    fn given_so_far(
+    fn promotion_uses(
         &self,
         promotion: &str,
         day: &BusinessDay,
         customer: Option<&CustomerId>,
     ) -> Result<PromotionUses, TableError> {
-        let in_store = StoreView::given(self, promotion, None)?;
+        let in_store = StoreView::redemptions(self, promotion, None)?;
         let (mut on_day, mut in_all) = (0, 0);
         if let Some(customer) = customer {
-            on_day = StoreView::given(self, promotion, Some(customer))?.on(day);
+            on_day = StoreView::redemptions(self, promotion, Some(customer))?.on(day);
             let history = StoreView::history(self, customer)?;
-            in_all = history.given.get(promotion).copied().unwrap_or(0);
+            in_all = history.redemptions.get(promotion).copied().unwrap_or(0);
         }
         Ok(PromotionUses {
-            before: GivenBefore {
+            before: PriorRedemptions {
                 store: in_store.times,
                 day: in_store.on(day),
                 customer_day: on_day,
@@ -137,7 +138,7 @@ impl StoreView<'_> {
     }
 }
 
-/// Notes the charge of a card that was taken while the acquirer could not be reached.
+/// Adds the final charge of an offline card payment to a receipt.
 fn note_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
     let place = usize::try_from(tender).unwrap_or(0).checked_sub(1);
     let tender = place.and_then(|place| receipt.tenders.get_mut(place));
@@ -147,75 +148,78 @@ fn note_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
     }
 }
 
-/// A store that knows all that its lanes sold, and nothing of other stores. What could not be read is told by
-/// [`StoreView::check`].
+/// Answers queries as if all of this store's sales were known and no other stores existed. Read errors are
+/// reported by [`StoreView::check`].
 impl sale::StoreQueries for StoreView<'_> {
-    fn supply(&self, what: &Scarce) -> i64 {
-        self.noted(StoreView::supply(self, what)).unwrap_or(0)
+    fn supply(&self, resource: &LimitedResource) -> i64 {
+        self.defer_error(StoreView::supply(self, resource))
+            .unwrap_or(0)
     }
 
-    fn is_back(&self, piece: &Scarce, receipt: Option<&str>) -> bool {
-        self.noted(self.has_come_back(piece, receipt))
+    fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
+        self.defer_error(self.is_serial_returned(piece, receipt))
             .unwrap_or(false)
     }
 
-    fn ordered(&self, item: &ItemId) -> Option<(String, i64)> {
-        let record = self.noted(self.escrow(&Scarce::Stock(item.clone())))?;
+    fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
+        let record = self.defer_error(self.escrow(&LimitedResource::Stock(item.clone())))?;
         let orders = record
-            .parts
+            .holdings
             .into_iter()
             .filter_map(|(holder, milli)| match holder {
-                crate::Holder::Slip(slip) => Some((slip, milli)),
+                crate::Holder::Ticket(ticket) => Some((ticket, milli)),
                 _ => None,
             });
-        orders.reduce(|(slip, sum), (_, milli)| (slip, sum.saturating_add(milli)))
+        orders.reduce(|(ticket, sum), (_, milli)| (ticket, sum.saturating_add(milli)))
     }
 
     fn open_sale(&self, number: u32) -> Option<OpenSale> {
-        let lanes = self.noted(StoreView::lanes(self))?;
-        self.noted(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
+        let lanes = self.defer_error(StoreView::lanes(self))?;
+        self.defer_error(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
     }
 
     fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
-        self.noted(self.taker(&cart.handover()))?
+        self.defer_error(self.takeover_lane(&cart.takeover_id()))?
     }
 
-    fn is_card_shared(&self, ask: &sale::CardAsk) -> bool {
-        self.noted(StoreView::is_card_shared(self, ask))
+    fn is_card_shared(&self, request: &sale::CardRequest) -> bool {
+        self.defer_error(StoreView::is_card_shared(self, request))
             .unwrap_or(true)
     }
 
-    fn suspended(&self, slip: &str) -> Option<Cart> {
-        self.noted(StoreView::suspended(self, slip))??.open
+    fn suspended(&self, ticket: &str) -> Option<Cart> {
+        self.defer_error(StoreView::suspended(self, ticket))??.open
     }
 
-    fn unshared_receipts(&self) -> u64 {
+    fn unreplicated_receipts(&self) -> u64 {
         0
     }
 
     fn store_closed(&self, day: &BusinessDay) -> bool {
-        self.noted(self.store_day(day)).flatten().is_some()
+        self.defer_error(self.store_day(day)).flatten().is_some()
     }
 
     fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
         let lanes = self.lanes_at_close(day, |_| true);
-        self.noted(lanes).unwrap_or_default()
+        self.defer_error(lanes).unwrap_or_default()
     }
 
     fn receipt(&self, name: &str) -> Option<SoldReceipt> {
-        self.noted(self.sold_receipt(name, None)).flatten()
+        self.defer_error(self.sold_receipt(name, None)).flatten()
     }
 
     fn credit_minor(&self, number: &str) -> Option<i64> {
-        self.noted(StoreView::credit_minor(self, number)).flatten()
+        self.defer_error(StoreView::credit_minor(self, number))
+            .flatten()
     }
 
     fn coupon_used(&self, single: &str) -> Option<String> {
-        self.noted(StoreView::coupon_used(self, single)).flatten()
+        self.defer_error(StoreView::coupon_used(self, single))
+            .flatten()
     }
 
     fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
-        let pieces = |item| self.noted(StoreView::bought(self, customer, item));
+        let pieces = |item| self.defer_error(StoreView::bought(self, customer, item));
         let bought = items.iter().filter_map(|item| {
             let pieces = pieces(item).filter(|pieces| *pieces > 0)?;
             Some((item.clone(), u32::try_from(pieces).unwrap_or(u32::MAX)))
@@ -223,13 +227,14 @@ impl sale::StoreQueries for StoreView<'_> {
         bought.collect()
     }
 
-    fn given(
+    fn promotion_uses(
         &self,
         promotions: &[&str],
         day: &BusinessDay,
         customer: Option<&CustomerId>,
     ) -> Vec<PromotionUses> {
-        let given = |promotion: &&str| self.noted(self.given_so_far(promotion, day, customer));
+        let given =
+            |promotion: &&str| self.defer_error(self.promotion_uses(promotion, day, customer));
         promotions
             .iter()
             .map(|promotion| given(promotion).unwrap_or_default())
@@ -237,20 +242,21 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn history(&self, customer: &CustomerId) -> PurchaseHistory {
-        self.noted(StoreView::history(self, customer))
+        self.defer_error(StoreView::history(self, customer))
             .unwrap_or_default()
     }
 
     fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64 {
-        self.noted(StoreView::unreceipted_minor(self, day, key))
+        self.defer_error(StoreView::unreceipted_minor(self, day, key))
             .unwrap_or(0)
     }
 
     fn stock_milli(&self, item: &ItemId) -> Option<i64> {
-        self.noted(self.stock_known(item)).flatten()
+        self.defer_error(self.stock_known(item)).flatten()
     }
 
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
-        self.noted(StoreView::lot_milli(self, item, lot)).flatten()
+        self.defer_error(StoreView::lot_milli(self, item, lot))
+            .flatten()
     }
 }

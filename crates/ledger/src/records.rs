@@ -6,27 +6,27 @@ use catalog::{BookVersion, EmployeeId};
 use i18n::Note;
 use money::Currency;
 use sale::{
-    BusinessDay, CardStored, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, Receipt,
-    StoreId, Sum,
+    BusinessDay, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, OfflineCardPayment,
+    Receipt, StoreId, Sum,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Epoch, Head, Left, Run, Seq};
+use crate::{Departure, Epoch, Head, Incarnation, Seq};
 
-/// Names an invitation; the first part of the code that is shown.
+/// Identifies an invitation. It is the first part of the displayed code.
 pub type InvitationId = u32;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreRecord {
     pub store: StoreId,
     pub name: String,
-    /// Grows by one when a store is recovered after losing its majority for good.
+    /// Incremented when the store is recovered after permanently losing its quorum.
     pub epoch: u32,
-    /// The mark of [`crate::Epoch`]; 0 in the first.
+    /// The random mark of the [`crate::Epoch`], or 0 in the first epoch.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub epoch_mark: u32,
-    /// What all its lanes support, see [`crate::CLUSTER_VERSION`].
+    /// The highest version that all lanes support. See [`crate::CLUSTER_VERSION`].
     pub cluster_version: u16,
 }
 
@@ -47,37 +47,37 @@ fn is_zero<T: PartialEq + Default>(value: &T) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneRecord {
     pub lane: LaneId,
-    /// From 1, printed on receipts, never used again.
+    /// The lane number printed on receipts. Numbers start at 1 and are never reused.
     pub number: u32,
     pub name: String,
-    /// The public identity of the lane's key.
+    /// The peer id derived from the lane's public key.
     pub peer: String,
-    /// The lane's Raft node id, the log index that admitted it.
+    /// The lane's Raft node id, which is the log index of its admission.
     pub node: u64,
     pub head: Head,
-    /// When it was admitted, by the wall clock of the lane that let it in; 0 for the first lane.
+    /// The time of admission by the admitting lane's wall clock, or 0 for the first lane.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub admitted_ms: u64,
-    /// Its journal, as far as it is known, ends with a farewell: it is closed on purpose.
+    /// Whether the lane's applied journal ends with a clean shutdown.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub closed: bool,
-    /// The newest version that it supports; until its first start the store's.
+    /// The newest version that the lane supports. Until the lane first starts, this is the cluster version.
     pub supports: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub left: Option<Left>,
-    /// Runs that were found to work on a copy of this lane's disk, the last
-    /// [`crate::BARRED_RUNS_KEPT`].
+    pub departure: Option<Departure>,
+    /// The last [`crate::FENCED_INCARNATIONS_KEPT`] incarnations that were found running on a clone of this
+    /// lane's disk.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub barred: Vec<Run>,
-    /// The runs for whose sake those were barred.
+    pub fenced: Vec<Incarnation>,
+    /// The incarnations that stayed active when those in `fenced` were fenced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub confirmed: Vec<Run>,
+    pub confirmed: Vec<Incarnation>,
 }
 
 impl LaneRecord {
-    /// Whether it belongs to the store.
+    /// Returns whether the lane still belongs to the store.
     pub fn is_member(&self) -> bool {
-        self.left.is_none()
+        self.departure.is_none()
     }
 }
 
@@ -89,7 +89,7 @@ pub struct InvitationRecord {
     pub used_by: Option<LaneId>,
 }
 
-/// What a lane took on a business day, in minor units of the store's currency.
+/// A lane's sales totals for one business day, in minor units of the store's currency.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DayTotal {
     pub currency: Currency,
@@ -101,7 +101,7 @@ pub struct DayTotal {
     pub tax_added: i64,
     pub tax_included: i64,
     pub total: i64,
-    /// What stayed in the drawer by kind of tender: tendered less change.
+    /// The net amount per kind of tender: the amount tendered minus change.
     pub tenders: BTreeMap<String, i64>,
 }
 
@@ -121,16 +121,16 @@ impl DayTotal {
         }
     }
 
-    /// Adds a receipt. After an error nothing was added.
+    /// Adds a receipt. On error, the totals are unchanged.
     pub fn add_receipt(&mut self, receipt: &Receipt) -> Result<(), TotalError> {
         let one = DayTotal::of(receipt).ok_or(TotalError::TooLarge)?;
         self.add(&one)
     }
 
-    /// Adds another total. After an error nothing was added.
+    /// Adds another total. On error, the totals are unchanged.
     pub fn add(&mut self, other: &DayTotal) -> Result<(), TotalError> {
         if self.currency != other.currency {
-            return Err(TotalError::OtherCurrency {
+            return Err(TotalError::CurrencyMismatch {
                 expected: self.currency,
                 found: other.currency,
             });
@@ -139,7 +139,7 @@ impl DayTotal {
         Ok(())
     }
 
-    /// What one receipt took; `None` where its tenders are beyond all sums.
+    /// Returns the totals of one receipt, or `None` if its tenders overflow.
     fn of(receipt: &Receipt) -> Option<DayTotal> {
         let totals = &receipt.totals;
         let mut tenders: BTreeMap<String, i64> = BTreeMap::new();
@@ -148,7 +148,7 @@ impl DayTotal {
             *sum = sum.checked_add(tender.amount().minor())?;
         }
         // Change is always given in cash.
-        if !receipt.change.is_zero() && !planted::is("change-stays-in-drawer") {
+        if !receipt.change.is_zero() && !failpoints::is("change-stays-in-drawer") {
             let cash = tenders.entry("cash".to_owned()).or_default();
             *cash = cash.checked_sub(receipt.change.minor())?;
         }
@@ -187,52 +187,52 @@ impl DayTotal {
     }
 }
 
-/// Why something cannot be added to a total. No lane writes such a receipt; a damaged or forged
-/// one must not stop the others from being counted.
+/// An error adding to a [`DayTotal`]. Only a damaged or forged receipt can cause it, and that must not
+/// prevent other receipts from being counted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TotalError {
-    #[error("it is in {found}, the total is in {expected}")]
-    OtherCurrency { expected: Currency, found: Currency },
+    #[error("it is in {found}, but the total is in {expected}")]
+    CurrencyMismatch { expected: Currency, found: Currency },
     #[error("the sum is too large")]
     TooLarge,
 }
 
-/// A suspended sale. It stays known after it was taken up, so that nobody takes it up again.
+/// A suspended sale. The record is retained after the sale is resumed, so that it cannot be resumed again.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SuspendedRecord {
-    /// The sale; none once it was taken up.
+    /// The cart, or `None` once it has been resumed.
     pub open: Option<Cart>,
     pub resumed_on: Option<LaneId>,
 }
 
-/// A receipt in the books.
+/// The ledger's record of a receipt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceiptRecord {
-    /// Global sequence of its entry; none while only a return of it is known.
+    /// The global sequence number of the receipt's entry, or `None` if only a return against it has been
+    /// applied so far.
     pub entry: Option<u64>,
-    /// Thousandths sold of each line.
+    /// The quantity sold per line, in thousandths.
     pub sold_milli: BTreeMap<u32, i64>,
-    /// Thousandths returned of each line.
+    /// The quantity returned per line, in thousandths.
     pub returned_milli: BTreeMap<u32, i64>,
-    /// What was given back to each of its tenders, counted from 1, in minor units; all that was paid in cash
-    /// counts as the first of it.
+    /// The amount refunded per tender, in minor units. Tenders are numbered from 1. All cash refunds are
+    /// attributed to the first cash tender.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub refunded_minor: BTreeMap<u32, i64>,
-    /// The charges of its card tenders, counted from 1, that were taken while the acquirer could not be
-    /// reached, once there was one.
+    /// The completed charges for the receipt's offline card payments, by tender number starting at 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub charged: BTreeMap<u32, CardTransaction>,
-    /// Global sequence of the entry that says how it was signed.
+    /// The global sequence number of the entry that holds the receipt's signature.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signed: Option<u64>,
-    /// The receipt that took it back as a whole.
+    /// The receipt that voided this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<String>,
 }
 
 impl ReceiptRecord {
-    /// Lines of which more came back than was sold.
-    pub(crate) fn returned_too_much(&self) -> BTreeSet<u32> {
+    /// Returns the lines whose returned quantity exceeds the quantity sold.
+    pub(crate) fn over_returned_lines(&self) -> BTreeSet<u32> {
         let sold = |line: &u32| self.sold_milli.get(line).copied().unwrap_or(0);
         let over = self.returned_milli.iter();
         over.filter(|(line, back)| self.entry.is_some() && **back > sold(line))
@@ -241,159 +241,160 @@ impl ReceiptRecord {
     }
 }
 
-/// A card payment for which the card was not charged yet.
+/// An offline card payment that has not been charged yet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoredRecord {
-    /// The lane that took it, and sees to it.
+pub struct OfflineCardRecord {
+    /// The lane that accepted the payment and is responsible for charging it.
     pub lane: LaneId,
-    pub stored: CardStored,
+    pub payment: OfflineCardPayment,
 }
 
-/// How often a promotion was given, less what came back.
+/// The number of times a promotion was redeemed, net of returns.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GivenRecord {
-    /// On all days.
+pub struct RedemptionRecord {
+    /// The total over all days.
     pub times: u64,
-    /// By business day, the last [`crate::GIVEN_DAYS_KEPT`] on which it was given.
+    /// The counts for the last [`crate::REDEMPTION_DAYS_KEPT`] business days that had redemptions.
     pub days: BTreeMap<BusinessDay, u64>,
 }
 
-impl GivenRecord {
+impl RedemptionRecord {
     pub fn on(&self, day: &BusinessDay) -> u64 {
         self.days.get(day).copied().unwrap_or(0)
     }
 }
 
-/// Where a lane stands in its business days.
+/// A lane's business day state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneDayRecord {
-    /// The day that was opened on the lane and not closed.
+    /// The business day that is currently open on the lane.
     pub open: Option<BusinessDay>,
-    /// The day on which something last happened.
+    /// The business day of the lane's last activity.
     pub last: Option<BusinessDay>,
-    /// The day that was closed last.
+    /// The most recently closed business day.
     pub closed: Option<BusinessDay>,
 }
 
-/// A business day of the whole store that was closed.
+/// The record of a store-wide close of a business day.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreDayRecord {
-    /// On which lane.
-    pub on: LaneId,
+    /// The lane on which the day was closed.
+    pub closed_on: LaneId,
     pub by: EmployeeId,
     pub at: LocalTime,
     pub lanes: Vec<LaneAtClose>,
-    /// Receipts of the day that came later, and their totals, by lane.
+    /// The count and total of receipts that arrived after the close, by lane.
     pub late: BTreeMap<LaneId, Sum>,
 }
 
-/// What the store has taken of head office's publications.
+/// The head office publications that the store has applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublishedRecord {
-    /// The number of the last one; 0 before the first.
+    /// The number of the last applied publication, or 0 if there is none.
     pub last: u64,
-    /// In the order in which they were taken, the last [`crate::PUBLICATIONS_KEPT`].
-    pub recent: Vec<TakenPublication>,
+    /// The last [`crate::PUBLICATIONS_KEPT`] applied publications, oldest first.
+    pub recent: Vec<AppliedPublication>,
 }
 
-/// A publication that the store has taken.
+/// A publication that the store has applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TakenPublication {
+pub struct AppliedPublication {
     pub number: u64,
-    /// Since when what it says holds.
+    /// The price book version in which the publication took effect.
     pub version: BookVersion,
 }
 
-/// What kind of thing a person has to look at.
+/// The kind of problem that an exception reports.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum ExceptionKind {
-    /// An entry that cannot be read, or is above the store's version. It is kept and shipped, and counts
-    /// in no total, also after an upgrade: what was applied once is not applied again.
+    /// An entry is unreadable or newer than the cluster version. It is stored and uploaded but is not counted
+    /// in any total, even after an upgrade, because entries are never applied twice.
     UnreadableFact,
-    /// An entry that does not continue its lane's chain. It is not taken.
+    /// An entry does not continue its lane's hash chain and was rejected.
     BrokenChain,
-    /// A code that two items claim; the newer one has it.
+    /// Two items claim the same code. The newer item gets it.
     CodeMoved,
-    /// A receipt that cannot be added to its day's total. It is kept and shipped.
+    /// A receipt cannot be added to its day's totals. It is still stored and uploaded.
     NotCounted,
-    /// A suspended sale that two lanes took up.
+    /// Two lanes resumed the same suspended sale.
     ResumedTwice,
-    /// More of a receipt's line came back than was sold: two lanes that could not reach each other
-    /// took it back.
+    /// More of a receipt line was returned than was sold, because two partitioned lanes both accepted the
+    /// return.
     ReturnedTwice,
-    /// More was given back without a receipt to one person on a day than the settings allow: by lanes
-    /// that could not reach each other, or because the limit was lowered that day.
+    /// One person's returns without a receipt exceeded the daily limit, because lanes were partitioned or the
+    /// limit was lowered that day.
     ReturnedOverLimit,
-    /// A credit note was spent beyond what it held.
+    /// Store credit, a gift card or points were spent beyond their balance.
     CreditOverspent,
-    /// A coupon that can be used once was used by two lanes.
+    /// A single-use coupon was used on two lanes.
     CouponUsedTwice,
-    /// Two lanes took one voucher.
+    /// Two lanes accepted the same voucher.
     VoucherUsedTwice,
-    /// A customer owes more on account than the settings allow: lanes that could not reach each other, or
-    /// one moment, let them buy it.
+    /// A customer's account balance exceeds the limit, because lanes charged it concurrently or while
+    /// partitioned.
     AccountOverLimit,
-    /// A sale used the account of a customer who was erased before it ended.
+    /// A sale was charged to the account of a customer who was erased before the sale completed.
     AccountErased,
-    /// A lane was missing when the store was recovered; what it sold last may not be known.
+    /// A lane was missing when the store was recovered, so its last sales may be unknown.
     LaneMissing,
-    /// Two processes claimed one lane: its disk was copied.
-    LaneCopied,
-    /// A receipt that was given out by a machine with a copy of a lane's disk. It is kept in the
-    /// journal that carried it over, and counts in no total.
-    SoldOnCopy,
-    /// Records that head office published and that this store cannot use. The rest of the publication
-    /// is in force.
-    NotPublished,
-    /// A card may have been charged, or given money, and nobody could say. The sale went on without it.
+    /// Two processes claimed the same lane because its disk was cloned.
+    LaneCloned,
+    /// A clone of a lane issued a receipt. The receipt is preserved in the journal that salvaged it and is
+    /// not counted in any total.
+    SoldOnClone,
+    /// This store cannot use some records of a head office publication. The rest of the publication was
+    /// applied.
+    RecordsRejected,
+    /// A card charge or refund has an unknown outcome, and the sale continued without it.
     CardInDoubt,
-    /// What became of a card payment that had been in doubt.
-    CardFound,
-    /// A card that was taken while the acquirer could not be reached was declined later, or could not be
-    /// charged for long.
+    /// The outcome of an in-doubt card payment has become known.
+    CardResolved,
+    /// An offline card payment was later declined or could not be charged for a long time.
     CardUnpaid,
-    /// Lanes that could not reach each other said of a customer what does not go together.
+    /// Partitioned lanes made conflicting changes to a customer.
     CustomerConflict,
-    /// Several wrong PINs for one employee on one day, or several unknown numbers.
+    /// Several sign-ins failed on one day, with wrong PINs for one employee or with unknown employee numbers.
     WrongPins,
-    /// A promotion was given more often than its limit allows.
+    /// A promotion was redeemed more often than its limit allows.
     OfferOverLimit,
-    /// A serial number was sold again without having come back.
+    /// A serial number was sold again without having been returned.
     SerialSoldTwice,
-    /// A lane is away with a sale that is partly paid.
+    /// An unreachable lane has a partly paid sale.
     SaleStranded,
-    /// A lane is away with rights. Settling this writes them off.
-    RightsStranded,
-    /// A sale was taken over, and two lanes finished it.
+    /// An unreachable lane holds reservations. Settling this exception writes them off.
+    ReservationsStranded,
+    /// Two lanes completed the same sale after a takeover.
     FinishedTwice,
-    /// A sale was taken over, and the old lane took or returned money that the new one does not know of.
+    /// After a takeover, the old lane accepted or refunded money that the new lane does not know about.
     PaymentsDiffer,
-    /// A sale was taken over, and the old lane charged a card for it before it knew. It reverses the charge.
+    /// The old lane charged a card before it learned that its sale had been taken over. That lane reverses
+    /// the charge.
     StrayCharge,
-    /// The last piece in stock was sold, and then another.
+    /// An item was sold again after its last unit in stock had been sold.
     StockBelowZero,
-    /// Head office published what the store had changed itself, see [`catalog::ConflictRule`].
+    /// Head office published a record that the store had also changed. See [`catalog::ConflictRule`].
     RecordConflict,
-    /// A lane that was away when a day was closed has brought receipts of that day.
-    DayClosedWithout,
-    /// The clock of a lane's machine is wrong, and the lane sells by the store's time.
+    /// Receipts for a closed business day arrived from a lane that was unreachable at the close.
+    LateReceipts,
+    /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,
 }
 
-/// Something no rule settled, or a rule settled in a way a person should know.
+/// A problem that needs a manager's attention, either because no rule could resolve it or because the
+/// resolution should be reviewed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExceptionRecord {
-    /// From 1.
+    /// The exception number, starting at 1.
     pub number: u64,
     pub kind: ExceptionKind,
-    /// The log index at which it was found.
+    /// The log index at which the problem was detected.
     pub index: u64,
     pub lane: Option<LaneId>,
     pub seq: Option<Seq>,
-    /// What happened, and what to do.
+    /// A description of the problem and of what to do about it.
     pub message: Note,
     pub settled: Option<crate::Settlement>,
 }

@@ -1,5 +1,5 @@
-//! The rules about what a receipt leaves behind: what can be returned of it, credit notes, used
-//! coupons and vouchers, and what its customer bought.
+//! Applies the effects of a receipt: returnable quantities, store credit, used coupons and vouchers, and the
+//! customer's purchase history.
 
 use std::collections::BTreeMap;
 
@@ -7,25 +7,25 @@ use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
 use money::Money;
 use sale::{
-    PostVoid, PurchaseHistory, Receipt, Scarce, Signing, Tender, account_key, customer_of_points,
-    gift_card_of, points_key, voucher_of,
+    LimitedResource, PostVoid, PurchaseHistory, Receipt, SigningEvent, Tender, account_key,
+    customer_of_points, gift_card_of, points_key, voucher_of,
 };
 
 use crate::apply::Rules;
-use crate::customers::counts_to;
+use crate::customers::attributed_customer;
 use crate::purchases::customer_prefix;
-use crate::store::{row, stored_key, unreceipted_key};
-use crate::{Entry, ExceptionKind, ReceiptRecord, StoreView, StoredRecord, Table, TableError};
+use crate::store::{offline_card_key, row, unreceipted_key};
+use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Table, TableError};
 
-/// The key of what a customer bought of an item.
+/// Returns the key of the quantity of an item that a customer has bought.
 pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
     [customer_prefix(customer).as_slice(), item.0.as_bytes()].concat()
 }
 
 impl Rules<'_, '_> {
-    /// Notes where a receipt is, what it takes back, and what becomes of credit notes. `global` is
-    /// the sequence of its entry.
-    pub(crate) fn receipt(
+    /// Indexes a receipt and applies its returns, refunds and balance changes. `global` is the global
+    /// sequence number of its entry.
+    pub(crate) fn apply_receipt(
         &mut self,
         entry: &Entry,
         global: u64,
@@ -35,24 +35,24 @@ impl Rules<'_, '_> {
         record.entry = Some(global);
         let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
         record.sold_milli = sold.map(|l| (l.number, l.quantity.milli())).collect();
-        let over = record.returned_too_much();
+        let over = record.over_returned_lines();
         self.put(Table::Receipt, receipt.id.as_bytes(), &record)?;
-        self.history(receipt)?;
-        self.history_back(receipt, &ReceiptRecord::default(), &record)?;
-        self.purchase(receipt, global)?;
-        self.given(receipt, &record)?;
-        // Its returns may have come before it did.
+        self.add_to_history(receipt)?;
+        self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
+        self.index_purchase(receipt, global)?;
+        self.count_redemptions(receipt, &record)?;
+        // Returns against this receipt may have been applied before it.
         for line in over {
-            self.returned_too_much(entry, (&receipt.id, line), None)?;
+            self.report_over_return(entry, (&receipt.id, line), None)?;
         }
         for line in &receipt.lines {
             let of = line.detail.returned.as_ref();
             if let Some(of) = of.filter(|of| of.unreceipted.is_none()) {
                 let refund = exception::RefundedOn {
                     receipt: &receipt.id,
-                    amount: Money::from_minor(line.given_back_minor(), receipt.change.currency()),
+                    amount: Money::from_minor(line.refund_minor(), receipt.change.currency()),
                 };
-                self.returned(
+                self.record_return(
                     entry,
                     (&of.receipt, of.line),
                     line.quantity.milli(),
@@ -61,43 +61,47 @@ impl Rules<'_, '_> {
             }
         }
         for (key, minor) in receipt.unreceipted() {
-            self.unreceipted(entry, receipt, &key, minor)?;
+            self.record_unreceipted_return(entry, receipt, &key, minor)?;
         }
-        // Additions first, so that no balance dips below zero in between.
-        let mut moves = receipt.credit_moves();
+        // Apply credits before debits, so that no balance is temporarily negative.
+        let mut moves = receipt.credit_changes();
         moves.sort_by_key(|(_, added)| *added < 0);
         for (key, added) in moves {
-            self.credit(entry, receipt, &key, added)?;
+            self.adjust_balance(entry, receipt, &key, added)?;
         }
-        self.points(entry, receipt, &record)?;
-        for (customer, added) in receipt.account_moves() {
-            self.account(entry, receipt, customer, added)?;
+        self.apply_points(entry, receipt, &record)?;
+        for (customer, added) in receipt.account_changes() {
+            self.adjust_account(entry, receipt, customer, added)?;
         }
         for (of, tender, minor) in receipt.refunds() {
-            self.refunded(of, tender, minor)?;
+            self.record_refund(of, tender, minor)?;
         }
-        for stored in receipt.cards_stored() {
-            let (lane, key) = (entry.lane, stored_key(&stored.of));
-            self.put(Table::CardStored, &key, &StoredRecord { lane, stored })?;
+        for payment in receipt.offline_card_payments() {
+            let (lane, key) = (entry.lane, offline_card_key(&payment.source));
+            self.put(
+                Table::OfflineCard,
+                &key,
+                &OfflineCardRecord { lane, payment },
+            )?;
         }
-        // What voids it may have come before it did: then all that it used can be used again.
+        // If the receipt's void was applied first, its single-use coupons and vouchers stay available.
         if record.voided_by.is_none() {
-            for key in receipt.used_once() {
-                self.used_once(entry, &key, receipt)?;
+            for key in receipt.single_use_ids() {
+                self.record_single_use(entry, &key, receipt)?;
             }
         }
         match &receipt.detail.voids {
-            Some(voids) => self.voided(voids, &receipt.id),
+            Some(voids) => self.record_void(voids, &receipt.id),
             None => Ok(()),
         }
     }
 
-    /// Notes that a receipt was taken back as a whole, and lets be used again what can be used once.
-    fn voided(&mut self, voids: &PostVoid, by: &str) -> Result<(), TableError> {
+    /// Marks a receipt as voided and makes its single-use coupons and vouchers available again.
+    fn record_void(&mut self, voids: &PostVoid, by: &str) -> Result<(), TableError> {
         let mut record = self.receipt_record(&voids.receipt)?;
         record.voided_by.get_or_insert(by.to_owned());
         self.put(Table::Receipt, voids.receipt.as_bytes(), &record)?;
-        for key in &voids.frees {
+        for key in &voids.released {
             let used: Option<String> = row(self.tables, Table::Coupon, key.as_bytes())?;
             if used.as_ref() == Some(&voids.receipt) {
                 self.tables.set(Table::Coupon, key.as_bytes(), None)?;
@@ -106,9 +110,14 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    /// Notes where it stands how a receipt was signed. Those of trainings are not in the books.
-    pub(crate) fn signed(&mut self, global: u64, what: &Signing) -> Result<(), TableError> {
-        let Signing::Signed { link } = what else {
+    /// Records which entry holds a receipt's signature. Training receipts are not in the ledger and are
+    /// skipped.
+    pub(crate) fn record_signature(
+        &mut self,
+        global: u64,
+        what: &SigningEvent,
+    ) -> Result<(), TableError> {
+        let SigningEvent::Signed { link } = what else {
             return Ok(());
         };
         let Some(id) = &link.receipt else {
@@ -122,9 +131,9 @@ impl Rules<'_, '_> {
         self.put(Table::Receipt, id.as_bytes(), &record)
     }
 
-    /// Adds a receipt to what its customer bought.
-    fn history(&mut self, receipt: &Receipt) -> Result<(), TableError> {
-        let Some(customer) = self.customer_on(receipt)? else {
+    /// Adds a receipt to its customer's purchase history.
+    fn add_to_history(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+        let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
         let key = customer.0.as_bytes();
@@ -132,11 +141,11 @@ impl Rules<'_, '_> {
             row(self.tables, Table::History, key)?.unwrap_or_default();
         history.add(receipt);
         self.put(Table::History, key, &history)?;
-        self.bought(&customer, receipt.bought())
+        self.update_bought(&customer, receipt.bought())
     }
 
-    /// Takes returned goods off the history of the customer who bought them.
-    pub(crate) fn history_back(
+    /// Removes returned items from the buyer's purchase history.
+    pub(crate) fn reverse_history(
         &mut self,
         receipt: &Receipt,
         before: &ReceiptRecord,
@@ -146,19 +155,19 @@ impl Rules<'_, '_> {
         if before == after {
             return Ok(());
         }
-        let Some(customer) = self.customer_on(receipt)? else {
+        let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
         let key = customer.0.as_bytes();
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
-        history.take_back(receipt, before, after);
+        history.deduct_returns(receipt, before, after);
         self.put(Table::History, key, &history)?;
-        self.bought(&customer, receipt.bought_change(before, after))
+        self.update_bought(&customer, receipt.bought_change(before, after))
     }
 
-    /// Counts what a customer bought, by item.
-    fn bought(
+    /// Updates the per-item quantities that a customer has bought.
+    fn update_bought(
         &mut self,
         customer: &CustomerId,
         change: BTreeMap<&ItemId, i64>,
@@ -175,14 +184,21 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    /// Notes where a coupon or a voucher was used that can be used once, by its key.
-    fn used_once(&mut self, entry: &Entry, key: &str, receipt: &Receipt) -> Result<(), TableError> {
+    /// Records the use of a single-use coupon or voucher, and raises an exception if it was already used.
+    fn record_single_use(
+        &mut self,
+        entry: &Entry,
+        key: &str,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
         let first: Option<String> = row(self.tables, Table::Coupon, key.as_bytes())?;
         let Some(first) = first else {
             return self.put(Table::Coupon, key.as_bytes(), &receipt.id);
         };
-        // Both receipts of one sale have its coupons, and the vouchers that were handed in before it was taken over.
-        if let Some((original, inherited)) = StoreView::new(self.tables).duplicated_by(receipt)? {
+        // Duplicate receipts of one sale share its coupons and any vouchers tendered before the takeover.
+        if let Some((original, inherited)) =
+            StoreView::new(self.tables).original_of_duplicate(receipt)?
+        {
             let was_inherited = |voucher| {
                 inherited.iter().any(
                     |tender| matches!(tender, Tender::Voucher { number, .. } if number == voucher),
@@ -213,14 +229,14 @@ impl Rules<'_, '_> {
                 (ExceptionKind::CouponUsedTwice, twice.note())
             }
         };
-        self.exception(kind, Some(entry), twice)
+        self.raise_for_entry(kind, Some(entry), twice)
     }
 
     pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord, TableError> {
         Ok(row(self.tables, Table::Receipt, id.as_bytes())?.unwrap_or_default())
     }
 
-    fn returned(
+    fn record_return(
         &mut self,
         entry: &Entry,
         (id, line): (&str, u32),
@@ -231,17 +247,17 @@ impl Rules<'_, '_> {
         let mut record = before.clone();
         let sum = record.returned_milli.entry(line).or_default();
         *sum = sum.saturating_add(milli);
-        let over = record.returned_too_much().contains(&line);
+        let over = record.over_returned_lines().contains(&line);
         self.put(Table::Receipt, id.as_bytes(), &record)?;
-        self.given_back(&before, &record)?;
+        self.reverse_benefits(&before, &record)?;
         match over {
-            true => self.returned_too_much(entry, (id, line), Some(refund)),
+            true => self.report_over_return(entry, (id, line), Some(refund)),
             false => Ok(()),
         }
     }
 
-    /// Counts what was given back without a receipt to one person on a business day.
-    fn unreceipted(
+    /// Adds a refund without a receipt to the person's total for the business day.
+    fn record_unreceipted_return(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
@@ -265,73 +281,75 @@ impl Rules<'_, '_> {
             most: amount(most),
             lane: self.lane_number(entry.lane)?,
         };
-        self.exception(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
+        self.raise_for_entry(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
     }
 
-    /// Notes what was given back to a tender of a receipt.
-    fn refunded(&mut self, receipt: &str, tender: u32, minor: i64) -> Result<(), TableError> {
+    /// Records an amount refunded to one of a receipt's tenders.
+    fn record_refund(&mut self, receipt: &str, tender: u32, minor: i64) -> Result<(), TableError> {
         let mut record = self.receipt_record(receipt)?;
         let sum = record.refunded_minor.entry(tender).or_default();
         *sum = sum.saturating_add(minor);
         self.put(Table::Receipt, receipt.as_bytes(), &record)
     }
 
-    fn returned_too_much(
+    fn report_over_return(
         &mut self,
         entry: &Entry,
         (id, line): (&str, u32),
         refund: Option<Note>,
     ) -> Result<(), TableError> {
-        if planted::is("conflict-unnoticed") {
+        if failpoints::is("conflict-unnoticed") {
             return Ok(());
         }
-        let line = line + u32::from(planted::is("exception-names-another-line"));
+        let line = line + u32::from(failpoints::is("exception-names-another-line"));
         let twice = exception::ReturnedTwice {
             line,
             receipt: id,
             lane: self.lane_number(entry.lane)?,
         };
-        let told = refund.into_iter().fold(twice.note(), Note::and);
-        self.exception(ExceptionKind::ReturnedTwice, Some(entry), told)
+        let message = refund.into_iter().fold(twice.note(), Note::and);
+        self.raise_for_entry(ExceptionKind::ReturnedTwice, Some(entry), message)
     }
 
-    /// Counts the points that were earned and spent with a receipt. Some of its goods may have come back
-    /// before it did.
-    fn points(
+    /// Applies the points earned and spent on a receipt. Returns against the receipt may have been applied
+    /// before it.
+    fn apply_points(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
         record: &ReceiptRecord,
     ) -> Result<(), TableError> {
-        let moved = StoreView::new(self.tables).points_moved(receipt)?;
+        let moved = StoreView::new(self.tables).point_changes(receipt)?;
         for (customer, points) in moved.into_iter().filter(|(_, points)| *points != 0) {
-            self.credit(entry, receipt, &points_key(&customer), points)?;
+            self.adjust_balance(entry, receipt, &points_key(&customer), points)?;
         }
         for (customer, points) in &receipt.detail.points_lost {
-            self.take_points(counts_to(self.tables, customer)?, *points)?;
+            self.deduct_points(attributed_customer(self.tables, customer)?, *points)?;
         }
-        self.points_back(receipt, &ReceiptRecord::default(), record)
+        self.reverse_points(receipt, &ReceiptRecord::default(), record)
     }
 
-    /// Takes the points off that were earned with goods of a receipt that came back: `before` and `after`
-    /// are what was known of it.
-    pub(crate) fn points_back(
+    /// Deducts the points earned on returned items. `before` and `after` are the original receipt's record
+    /// before and after the return.
+    pub(crate) fn reverse_points(
         &mut self,
         receipt: &Receipt,
         before: &ReceiptRecord,
         after: &ReceiptRecord,
     ) -> Result<(), TableError> {
-        let known = receipt.points_back(&before.returned_milli);
-        let back = receipt.points_back(&after.returned_milli) - known;
-        self.take_points(self.customer_on(receipt)?, back)
+        let known = receipt.points_to_deduct(&before.returned_milli);
+        let back = receipt.points_to_deduct(&after.returned_milli) - known;
+        self.deduct_points(self.receipt_customer(receipt)?, back)
     }
 
-    fn take_points(&mut self, customer: Option<CustomerId>, back: i64) -> Result<(), TableError> {
+    fn deduct_points(&mut self, customer: Option<CustomerId>, back: i64) -> Result<(), TableError> {
         let Some(customer) = customer.filter(|_| back != 0) else {
             return Ok(());
         };
-        // Points that a sale holds by now were the customer's when they paid with them.
-        let mut escrow = StoreView::new(self.tables).escrow(&Scarce::Points(customer.clone()))?;
+        // Points that an open sale already holds were valid when the customer tendered them, so spending them
+        // is not overspending.
+        let mut escrow =
+            StoreView::new(self.tables).escrow(&LimitedResource::Points(customer.clone()))?;
         escrow.has_shrunk = true;
         self.put_escrow(escrow)?;
         let key = points_key(&customer);
@@ -339,20 +357,20 @@ impl Rules<'_, '_> {
         self.put(Table::Credit, key.as_bytes(), &held.saturating_sub(back))
     }
 
-    /// Adds to what a customer owes; below zero it is paid off.
-    fn account(
+    /// Adds to the amount that a customer owes on account. A negative amount is a payment.
+    fn adjust_account(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
         customer: &CustomerId,
         added: i64,
     ) -> Result<(), TableError> {
-        let Some(customer) = counts_to(self.tables, customer)? else {
+        let Some(customer) = attributed_customer(self.tables, customer)? else {
             let lost = exception::AccountErased {
                 receipt: &receipt.id,
                 amount: Money::from_minor(added, receipt.change.currency()),
             };
-            return self.exception(ExceptionKind::AccountErased, Some(entry), lost.note());
+            return self.raise_for_entry(ExceptionKind::AccountErased, Some(entry), lost.note());
         };
         let key = account_key(&customer);
         let before: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
@@ -370,23 +388,23 @@ impl Rules<'_, '_> {
             most: amount(limit),
             lane: self.lane_number(entry.lane)?,
         };
-        self.overspent(
+        self.report_overspend(
             entry,
-            Scarce::Account(customer.clone()),
+            LimitedResource::Account(customer.clone()),
             ExceptionKind::AccountOverLimit,
             over.note(),
         )
     }
 
-    /// Adds to what a credit note or a gift card holds, or to a customer's points; below zero it is spent.
-    fn credit(
+    /// Adds to a store credit, gift card or points balance. A negative amount spends from it.
+    fn adjust_balance(
         &mut self,
         entry: &Entry,
         receipt: &Receipt,
         key: &str,
         added: i64,
     ) -> Result<(), TableError> {
-        if added < 0 && planted::is("spent-credit-stays") {
+        if added < 0 && failpoints::is("spent-credit-stays") {
             return Ok(());
         }
         let held: i64 = row(self.tables, Table::Credit, key.as_bytes())?.unwrap_or(0);
@@ -397,32 +415,38 @@ impl Rules<'_, '_> {
         }
         let lane = self.lane_number(entry.lane)?;
         let what = match (gift_card_of(key), customer_of_points(key)) {
-            (_, Some(customer)) => Scarce::Points(customer.into()),
-            (Some(number), None) => Scarce::GiftCard(number.to_owned()),
-            (None, None) => Scarce::CreditNote(key.to_owned()),
+            (_, Some(customer)) => LimitedResource::Points(customer.into()),
+            (Some(number), None) => LimitedResource::GiftCard(number.to_owned()),
+            (None, None) => LimitedResource::StoreCredit(key.to_owned()),
         };
         let over = exception::Overspent {
             receipt: &receipt.id,
             lane,
-            amount: what.amount(left.max(added).saturating_neg(), receipt.change.currency()),
+            amount: what.format_amount(left.max(added).saturating_neg(), receipt.change.currency()),
         };
         let message = what.name().and(over.note());
-        self.overspent(entry, what, ExceptionKind::CreditOverspent, message)
+        self.report_overspend(entry, what, ExceptionKind::CreditOverspent, message)
     }
 }
 
 impl StoreView<'_> {
-    /// What a receipt adds to customers' points: what its own customer earned, less what each of them spent.
-    /// What comes back to somebody who had paid with points was spent below zero.
-    pub fn points_moved(&self, receipt: &Receipt) -> Result<BTreeMap<CustomerId, i64>, TableError> {
+    /// Returns the net change in each customer's points for a receipt: points earned minus points spent. A
+    /// refund to points counts as negative spending.
+    pub fn point_changes(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<BTreeMap<CustomerId, i64>, TableError> {
         let mut moved: BTreeMap<CustomerId, i64> = BTreeMap::new();
-        let own = receipt.customer.as_ref().map(|id| self.counts_to(id));
+        let own = receipt
+            .customer
+            .as_ref()
+            .map(|id| self.attributed_customer(id));
         let own = own.transpose()?.flatten();
         if let Some(customer) = own {
             moved.insert(customer, receipt.totals.points_total());
         }
         for (payer, points) in receipt.points_spent() {
-            if let Some(customer) = self.counts_to(payer)? {
+            if let Some(customer) = self.attributed_customer(payer)? {
                 let sum = moved.entry(customer).or_default();
                 *sum = sum.saturating_sub(points);
             }

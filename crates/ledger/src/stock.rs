@@ -1,4 +1,5 @@
-//! Stock: what sales, deliveries and imports do to it. It never refuses a sale, because the goods are on the counter.
+//! Stock levels, updated by sales, deliveries and imports. A low stock level never blocks a sale, because the
+//! item is physically at the register.
 
 use catalog::ItemId;
 use i18n::exception;
@@ -8,13 +9,15 @@ use crate::apply::Rules;
 use crate::store::{lot_key, row};
 use crate::{Entry, ExceptionKind, StoreView, Table, TableError};
 
-/// Where the receipt is kept that sold the last piece, until the item is delivered or counted.
-fn last_piece_key(item: &ItemId) -> Vec<u8> {
+/// Returns the key that stores which receipt sold an item's last unit. It is cleared when the item is
+/// delivered or counted.
+fn last_unit_key(item: &ItemId) -> Vec<u8> {
     [b"last-piece/", item.0.as_bytes()].concat()
 }
 
 impl StoreView<'_> {
-    /// What imports have added to an item's stock, in thousandths. The rest of it follows from the journals.
+    /// Returns the net amount that imports have added to an item's stock, in thousandths. The rest of the
+    /// stock level is derived from the journals.
     pub fn imported_milli(&self, item: &ItemId) -> Result<i64, TableError> {
         Ok(row(self.tables, Table::StockImported, item.0.as_bytes())?.unwrap_or(0))
     }
@@ -28,18 +31,19 @@ impl Rules<'_, '_> {
             .saturating_sub(before.unwrap_or(0))
             .saturating_add(store.imported_milli(item)?);
         if before == Some(0) {
-            self.forget_last_piece(item)?;
+            self.clear_last_unit(item)?;
         }
         self.put(Table::StockImported, item.0.as_bytes(), &added)?;
         self.put(Table::Stock, item.0.as_bytes(), &milli)
     }
 
-    pub(crate) fn forget_last_piece(&mut self, item: &ItemId) -> Result<(), TableError> {
-        self.tables.set(Table::Meta, &last_piece_key(item), None)
+    pub(crate) fn clear_last_unit(&mut self, item: &ItemId) -> Result<(), TableError> {
+        self.tables.set(Table::Meta, &last_unit_key(item), None)
     }
 
-    /// Tells a person, once, of a sale that follows the sale of the last piece on the same day. Goods that were never in stock
-    /// have no last piece, so a store that keeps no stock is told nothing.
+    /// Deducts a sold line from stock. Raises one exception if an item is sold after its last unit was sold
+    /// on the same day. An item that was never in stock has no last unit, so a store that does not track
+    /// stock gets no exceptions.
     pub(crate) fn sell_stock(
         &mut self,
         entry: &Entry,
@@ -48,7 +52,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let moves = line.stock_moves();
         for StockMove { item, milli, .. } in moves.iter().filter(|moved| moved.milli < 0) {
-            let key = last_piece_key(item);
+            let key = last_unit_key(item);
             let before = StoreView::new(self.tables)
                 .stock_known(item)?
                 .map(i128::from);
@@ -60,21 +64,21 @@ impl Rules<'_, '_> {
                 && first != receipt.id
                 && day == receipt.day
             {
-                self.forget_last_piece(item)?;
-                let told = exception::LastOneTwice {
+                self.clear_last_unit(item)?;
+                let message = exception::LastOneTwice {
                     item,
                     description: &line.description,
                     first,
                     second: &receipt.id,
                 };
-                self.exception(ExceptionKind::StockBelowZero, Some(entry), told.note())?;
+                self.raise_for_entry(ExceptionKind::StockBelowZero, Some(entry), message.note())?;
             }
         }
         self.move_stock(&moves)
     }
 
-    /// Adds to what is in stock. Only damaged lines reach the bounds, and stock that far off needs
-    /// counting anyway.
+    /// Applies stock movements, saturating on overflow. Only damaged lines can overflow, and such stock needs
+    /// to be recounted anyway.
     pub(crate) fn move_stock(&mut self, moves: &[StockMove<'_>]) -> Result<(), TableError> {
         let after = |stock: Option<i64>, milli: i128| {
             let left = i128::from(stock.unwrap_or(0)).saturating_add(milli);

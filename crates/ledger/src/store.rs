@@ -1,4 +1,4 @@
-//! The replicated state, read with types.
+//! Typed read access to the replicated state.
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
@@ -8,15 +8,15 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
     ItemCode, ItemId, Recall, Reference, Settings, TaxCategory, TaxId,
 };
-use sale::{BusinessDay, CardSource, Cart, LaneId, PurchaseHistory, Tally};
+use sale::{BusinessDay, CardTenderRef, Cart, LaneId, PurchaseHistory, Tally};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::limits::given_key;
+use crate::limits::redemption_key;
 use crate::returns::bought_key;
 use crate::{
-    DayTotal, Entry, EntryHash, ExceptionRecord, GivenRecord, InvitationId, InvitationRecord,
-    LaneDayRecord, LaneRecord, PublishedRecord, ReceiptRecord, StoreRecord, StoredRecord,
+    DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord, LaneDayRecord,
+    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, StoreRecord,
     SuspendedRecord, Table, TableError, Tables,
 };
 
@@ -30,9 +30,9 @@ pub(crate) const HQ_CURSOR: &[u8] = b"hq-cursor";
 pub(crate) const PUBLISHED: &[u8] = b"published";
 pub(crate) const SETTINGS: &[u8] = b"settings";
 
-const ROW_BYTES_USUAL: usize = 256;
+const ROW_BYTES_TYPICAL: usize = 256;
 
-/// Reads a row's value.
+/// Decodes a row's value.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError> {
     cbor4ii::serde::from_slice(bytes).map_err(|error| TableError {
         action: "read",
@@ -40,9 +40,9 @@ pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError>
     })
 }
 
-/// Writes a row's value.
+/// Encodes a row's value.
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    cbor4ii::serde::to_vec(Vec::with_capacity(ROW_BYTES_USUAL), value)
+    cbor4ii::serde::to_vec(Vec::with_capacity(ROW_BYTES_TYPICAL), value)
         .expect("plain data always encodes")
 }
 
@@ -74,24 +74,24 @@ pub(crate) fn read_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
     Some((BusinessDay(day), LaneId(lane[1..].try_into().ok()?)))
 }
 
-/// Where it is counted what was given back without a receipt to a person on a day.
+/// Returns the key of a person's daily total of refunds without a receipt.
 pub(crate) fn unreceipted_key(day: &BusinessDay, person: &str) -> Vec<u8> {
     format!("{day}/{person}").into_bytes()
 }
 
-/// Where a card payment is kept for which the card was not charged yet.
-pub(crate) fn stored_key(of: &CardSource) -> Vec<u8> {
+/// Returns the key of an offline card payment that has not been charged yet.
+pub(crate) fn offline_card_key(of: &CardTenderRef) -> Vec<u8> {
     format!("{}/{}", of.receipt, of.tender).into_bytes()
 }
 
-/// Where it is noted that an entry was carried over.
-pub(crate) fn carried_key(hash: EntryHash) -> Vec<u8> {
-    let mut key = b"carried/".to_vec();
+/// Returns the key that marks an entry as salvaged.
+pub(crate) fn salvaged_key(hash: EntryHash) -> Vec<u8> {
+    let mut key = b"salvaged/".to_vec();
     key.extend(hash.0);
     key
 }
 
-/// The first key after an item's.
+/// Returns the smallest key that sorts after `item`.
 fn key_after(item: Option<&ItemId>) -> Vec<u8> {
     match item {
         Some(item) => [item.0.as_bytes(), &[0]].concat(),
@@ -99,23 +99,23 @@ fn key_after(item: Option<&ItemId>) -> Vec<u8> {
     }
 }
 
-/// No item's number has a byte 0 in it.
+/// Returns the key of a lot. Item ids never contain a zero byte.
 pub(crate) fn lot_key(item: &ItemId, lot: &str) -> Vec<u8> {
     [item.0.as_bytes(), &[0], lot.as_bytes()].concat()
 }
 
-/// The store as this lane has applied it.
+/// A read-only view of the store's state as applied on this lane.
 pub struct StoreView<'a> {
     pub(crate) tables: &'a dyn Tables,
-    /// The first failure of a read that could not answer with an error of its own.
+    /// The first read error from a method that cannot return errors.
     error: RefCell<Option<TableError>>,
-    /// Read once: nothing changes while the tables are looked at.
+    /// Cached, because the tables cannot change while this view borrows them.
     settings: OnceCell<Arc<Settings>>,
 }
 
-/// Rows read at once.
+/// The number of rows read per scan.
 const PAGE: usize = 1000;
-/// The most rows that one listing returns.
+/// The maximum number of rows in one listing.
 pub(crate) const LISTING_MAX: usize = 100_000;
 
 impl<'a> StoreView<'a> {
@@ -127,8 +127,8 @@ impl<'a> StoreView<'a> {
         }
     }
 
-    /// Whether an answer given through [`Reference`] was wanting because the state could not be
-    /// read. Ask after a decision, before acting on it.
+    /// Returns the first read error deferred by an infallible query, such as those of [`Reference`]. Call
+    /// this after making a decision and before acting on it.
     pub fn check(&self) -> Result<(), TableError> {
         match self.error.borrow_mut().take() {
             Some(error) => Err(error),
@@ -137,18 +137,18 @@ impl<'a> StoreView<'a> {
     }
 
     fn look_up<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Option<T> {
-        self.noted(row(self.tables, table, key)).flatten()
+        self.defer_error(row(self.tables, table, key)).flatten()
     }
 
-    /// What was read; an error is kept for [`StoreView::check`].
-    pub fn noted<T>(&self, read: Result<T, TableError>) -> Option<T> {
+    /// Converts a result to an `Option`, saving any error for [`StoreView::check`].
+    pub fn defer_error<T>(&self, read: Result<T, TableError>) -> Option<T> {
         read.map_err(|error| {
             self.error.borrow_mut().get_or_insert(error);
         })
         .ok()
     }
 
-    /// The settings, with the name that the store was created with where they have none.
+    /// Reads the settings. If they contain no store name, the name given at the store's creation is used.
     fn read_settings(&self) -> Result<Settings, TableError> {
         let set: Option<Settings> = row(self.tables, Table::Settings, SETTINGS)?;
         let mut settings = set.unwrap_or_default();
@@ -171,7 +171,7 @@ impl<'a> StoreView<'a> {
         row(self.tables, Table::Lane, &lane.0)
     }
 
-    /// Every lane ever admitted, by lane number.
+    /// Returns every lane ever admitted, in order of lane number.
     pub fn lanes(&self) -> Result<Vec<LaneRecord>, TableError> {
         let mut lanes: Vec<LaneRecord> = self.list(Table::Lane)?;
         lanes.sort_by_key(|lane| lane.number);
@@ -194,38 +194,38 @@ impl<'a> StoreView<'a> {
         row(self.tables, Table::Invitation, &id.to_be_bytes())
     }
 
-    /// Whether any invitation is neither used nor expired.
-    pub fn invitation_open(&self, now_ms: u64) -> Result<bool, TableError> {
+    /// Returns whether any invitation is neither used nor expired.
+    pub fn has_open_invitation(&self, now_ms: u64) -> Result<bool, TableError> {
         let invitations: Vec<InvitationRecord> = self.list(Table::Invitation)?;
         let open = |i: &InvitationRecord| i.used_by.is_none() && i.expires_ms >= now_ms;
         Ok(invitations.iter().any(open))
     }
 
-    /// How many journal entries the store has applied: the newest global sequence.
-    pub fn entries(&self) -> Result<u64, TableError> {
+    /// Returns the number of applied journal entries, which is also the latest global sequence number.
+    pub fn entry_count(&self) -> Result<u64, TableError> {
         counter(self.tables, ENTRIES)
     }
 
-    /// Whether the entry with this hash was carried over, see [`crate::Fact::CarriedOver`].
-    pub fn is_carried_over(&self, hash: EntryHash) -> Result<bool, TableError> {
-        Ok(self.tables.get(Table::Meta, &carried_key(hash))?.is_some())
+    /// Returns whether the entry with this hash was salvaged. See [`crate::Fact::Salvaged`].
+    pub fn is_salvaged(&self, hash: EntryHash) -> Result<bool, TableError> {
+        Ok(self.tables.get(Table::Meta, &salvaged_key(hash))?.is_some())
     }
 
-    /// The global sequence up to which head office has everything.
+    /// Returns the global sequence number up to which head office has all entries.
     pub fn hq_cursor(&self) -> Result<u64, TableError> {
         counter(self.tables, HQ_CURSOR)
     }
 
-    /// What the store has taken of head office's publications.
+    /// Returns the head office publications that the store has applied.
     pub fn published(&self) -> Result<PublishedRecord, TableError> {
         Ok(row(self.tables, Table::Meta, PUBLISHED)?.unwrap_or_default())
     }
 
-    pub fn items(&self) -> Result<u64, TableError> {
+    pub fn item_count(&self) -> Result<u64, TableError> {
         counter(self.tables, ITEMS)
     }
 
-    pub fn exceptions(&self) -> Result<u64, TableError> {
+    pub fn exception_count(&self) -> Result<u64, TableError> {
         counter(self.tables, EXCEPTIONS)
     }
 
@@ -233,7 +233,7 @@ impl<'a> StoreView<'a> {
         self.list(Table::Exception)
     }
 
-    /// Applied entries after a global sequence, in order, at most `limit`.
+    /// Returns up to `limit` applied entries after the global sequence number `after`, in order.
     pub fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>, TableError> {
         let rows = self
             .tables
@@ -250,7 +250,7 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    /// The text of the promotions in force at a book version.
+    /// Returns the promotion file that was in effect at a price book version.
     pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>, TableError> {
         let rows = self.tables.scan(Table::Promotions, &[], LISTING_MAX)?;
         rows.iter()
@@ -260,7 +260,7 @@ impl<'a> StoreView<'a> {
             .transpose()
     }
 
-    /// Totals by business day and lane, in that order.
+    /// Returns all daily totals, ordered by business day and lane.
     pub fn totals(&self) -> Result<Vec<(BusinessDay, LaneId, DayTotal)>, TableError> {
         let rows = self.tables.scan(Table::Total, &[], LISTING_MAX)?;
         rows.into_iter()
@@ -271,18 +271,19 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    /// A suspended sale by its slip, also after it was taken up.
-    pub fn suspended(&self, slip: &str) -> Result<Option<SuspendedRecord>, TableError> {
-        row(self.tables, Table::Suspended, slip.as_bytes())
+    /// Looks up a suspended sale by its ticket, even if it has been resumed.
+    pub fn suspended(&self, ticket: &str) -> Result<Option<SuspendedRecord>, TableError> {
+        row(self.tables, Table::Suspended, ticket.as_bytes())
     }
 
-    /// Sales that are put aside and were not taken up, by slip, after a slip, at most `limit`.
-    pub fn put_aside_after(
+    /// Returns up to `limit` sales that are still suspended, in ticket order, starting after the ticket
+    /// `after`.
+    pub fn suspended_after(
         &self,
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<(String, Cart)>, TableError> {
-        let mut from = after.map_or(Vec::new(), |slip| [slip.as_bytes(), &[0]].concat());
+        let mut from = after.map_or(Vec::new(), |ticket| [ticket.as_bytes(), &[0]].concat());
         let mut found = Vec::new();
         loop {
             let rows = self.tables.scan(Table::Suspended, &from, PAGE)?;
@@ -290,8 +291,8 @@ impl<'a> StoreView<'a> {
             for (key, value) in rows {
                 let record: SuspendedRecord = decode(&value)?;
                 if let Some(cart) = record.open {
-                    let slip = String::from_utf8_lossy(&key).into_owned();
-                    found.push((slip, cart));
+                    let ticket = String::from_utf8_lossy(&key).into_owned();
+                    found.push((ticket, cart));
                 }
                 from = [key.as_slice(), &[0]].concat();
                 if found.len() >= limit {
@@ -304,58 +305,62 @@ impl<'a> StoreView<'a> {
         }
     }
 
-    /// A receipt in the books by its number.
+    /// Looks up a receipt by its number.
     pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>, TableError> {
         row(self.tables, Table::Receipt, id.as_bytes())
     }
 
-    /// Card payments of all lanes for which the card was not charged yet.
-    pub fn cards_stored(&self) -> Result<Vec<StoredRecord>, TableError> {
-        self.list(Table::CardStored)
+    /// Returns the offline card payments of all lanes that have not been charged yet.
+    pub fn offline_cards(&self) -> Result<Vec<OfflineCardRecord>, TableError> {
+        self.list(Table::OfflineCard)
     }
 
-    /// What a credit note holds, in minor units; `None` where none was made.
+    /// Returns a store credit balance in minor units, or `None` if none was issued under this number.
     pub fn credit_minor(&self, number: &str) -> Result<Option<i64>, TableError> {
         row(self.tables, Table::Credit, number.as_bytes())
     }
 
-    /// What was given back without a receipt on a business day under a key of [`sale::Returner`], in
-    /// minor units.
+    /// Returns the amount refunded to a person without a receipt on a business day, in minor units. `person`
+    /// is a [`sale::Returner`] key.
     pub fn unreceipted_minor(&self, day: &BusinessDay, person: &str) -> Result<i64, TableError> {
         let key = unreceipted_key(day, person);
         Ok(row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0))
     }
 
-    /// The receipt on which a coupon that can be used once was used, or a voucher, by
+    /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
     /// [`sale::voucher_key`].
     pub fn coupon_used(&self, single: &str) -> Result<Option<String>, TableError> {
         row(self.tables, Table::Coupon, single.as_bytes())
     }
 
-    /// What a customer bought.
+    /// Returns a customer's purchase history.
     pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory, TableError> {
         let found = row(self.tables, Table::History, customer.0.as_bytes())?;
         Ok(found.unwrap_or_default())
     }
 
-    /// Pieces that a customer bought of an item, less what came back: below zero where more came back
-    /// than was sold.
+    /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
+    /// were returned than sold.
     pub fn bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64, TableError> {
         let found = row(self.tables, Table::Bought, &bought_key(customer, item))?;
         Ok(found.unwrap_or(0))
     }
 
-    /// How often a promotion that is given only so often was: in the store, or to a customer.
-    pub fn given(
+    /// Returns the redemption counts of a limited promotion, for the whole store or for one customer.
+    pub fn redemptions(
         &self,
         promotion: &str,
         customer: Option<&CustomerId>,
-    ) -> Result<GivenRecord, TableError> {
-        let found = row(self.tables, Table::Given, &given_key(promotion, customer))?;
+    ) -> Result<RedemptionRecord, TableError> {
+        let found = row(
+            self.tables,
+            Table::Redemptions,
+            &redemption_key(promotion, customer),
+        )?;
         Ok(found.unwrap_or_default())
     }
 
-    /// The sums of reports of a business day, by lane.
+    /// Returns each lane's report tally for a business day.
     pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>, TableError> {
         let prefix = [day.0.as_bytes(), b"/"].concat();
         let rows = self.tables.scan(Table::Tally, &prefix, LISTING_MAX)?;
@@ -367,24 +372,24 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    /// Where a lane stands in its business days.
+    /// Returns a lane's business day state.
     pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord, TableError> {
         Ok(row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default())
     }
 
-    /// Stock of an item in thousandths of its unit; negative once more was sold than received, 0 where
-    /// nothing was ever moved of it.
+    /// Returns an item's stock in thousandths of its unit. The result is negative if more was sold than
+    /// received, and 0 if the item has no stock movements.
     pub fn stock_milli(&self, item: &ItemId) -> Result<i64, TableError> {
         Ok(self.stock_known(item)?.unwrap_or(0))
     }
 
-    /// The same, and `None` where nothing was ever moved of it.
+    /// Like [`StoreView::stock_milli`], but returns `None` if the item has no stock movements.
     pub fn stock_known(&self, item: &ItemId) -> Result<Option<i64>, TableError> {
         row(self.tables, Table::Stock, item.0.as_bytes())
     }
 
-    /// The lots of an item of which something is there, or more was sold than came in, in thousandths of
-    /// its unit; at most `limit`.
+    /// Returns up to `limit` lots of an item that have nonzero stock, with quantities in thousandths of the
+    /// item's unit.
     pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
         let of_item = lot_key(item, "");
         let rows = self.tables.scan(Table::Lot, &of_item, limit)?;
@@ -396,13 +401,13 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    /// What is there of one lot; `None` for nothing.
+    /// Returns the stock of one lot in thousandths, or `None` if it is zero.
     pub fn lot_milli(&self, item: &ItemId, lot: &str) -> Result<Option<i64>, TableError> {
         row(self.tables, Table::Lot, &lot_key(item, lot))
     }
 
-    /// Stock after an item, in order of items, at most `limit`: a page of all of which something was
-    /// ever moved.
+    /// Returns the stock of up to `limit` items after `after`, in order of id. Items without stock movements
+    /// are omitted.
     pub fn stock_after(
         &self,
         after: Option<&ItemId>,
@@ -413,14 +418,14 @@ impl<'a> StoreView<'a> {
             .map(|(key, value)| {
                 let item = String::from_utf8(key).map_err(|_| TableError {
                     action: "read",
-                    reason: "the number of an item in stock is no text".to_owned(),
+                    reason: "an item id in the stock table is not valid UTF-8".to_owned(),
                 })?;
                 Ok((ItemId(item), decode(&value)?))
             })
             .collect()
     }
 
-    /// Items after an id, in order of id, at most `limit`: a page of the whole catalog.
+    /// Returns up to `limit` catalog items after `after`, in order of id.
     pub fn items_after(
         &self,
         after: Option<&ItemId>,
@@ -441,7 +446,7 @@ impl Reference for StoreView<'_> {
     }
 
     fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        // An item's own number always finds it.
+        // An item can always be looked up by its own id.
         if let ItemCode::Internal(number) = code
             && let Some(item) = self.look_up(Table::Item, number.as_bytes())
         {
@@ -464,14 +469,14 @@ impl Reference for StoreView<'_> {
     }
 
     fn customer(&self, id: &CustomerId) -> Option<Customer> {
-        self.noted(self.customer_of(id)).flatten()
+        self.defer_error(self.customer_of(id)).flatten()
     }
 
     fn settings(&self) -> Arc<Settings> {
         if let Some(known) = self.settings.get() {
             return known.clone();
         }
-        match self.noted(self.read_settings()) {
+        match self.defer_error(self.read_settings()) {
             Some(read) => self.settings.get_or_init(|| Arc::new(read)).clone(),
             None => Arc::default(),
         }

@@ -1,7 +1,8 @@
-//! What a lane that is away leaves behind: a sale that is partly paid, and rights that nobody else can use.
+//! Reports partly paid sales and reservations that are stranded on an unreachable lane.
 //!
-//! Both go to a person, and settle themselves when the lane returns or the sale is taken over. Rights are reported
-//! only once their shares have expired, and count as spent unless a manager writes them off.
+//! Both raise exceptions, which are settled automatically when the lane reconnects or its sale is taken over.
+//! Reservations are reported only after their shares have expired. They count as spent unless a manager
+//! writes them off.
 
 use std::collections::BTreeMap;
 
@@ -16,22 +17,25 @@ use crate::{
     Entry, ExceptionKind, LaneRecord, Outcome, Seq, Settlement, StoreView, Table, TableError,
 };
 
-/// Where the numbers of a lane's exceptions are kept while it is away.
-fn away_key(lane: LaneId) -> Vec<u8> {
+/// Returns the key that stores the exception numbers of an unreachable lane.
+fn unreachable_key(lane: LaneId) -> Vec<u8> {
     [b"away/".as_slice(), &lane.0].concat()
 }
 
 impl StoreView<'_> {
-    /// The exceptions that were raised because a lane is away.
-    fn told_of(&self, lane: LaneId) -> Result<BTreeMap<ExceptionKind, u64>, TableError> {
-        Ok(row(self.tables, Table::Meta, &away_key(lane))?.unwrap_or_default())
+    /// Returns the exceptions that were raised because this lane is unreachable.
+    fn stranded_exceptions(
+        &self,
+        lane: LaneId,
+    ) -> Result<BTreeMap<ExceptionKind, u64>, TableError> {
+        Ok(row(self.tables, Table::Meta, &unreachable_key(lane))?.unwrap_or_default())
     }
 
-    /// What a person has yet to be told if this lane is away.
+    /// Returns the exceptions that still need to be raised if this lane is unreachable.
     pub fn stranded(
         &self,
         record: &LaneRecord,
-        is_fenced: bool,
+        leases_expired: bool,
     ) -> Result<Vec<(ExceptionKind, Note)>, TableError> {
         let mut found = Vec::new();
         let (lane, currency) = (record.number, self.settings().currency);
@@ -39,55 +43,55 @@ impl StoreView<'_> {
             && (open.card.is_some() || !open.cart.tenders.is_empty())
         {
             let paid = open.cart.paid().unwrap_or(Money::zero(currency));
-            let told = exception::SaleStranded { lane, paid }.note();
+            let reported = exception::SaleStranded { lane, paid }.note();
             found.push((
                 ExceptionKind::SaleStranded,
                 open.card
                     .iter()
-                    .map(crate::cards::asked)
-                    .fold(told, Note::and),
+                    .map(crate::cards::in_doubt_note)
+                    .fold(reported, Note::and),
             ));
         }
         let mut held = Vec::new();
         for escrow in self.escrows()? {
             let own = escrow
-                .parts
+                .holdings
                 .iter()
                 .filter(|(holder, _)| holder.lane() == Some(record.lane));
             let units = own.fold(0_i64, |sum, (_, units)| sum.saturating_add(*units));
             if units > 0 {
                 held.push(
-                    escrow.what.name().and(
+                    escrow.resource.name().and(
                         scarce::Amount {
-                            amount: escrow.what.amount(units, currency),
+                            amount: escrow.resource.format_amount(units, currency),
                         }
                         .note(),
                     ),
                 );
             }
         }
-        if is_fenced && !held.is_empty() {
-            let told = held
+        if leases_expired && !held.is_empty() {
+            let reported = held
                 .into_iter()
                 .fold(exception::RightsStranded { lane }.note(), Note::and);
             found.push((
-                ExceptionKind::RightsStranded,
-                told.and(exception::WRITE_OFF.note()),
+                ExceptionKind::ReservationsStranded,
+                reported.and(exception::WRITE_OFF.note()),
             ));
         }
-        let told = self.told_of(record.lane)?;
-        found.retain(|(kind, _)| !told.contains_key(kind));
+        let reported = self.stranded_exceptions(record.lane)?;
+        found.retain(|(kind, _)| !reported.contains_key(kind));
         Ok(found)
     }
 }
 
 impl Rules<'_, '_> {
-    /// Changes nothing if the lane was heard from after `next_seq`.
-    pub(crate) fn away(
+    /// Raises exceptions for an unreachable lane. Does nothing if its journal has advanced past `next_seq`.
+    pub(crate) fn report_unreachable(
         &mut self,
         lane: LaneId,
         next_seq: Seq,
-        is_fenced: bool,
+        leases_expired: bool,
     ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
         let Some(record) = store
@@ -96,26 +100,27 @@ impl Rules<'_, '_> {
         else {
             return Ok(Outcome::Done);
         };
-        let mut numbers = store.told_of(lane)?;
-        for (kind, message) in store.stranded(&record, is_fenced)? {
+        let mut numbers = store.stranded_exceptions(lane)?;
+        for (kind, message) in store.stranded(&record, leases_expired)? {
             numbers.insert(kind, self.raise(kind, Some(lane), None, message)?);
-            self.put(Table::Meta, &away_key(lane), &numbers)?;
+            self.put(Table::Meta, &unreachable_key(lane), &numbers)?;
         }
         Ok(Outcome::Done)
     }
 
-    /// Settles what was reported of a lane, because of an entry of its own or of the lane that took its sale over.
-    pub(crate) fn no_longer_stranded(
+    /// Settles a lane's stranded exceptions. `entry` comes from that lane or from the lane that took over its
+    /// sale.
+    pub(crate) fn settle_stranded(
         &mut self,
         lane: LaneId,
         entry: &Entry,
     ) -> Result<(), TableError> {
-        let numbers = StoreView::new(self.tables).told_of(lane)?;
+        let numbers = StoreView::new(self.tables).stranded_exceptions(lane)?;
         if numbers.is_empty() {
             return Ok(());
         }
         let stamped = LocalTime {
-            unix_ms: entry.stamp().unwrap_or_default().wall_ms,
+            unix_ms: entry.timestamp().unwrap_or_default().wall_ms,
             offset_minutes: 0,
         };
         let settlement = Settlement {
@@ -123,18 +128,18 @@ impl Rules<'_, '_> {
             at: entry
                 .event()
                 .as_ref()
-                .and_then(crate::time_of)
+                .and_then(crate::event_time)
                 .unwrap_or(stamped),
             decision: if entry.lane == lane {
-                "came back"
+                "reconnected"
             } else {
-                "took the sale over"
+                "took over the sale"
             }
             .to_owned(),
         };
         for number in numbers.into_values() {
             self.record_settlement(number, &settlement)?;
         }
-        self.tables.set(Table::Meta, &away_key(lane), None)
+        self.tables.set(Table::Meta, &unreachable_key(lane), None)
     }
 }

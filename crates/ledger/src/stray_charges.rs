@@ -1,10 +1,11 @@
-//! Card payments that a lane took after its sale had been taken over. Each is an open exception until that lane has had it
-//! reversed ([`sale::reverse_stray`]). If a manager settles the exception first, the charge stays.
+//! Card charges that a lane made after its sale had been taken over. Each remains an open exception until
+//! that lane reverses it ([`sale::reverse_stray_charge`]). If a manager settles the exception first, the charge is
+//! not reversed.
 
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use sale::{CardAnswer, CardAsk, CardWork, LaneId, LocalTime, StrayCharge};
+use sale::{CardOperation, CardRequest, CardResponse, LaneId, LocalTime, StrayCharge};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
@@ -14,11 +15,11 @@ use crate::{Entry, ExceptionKind, Settlement, StoreView, Table, TableError};
 #[derive(Serialize, Deserialize)]
 struct StrayRecord {
     charge: StrayCharge,
-    /// The lane's number of the request that reverses it.
+    /// The number of the lane's reversal request.
     request: Option<u64>,
 }
 
-/// By the numbers of their exceptions.
+/// Stray charges by exception number.
 type Strays = BTreeMap<u64, StrayRecord>;
 
 fn key(lane: LaneId) -> Vec<u8> {
@@ -30,7 +31,7 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default())
     }
 
-    /// The next charge that a lane has to reverse.
+    /// Returns the next charge that a lane has to reverse.
     pub fn stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>, TableError> {
         for (number, stray) in self.strays(lane)? {
             if stray.request.is_none() && self.is_open(number)? {
@@ -42,14 +43,15 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    /// `lane` made the charge, and the lane with the number `to` had taken the sale over.
-    pub(crate) fn stray_found(
+    /// Raises an exception for a stray charge made by `lane`. `to` is the number of the lane that took over
+    /// the sale.
+    pub(crate) fn report_stray_charge(
         &mut self,
         entry: &Entry,
         (lane, to): (LaneId, u32),
         charge: StrayCharge,
     ) -> Result<(), TableError> {
-        let told = exception::StrayCharge {
+        let message = exception::StrayCharge {
             from: self.lane_number(lane)?,
             to,
             amount: charge.card.approval.amount,
@@ -60,7 +62,7 @@ impl Rules<'_, '_> {
             ExceptionKind::StrayCharge,
             Some(entry.lane),
             Some(entry.seq),
-            told.note(),
+            message.note(),
         )?;
         let mut strays = StoreView::new(self.tables).strays(lane)?;
         strays.insert(
@@ -73,9 +75,13 @@ impl Rules<'_, '_> {
         self.put(Table::Meta, &key(lane), &strays)
     }
 
-    /// Notes the request if it reverses a stray charge.
-    pub(crate) fn stray_asked(&mut self, lane: LaneId, ask: &CardAsk) -> Result<(), TableError> {
-        let CardWork::Reverse { original, .. } = &ask.work else {
+    /// Records a card request if it reverses a stray charge.
+    pub(crate) fn record_reversal_request(
+        &mut self,
+        lane: LaneId,
+        request: &CardRequest,
+    ) -> Result<(), TableError> {
+        let CardOperation::Reverse { original, .. } = &request.operation else {
             return Ok(());
         };
         let mut strays = StoreView::new(self.tables).strays(lane)?;
@@ -85,31 +91,31 @@ impl Rules<'_, '_> {
         else {
             return Ok(());
         };
-        stray.request = Some(ask.number);
+        stray.request = Some(request.number);
         self.put(Table::Meta, &key(lane), &strays)
     }
 
-    /// Takes the answer if its request reverses a stray charge, and says whether it did.
-    pub(crate) fn stray_answered(
+    /// Handles a card response if its request reverses a stray charge. Returns whether it was handled.
+    pub(crate) fn record_reversal_response(
         &mut self,
         lane: LaneId,
-        ask: &CardAsk,
-        answer: &CardAnswer,
+        request: &CardRequest,
+        response: &CardResponse,
         at: LocalTime,
     ) -> Result<bool, TableError> {
         let mut strays = StoreView::new(self.tables).strays(lane)?;
         let Some((&number, _)) = strays
             .iter()
-            .find(|(_, stray)| stray.request == Some(ask.number))
+            .find(|(_, stray)| stray.request == Some(request.number))
         else {
             return Ok(false);
         };
-        match answer {
-            CardAnswer::Doubtful { .. } => return Ok(true),
-            CardAnswer::Declined { reason } => {
+        match response {
+            CardResponse::Unknown { .. } => return Ok(true),
+            CardResponse::Declined { reason } => {
                 self.add_to_exception(number, exception::NotReversed { reason }.note())?;
             }
-            CardAnswer::Approved { .. } => {
+            CardResponse::Approved { .. } => {
                 self.add_to_exception(number, exception::CARD_DONE.note())?;
                 let settlement = Settlement {
                     by: Settlement::BY_RULE.to_owned(),

@@ -1,14 +1,14 @@
-//! The replicated state as ordered tables of bytes, and the hash over all of it.
+//! The replicated state as ordered key-value tables, and the hash over all of them.
 //!
-//! The ledger's rules read and write through [`Tables`]; storage keeps them in SQLite, tests in a
-//! `BTreeMap`. Every write goes through [`Hashed`], which keeps a running hash of the whole state:
-//! two lanes at the same applied index have the same hash, or one of them is wrong.
+//! The ledger's rules read and write through [`Tables`]. The `storage` crate implements it with SQLite, and
+//! tests use a `BTreeMap`. Every write goes through [`HashedTables`], which maintains a running hash of the
+//! whole state. If two lanes have different hashes at the same applied index, one of them is wrong.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// Why a table could not be read or written. Never the fault of a command.
+/// An error reading or writing a table. It is never caused by the command being applied.
 #[derive(Debug, thiserror::Error)]
 #[error("the store's state cannot be {action}: {reason}")]
 pub struct TableError {
@@ -16,85 +16,84 @@ pub struct TableError {
     pub reason: String,
 }
 
-/// The tables of the replicated state. The numbers are part of the snapshot format: never reused.
+/// The tables of the replicated state. The discriminants are part of the snapshot format and must never be
+/// reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Table {
-    /// Single values: store, counters, state hash.
+    /// Single values, such as the store record, counters and the state hash.
     Meta = 1,
     /// Every applied journal entry, by global sequence (big-endian u64).
     Entry = 2,
     /// Lanes by id.
     Lane = 3,
     Item = 4,
-    /// Code key → item id.
+    /// Item ids by code key.
     Code = 5,
     Department = 6,
     Tax = 7,
     Employee = 8,
     Customer = 9,
-    /// Promotion files by book version (big-endian u64).
+    /// Promotion files by price book version (big-endian u64).
     Promotions = 10,
     Settings = 11,
     /// Stock by item id, in thousandths of the item's unit.
     Stock = 12,
     /// Totals by business day and lane.
     Total = 13,
-    /// What no rule settled, by number (big-endian u64).
+    /// Exceptions by number (big-endian u64).
     Exception = 14,
     /// Open and used invitations.
     Invitation = 15,
-    /// State hash by applied index (big-endian u64), the last `HASHES_KEPT`. Not itself hashed.
+    /// The last `HASHES_KEPT` state hashes, by applied index (big-endian u64). This table is not hashed.
     HashAt = 16,
-    /// Recalled goods by item id.
+    /// Product recalls by item id.
     Recall = 17,
-    /// Suspended sales by slip.
+    /// Suspended sales by ticket.
     Suspended = 18,
-    /// Sums of reports by business day and lane.
+    /// Report tallies by business day and lane.
     Tally = 19,
-    /// Where each lane stands in its business days, by lane.
+    /// Business day state by lane.
     LaneDay = 20,
-    /// Receipts by their number: where they are, and what was returned of them.
+    /// Receipts by number, with their entries and returned quantities.
     Receipt = 21,
-    /// What credit notes hold, in minor units, by number, and gift cards, by [`sale::gift_card_key`].
+    /// Balances in minor units: store credit by number, and gift cards by [`sale::gift_card_key`].
     Credit = 22,
-    /// Receipts on which coupons that can be used once were used, by coupon, and vouchers, by
+    /// The receipt on which each single-use coupon or voucher was used. Vouchers are keyed by
     /// [`sale::voucher_key`].
     Coupon = 23,
-    /// What customers bought, by customer.
+    /// Purchase history by customer.
     History = 24,
-    /// Pieces that customers bought of items, by customer and item.
+    /// Units bought, by customer and item.
     Bought = 25,
-    /// How often promotions were given that are given only so often, by promotion, and by promotion and
-    /// customer.
-    Given = 26,
-    /// What is noted of customers besides what is known of them, by customer: when it was said, for whom
-    /// their number stands, that they were erased.
-    CustomerNotes = 27,
-    /// What was given back without a receipt, in minor units, by business day and person.
+    /// Redemption counts of limited promotions, by promotion and optionally by customer.
+    Redemptions = 26,
+    /// Metadata by customer: the last write to each field, merges and erasures.
+    CustomerMetadata = 27,
+    /// Refunds without a receipt in minor units, by business day and person.
     Unreceipted = 28,
-    /// Stock by item id and lot, of goods whose stock is kept by lot, in thousandths of the item's unit. A
-    /// lot of which nothing is there has no row.
+    /// Stock of lot-tracked items by item id and lot, in thousandths of the item's unit. A lot with zero
+    /// stock has no row.
     Lot = 29,
-    /// Where the receipts of customers are, by customer, the newest first.
+    /// An index of receipts by customer, newest first.
     Purchase = 30,
-    /// Card payments for which the card was not charged yet, by receipt and tender.
-    CardStored = 31,
-    /// Business days of the whole store that were closed, by day.
+    /// Offline card payments that have not been charged yet, by receipt and tender.
+    OfflineCard = 31,
+    /// Store-wide closes by business day.
     StoreDay = 32,
-    /// Who has a part of something scarce, by that thing.
+    /// Escrow holdings by limited resource.
     Escrow = 33,
     /// The open sale of each lane.
     OpenSale = 34,
-    /// Take-overs by their names.
+    /// Takeovers by name.
     Handover = 35,
     /// The receipt of each sale.
     Finished = 36,
-    /// Pieces with serial numbers.
-    Piece = 37,
-    /// What imports have added to stock, by item id.
+    /// Serial-numbered units.
+    Serial = 37,
+    /// Stock added by imports, by item id.
     StockImported = 38,
-    /// What went to and came from other stores.
+    /// Balances transferred to and from other stores.
     Transfer = 39,
 }
 
@@ -125,23 +124,24 @@ impl Table {
         Table::Coupon,
         Table::History,
         Table::Bought,
-        Table::Given,
-        Table::CustomerNotes,
+        Table::Redemptions,
+        Table::CustomerMetadata,
         Table::Unreceipted,
         Table::Lot,
         Table::Purchase,
-        Table::CardStored,
+        Table::OfflineCard,
         Table::StoreDay,
         Table::Escrow,
         Table::OpenSale,
         Table::Handover,
         Table::Finished,
-        Table::Piece,
+        Table::Serial,
         Table::StockImported,
         Table::Transfer,
     ];
 
-    /// Whether lanes read it as the store has applied it: prices, and whatever else counts only once it is agreed.
+    /// Returns whether lanes read this table from the committed state rather than the tentative one. This
+    /// applies to prices and other data that take effect only once they are committed.
     pub fn is_reference(self) -> bool {
         matches!(
             self,
@@ -167,12 +167,12 @@ impl Table {
 /// One row of a table: key and value.
 pub type Row = (Vec<u8>, Vec<u8>);
 
-/// Ordered tables of bytes.
+/// A set of ordered key-value tables.
 pub trait Tables {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError>;
-    /// Writes a value, or removes the key with `None`.
+    /// Writes a value, or removes the key if `value` is `None`.
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError>;
-    /// Rows with a key ≥ `from`, in key order, at most `limit`.
+    /// Returns up to `limit` rows whose keys are at least `from`, in key order.
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError>;
 }
 
@@ -204,11 +204,11 @@ impl Tables for MemoryTables {
     }
 }
 
-/// A hash over a set of rows that does not depend on the order in which they were written: the
-/// sum, modulo 2^64 in each of four words, of the BLAKE3 hashes of the rows.
+/// An order-independent hash of a set of rows. It is the sum of the rows' BLAKE3 hashes, computed modulo 2^64
+/// in each of four words.
 ///
-/// It finds lanes that have drifted apart. It is no defence against someone who forges rows on
-/// purpose: that is what the lanes' hash chains are for.
+/// It detects lanes whose states have diverged. It does not protect against deliberate forgery; the journals'
+/// hash chains do that.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub struct StateHash([u64; 4]);
 
@@ -265,51 +265,50 @@ impl fmt::Debug for StateHash {
     }
 }
 
-/// Where the running hash is kept. Left out of the hash itself, like the table of past hashes.
+/// The key of the running hash. Like the table of past hashes, this row is not hashed.
 const HASH_KEY: &[u8] = b"state-hash";
 
-/// Whether a row counts towards the state hash.
+/// Returns whether a row is included in the state hash.
 fn is_hashed(table: Table, key: &[u8]) -> bool {
     table != Table::HashAt && !(table == Table::Meta && key == HASH_KEY)
 }
 
-/// How many applied indexes back a state hash can still be asked for.
+/// The number of recent applied indexes whose state hashes are retained.
 pub const HASHES_KEPT: u64 = 4096;
 
-/// Rows that [`Hashed`] keeps in memory at most.
-const ROWS_KEPT_MAX: usize = 256;
+/// The maximum number of rows that [`HashedTables`] caches.
+const CACHED_ROWS_MAX: usize = 256;
 
-/// Rows by table and key; none where there is no such row.
-type KnownRows = BTreeMap<(Table, Vec<u8>), Option<Vec<u8>>>;
+/// Cached rows by table and key. `None` means that the row does not exist.
+type RowCache = BTreeMap<(Table, Vec<u8>), Option<Vec<u8>>>;
 
-/// Tables that keep the state hash as they are written.
-pub struct Hashed<'a> {
+/// A wrapper around [`Tables`] that updates the state hash on every write.
+pub struct HashedTables<'a> {
     inner: &'a mut dyn Tables,
     hash: StateHash,
-    /// Rows as they are now: rules look at most of theirs more than once, and each look below is a
-    /// search in a database.
-    kept: RefCell<KnownRows>,
+    /// A row cache. Rules read most rows more than once, and each uncached read is a database lookup.
+    cache: RefCell<RowCache>,
 }
 
-impl<'a> Hashed<'a> {
-    pub fn new(inner: &'a mut dyn Tables) -> Result<Hashed<'a>, TableError> {
+impl<'a> HashedTables<'a> {
+    pub fn new(inner: &'a mut dyn Tables) -> Result<HashedTables<'a>, TableError> {
         let hash = stored_hash(inner)?;
-        Ok(Hashed {
+        Ok(HashedTables {
             inner,
             hash,
-            kept: RefCell::default(),
+            cache: RefCell::default(),
         })
     }
 
-    fn keep(&self, table: Table, key: &[u8], value: Option<&[u8]>) {
-        let mut kept = self.kept.borrow_mut();
-        if kept.len() >= ROWS_KEPT_MAX {
-            kept.clear();
+    fn cache_row(&self, table: Table, key: &[u8], value: Option<&[u8]>) {
+        let mut cache = self.cache.borrow_mut();
+        if cache.len() >= CACHED_ROWS_MAX {
+            cache.clear();
         }
-        kept.insert((table, key.to_vec()), value.map(<[u8]>::to_vec));
+        cache.insert((table, key.to_vec()), value.map(<[u8]>::to_vec));
     }
 
-    /// Writes the hash down as the state's hash at `index`, and forgets the oldest one kept.
+    /// Stores the current hash as the state hash at `index`, and removes the oldest retained hash.
     pub fn seal(self, index: u64) -> Result<StateHash, TableError> {
         let bytes = self.hash.to_bytes();
         self.inner.set(Table::Meta, HASH_KEY, Some(&bytes))?;
@@ -322,18 +321,18 @@ impl<'a> Hashed<'a> {
     }
 }
 
-impl Tables for Hashed<'_> {
+impl Tables for HashedTables<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        if let Some(value) = self.kept.borrow().get(&(table, key.to_vec())) {
+        if let Some(value) = self.cache.borrow().get(&(table, key.to_vec())) {
             return Ok(value.clone());
         }
         let value = self.inner.get(table, key)?;
-        self.keep(table, key, value.as_deref());
+        self.cache_row(table, key, value.as_deref());
         Ok(value)
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
-        if is_hashed(table, key) && !planted::every(50, "row-not-hashed") {
+        if is_hashed(table, key) && !failpoints::every(50, "row-not-hashed") {
             if let Some(old) = self.get(table, key)? {
                 self.hash.remove_row(table, key, &old);
             }
@@ -343,9 +342,9 @@ impl Tables for Hashed<'_> {
         }
         self.inner.set(table, key, value)?;
         match table {
-            // They come by the hundred, each once.
-            Table::Item | Table::Code => drop(self.kept.get_mut().remove(&(table, key.to_vec()))),
-            _ => self.keep(table, key, value),
+            // Imports write hundreds of these rows once each, so caching them is pointless.
+            Table::Item | Table::Code => drop(self.cache.get_mut().remove(&(table, key.to_vec()))),
+            _ => self.cache_row(table, key, value),
         }
         Ok(())
     }
@@ -355,7 +354,7 @@ impl Tables for Hashed<'_> {
     }
 }
 
-/// The hash as it was written down by the last `seal`.
+/// Returns the hash stored by the last call to `seal`.
 pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
     Ok(tables
         .get(Table::Meta, HASH_KEY)?
@@ -364,8 +363,8 @@ pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
         .unwrap_or_default())
 }
 
-/// The hashes kept, by applied index.
-pub fn hashes_at(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, TableError> {
+/// Returns the retained state hashes by applied index.
+pub fn hash_history(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, TableError> {
     let rows = tables.scan(Table::HashAt, &[], 2 * HASHES_KEPT as usize)?;
     Ok(rows
         .into_iter()
@@ -376,7 +375,7 @@ pub fn hashes_at(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, TableE
         .collect())
 }
 
-/// The hash computed from every row, for verification.
+/// Recomputes the state hash from all rows, for verification.
 pub fn computed_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
     const PAGE_ROWS: usize = 4096;
     let mut hash = StateHash::default();
@@ -404,10 +403,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_running_hash_is_the_computed_hash_in_any_order() {
+    fn running_hash_matches_computed_hash_for_any_write_order() {
         let write = |rows: &[(Table, &str, Option<&str>)]| {
             let mut tables = MemoryTables::default();
-            let mut hashed = Hashed::new(&mut tables).unwrap();
+            let mut hashed = HashedTables::new(&mut tables).unwrap();
             for (table, key, value) in rows {
                 hashed
                     .set(*table, key.as_bytes(), value.map(str::as_bytes))
@@ -416,7 +415,7 @@ mod tests {
             let hash = hashed.seal(7).unwrap();
             assert_eq!(hash, computed_hash(&tables).unwrap());
             assert_eq!(hash, stored_hash(&tables).unwrap());
-            assert_eq!(hashes_at(&tables).unwrap()[&7], hash);
+            assert_eq!(hash_history(&tables).unwrap()[&7], hash);
             hash
         };
         let straight = write(&[
@@ -438,12 +437,12 @@ mod tests {
     }
 
     #[test]
-    fn a_row_is_read_as_it_was_last_written_however_many_are() {
+    fn reads_return_the_last_write_when_the_cache_overflows() {
         let mut tables = MemoryTables::default();
-        let mut hashed = Hashed::new(&mut tables).unwrap();
+        let mut hashed = HashedTables::new(&mut tables).unwrap();
         for value in [Some([1]), Some([2]), None, Some([3])] {
             let value = value.as_ref().map(|value| &value[..]);
-            for number in 0..2 * ROWS_KEPT_MAX as u64 {
+            for number in 0..2 * CACHED_ROWS_MAX as u64 {
                 let key = number.to_be_bytes();
                 hashed.get(Table::Stock, &key).unwrap();
                 hashed.set(Table::Stock, &key, value).unwrap();

@@ -1,47 +1,47 @@
-//! The store as it will be once it has applied what stands in journals here: tentative state over the
-//! committed one. Source: Terry et al., "Managing Update Conflicts in Bayou", SOSP 1995.
+//! Tentative state: the committed state plus the entries in local journals that the store has not applied
+//! yet. Source: Terry et al., "Managing Update Conflicts in Bayou", SOSP 1995.
 //!
-//! Invariant: a pending entry changes rows through the very rules that apply it in the store, once. What it
-//! leads to is kept here and written nowhere.
+//! Invariant: each pending entry is applied once, by the same rules that apply it to the committed state. The
+//! resulting changes stay in memory and are never persisted.
 //!
-//! A conflict that an entry seems to lead to is no exception before the store has applied it, and the version
-//! that the store keeps to moves with its log alone.
+//! Pending entries never raise exceptions or change the cluster version. Only the committed log does that.
 
 use std::collections::BTreeMap;
 
 use sale::{BusinessDay, LaneId};
 
 use crate::apply::Rules;
-use crate::overlay::{ChangedRows, Over};
+use crate::overlay::{ChangedRows, Overlay};
 use crate::store::{ENTRIES, EXCEPTIONS, LISTING_MAX, STORE, decode, encode, read_day_key, row};
 use crate::{DayTotal, Entry, LaneRecord, Outcome, Row, Seq, StoreView, Table, TableError, Tables};
 
-/// Pending entries are numbered behind this, so that none has the global sequence of an applied one.
-const TENTATIVE_AFTER: u64 = 1 << 62;
+/// Pending entries are numbered above this value, so they never collide with the global sequence numbers of
+/// applied entries.
+const TENTATIVE_SEQ_BASE: u64 = 1 << 62;
 
-/// Where entries stand that are not applied.
+/// A source of journal entries that have not been applied yet.
 pub trait Journals {
     fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>, TableError>;
 }
 
-/// What pending entries change in the state that the store has applied.
+/// The changes that pending entries make to the committed state.
 #[derive(Clone, Debug, Default)]
 pub struct TentativeState {
     rows: ChangedRows,
-    /// The entries taken, by their tentative sequence. Their bytes stay in the journals.
+    /// The pending entries by tentative sequence number. Their bytes stay in the journals.
     entries: BTreeMap<u64, (LaneId, Seq)>,
-    /// The entry to be taken next of each lane. A lane whose journal here is not the one that the store has
-    /// of it has none.
+    /// The next expected sequence number of each lane. A lane is absent if the local replica of its journal
+    /// has forked from the store's.
     next: BTreeMap<LaneId, Seq>,
 }
 
 impl TentativeState {
-    /// No entry taken yet.
+    /// Creates a tentative state with no pending entries.
     pub fn of(applied: &dyn Tables) -> Result<TentativeState, TableError> {
         let mut state = TentativeState::default();
-        let number = Some(encode(&TENTATIVE_AFTER));
+        let number = Some(encode(&TENTATIVE_SEQ_BASE));
         state.rows.set(Table::Meta, ENTRIES.to_vec(), number);
-        // Kept here, so that how far each chain is taken does not move with the applied state.
+        // Copy the lane records, so that the chain heads do not move when the committed state advances.
         for (key, value) in applied.scan(Table::Lane, &[], LISTING_MAX)? {
             let record: LaneRecord = decode(&value)?;
             state.next.insert(record.lane, record.head.next_seq);
@@ -50,27 +50,28 @@ impl TentativeState {
         Ok(state)
     }
 
-    /// The entry that is to be taken next of a lane; none where no entry of it can be.
+    /// Returns the next expected sequence number of a lane, or `None` if its entries are excluded.
     pub fn next(&self, lane: LaneId) -> Option<Seq> {
         self.next.get(&lane).copied()
     }
 
-    /// How many entries were taken.
-    pub fn taken(&self) -> u64 {
+    /// Returns the number of entries applied to this state.
+    pub fn entry_count(&self) -> u64 {
         self.entries.len() as u64
     }
 
-    /// Takes no more entries of a lane.
-    pub fn leave_out(&mut self, lane: LaneId) {
+    /// Stops accepting entries from a lane.
+    pub fn exclude_lane(&mut self, lane: LaneId) {
         self.next.remove(&lane);
     }
 
-    /// Takes entries, each lane's in the order of its journal. After an error none was taken of the lane
-    /// whose entry led to it.
+    /// Applies entries, which must be in journal order for each lane. On error, no entries of the failing
+    /// lane are applied.
     ///
-    /// `applied` may have moved since this was made. The rows that stand here then lack what others have
-    /// changed in them since, and have all that is taken here, also where the store has applied it meanwhile.
-    pub fn take(
+    /// `applied` may have advanced since this state was created. In that case, the overlaid rows lack changes
+    /// that other entries have made since then. They still include every entry passed here, even one that has
+    /// been committed in the meantime.
+    pub fn apply(
         &mut self,
         applied: &dyn Tables,
         journals: &dyn Journals,
@@ -81,8 +82,8 @@ impl TentativeState {
             let applied_next = record.map_or(0, |record| record.head.next_seq);
             let known = entries.partition_point(|entry| entry.seq < applied_next);
             let (known, pending) = entries.split_at(known);
-            self.ingest(applied, journals, known, Reach::RowsHere)?;
-            self.ingest(applied, journals, pending, Reach::All)?;
+            self.ingest(applied, journals, known, ApplyScope::OverlayOnly)?;
+            self.ingest(applied, journals, pending, ApplyScope::All)?;
         }
         Ok(())
     }
@@ -92,13 +93,13 @@ impl TentativeState {
         applied: &dyn Tables,
         journals: &dyn Journals,
         entries: &[Entry],
-        reach: Reach,
+        scope: ApplyScope,
     ) -> Result<(), TableError> {
         let Some(last) = entries.last() else {
             return Ok(());
         };
         let seen = self.over(applied, journals);
-        let mut over = Over::new(&seen);
+        let mut over = Overlay::new(&seen);
         let mut rules = Rules {
             tables: &mut over,
             index: 0,
@@ -109,7 +110,8 @@ impl TentativeState {
                 Table::Exception => {}
                 Table::Meta if [EXCEPTIONS, STORE].contains(&key.as_slice()) => {}
                 Table::Entry => self.note_entry(&key, value.as_deref())?,
-                _ if reach == Reach::RowsHere && self.rows.changed(table, &key).is_none() => {}
+                _ if scope == ApplyScope::OverlayOnly
+                    && self.rows.changed(table, &key).is_none() => {}
                 _ => self.rows.set(table, key, value),
             }
         }
@@ -132,8 +134,8 @@ impl TentativeState {
         Ok(())
     }
 
-    /// The store's tables as they will be. Their rows are read from `applied` where no entry taken here has
-    /// changed them.
+    /// Returns a view of the tentative tables. Rows that no pending entry has changed are read from
+    /// `applied`.
     pub fn over<'a>(
         &'a self,
         applied: &'a dyn Tables,
@@ -147,16 +149,16 @@ impl TentativeState {
     }
 }
 
-/// Which rows an entry changes.
+/// The rows that applying an entry may change.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Reach {
+enum ApplyScope {
     All,
-    /// The store has applied it since the state here was made: it is missing in the rows that stand here, and
-    /// in no other.
-    RowsHere,
+    /// Only rows that are already in the overlay. The entry was committed after this state was created, so
+    /// all other rows already reflect it.
+    OverlayOnly,
 }
 
-/// The store's tables as they will be once the entries of a [`TentativeState`] are applied. To be read alone.
+/// A read-only view of the store's tables with the entries of a [`TentativeState`] applied.
 pub struct TentativeTables<'a> {
     applied: &'a dyn Tables,
     journals: &'a dyn Journals,
@@ -164,8 +166,8 @@ pub struct TentativeTables<'a> {
 }
 
 impl TentativeTables<'_> {
-    /// Receipts that the store has not applied, of such lanes and days.
-    pub fn unshared_receipts(
+    /// Returns the number of uncommitted receipts for the lanes and days that `counts` accepts.
+    pub fn unreplicated_receipts(
         &self,
         counts: impl Fn(LaneId, &BusinessDay) -> bool,
     ) -> Result<u64, TableError> {
@@ -192,7 +194,7 @@ impl Tables for TentativeTables<'_> {
     fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
         Err(TableError {
             action: "written",
-            reason: "it is tentative".to_owned(),
+            reason: "the tentative state is read-only".to_owned(),
         })
     }
 
@@ -201,7 +203,7 @@ impl Tables for TentativeTables<'_> {
             return self.state.rows.scan(self.applied, table, from, limit);
         }
         let mut rows = self.applied.scan(table, from, limit)?;
-        let first = <[u8; 8]>::try_from(from).map_or(TENTATIVE_AFTER, u64::from_be_bytes);
+        let first = <[u8; 8]>::try_from(from).map_or(TENTATIVE_SEQ_BASE, u64::from_be_bytes);
         let pending = self.state.entries.range(first..);
         for (number, (lane, seq)) in pending.take(limit.saturating_sub(rows.len())) {
             let entry = self.journals.entry(*lane, *seq)?;

@@ -1,35 +1,39 @@
-//! Balances that move between the stores of a chain: gift cards, and the points of customers whom head office has
-//! published.
+//! Balances that move between the stores of a chain: gift cards, and the points of customers published by
+//! head office.
 //!
-//! A balance is in one store at a time, so that store spends it without the internet. When another store asks for
-//! it, head office has it handed over. Both sides count all that ever went from one to the other, as the bounded
-//! counters of Balegas et al. do: a message that is late, lost or repeated then creates nothing and loses nothing.
+//! A balance lives in one store at a time, so that store can spend it without an internet connection. When
+//! another store requests the balance, head office arranges a transfer. Both stores track the cumulative
+//! amount transferred, like the bounded counters of Balegas et al., so a late, lost or repeated message can
+//! neither create nor destroy value.
 
 use catalog::{CustomerId, Reference};
 use money::Currency;
-use sale::{Receipt, Scarce, StoreId, customer_of_points, gift_card_key, gift_card_of, points_key};
+use sale::{
+    LimitedResource, Receipt, StoreId, customer_of_points, gift_card_key, gift_card_of, points_key,
+};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
-use crate::customers::stands_for;
+use crate::customers::resolve_merged;
 use crate::store::{encode, row};
 use crate::{Outcome, StoreView, Table, TableError};
 
-/// All that has gone to or come from another store of one balance.
+/// The cumulative amount of one balance that was sent to or received from another store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transfer {
     /// See [`StoreView::chain_name`].
     pub balance: String,
     pub store: StoreId,
-    /// In minor units or points.
+    /// The amount in minor units or points.
     pub total: i64,
 }
 
 #[derive(Serialize)]
 enum Key<'a> {
-    Given(&'a str, StoreId),
-    Taken(&'a str, StoreId),
-    /// Numbers that a store gives out itself mean other people elsewhere.
+    Sent(&'a str, StoreId),
+    Received(&'a str, StoreId),
+    /// Marks a customer published by head office. Locally assigned numbers refer to different people in other
+    /// stores.
     Published(&'a CustomerId),
 }
 
@@ -37,9 +41,9 @@ fn name(currency: Currency, key: &str) -> String {
     format!("{currency}/{key}")
 }
 
-/// The chain's names of the balances that a receipt adds to.
-pub fn balances_raised(receipt: &Receipt) -> Vec<String> {
-    let cards = receipt.credit_moves().into_iter();
+/// Returns the chain-wide names of the balances that a receipt increases.
+pub fn credited_balances(receipt: &Receipt) -> Vec<String> {
+    let cards = receipt.credit_changes().into_iter();
     let cards = cards.filter(|(key, added)| *added > 0 && gift_card_of(key).is_some());
     let earner = receipt
         .customer
@@ -55,15 +59,18 @@ pub fn balances_raised(receipt: &Receipt) -> Vec<String> {
 }
 
 impl StoreView<'_> {
-    /// The name by which all stores with this currency know a balance; `None` if it is this store's alone.
-    pub fn chain_name(&self, what: &Scarce) -> Result<Option<String>, TableError> {
-        let key = match what {
-            Scarce::GiftCard(number) => gift_card_key(number),
-            Scarce::Points(customer) => {
+    /// Returns the name that identifies a balance in all stores with this currency, or `None` if the balance
+    /// is local to this store.
+    pub fn chain_name(&self, resource: &LimitedResource) -> Result<Option<String>, TableError> {
+        let key = match resource {
+            LimitedResource::GiftCard(number) => gift_card_key(number),
+            LimitedResource::Points(customer) => {
                 let published = self
                     .tables
                     .get(Table::Transfer, &encode(&Key::Published(customer)))?;
-                if published.is_none() || self.counts_to(customer)?.as_ref() != Some(customer) {
+                if published.is_none()
+                    || self.attributed_customer(customer)?.as_ref() != Some(customer)
+                {
                     return Ok(None);
                 }
                 points_key(customer)
@@ -73,16 +80,21 @@ impl StoreView<'_> {
         Ok(Some(name(self.settings().currency, &key)))
     }
 
-    /// What a name of the chain means here, and the key of its balance.
-    fn named(&self, balance: &str) -> Result<Option<(Scarce, String)>, TableError> {
+    /// Resolves a chain-wide balance name to the local resource and its balance key.
+    fn resolve_balance(
+        &self,
+        balance: &str,
+    ) -> Result<Option<(LimitedResource, String)>, TableError> {
         let Some(key) = balance.strip_prefix(&name(self.settings().currency, "")) else {
             return Ok(None);
         };
         Ok(match (gift_card_of(key), customer_of_points(key)) {
-            (Some(number), _) => Some((Scarce::GiftCard(number.to_owned()), key.to_owned())),
+            (Some(number), _) => {
+                Some((LimitedResource::GiftCard(number.to_owned()), key.to_owned()))
+            }
             (_, Some(id)) => {
-                let key = points_key(&stands_for(self.tables, &id.into())?);
-                Some((Scarce::Points(id.into()), key))
+                let key = points_key(&resolve_merged(self.tables, &id.into())?);
+                Some((LimitedResource::Points(id.into()), key))
             }
             _ => None,
         })
@@ -90,50 +102,50 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn note_published(&mut self, customer: &CustomerId) -> Result<(), TableError> {
+    pub(crate) fn mark_published(&mut self, customer: &CustomerId) -> Result<(), TableError> {
         self.put(Table::Transfer, &encode(&Key::Published(customer)), &true)
     }
 
-    /// Adds what is new in `take`, then gives away whatever no lane holds of the balances in `give`.
+    /// Credits any new amounts in `incoming`, then sends the unreserved part of each balance in `outgoing`.
     pub(crate) fn transfer(
         &mut self,
-        take: &[Transfer],
-        give: &[Transfer],
+        incoming: &[Transfer],
+        outgoing: &[Transfer],
     ) -> Result<Outcome, TableError> {
-        for one in take {
-            let counter = encode(&Key::Taken(&one.balance, one.store));
+        for one in incoming {
+            let counter = encode(&Key::Received(&one.balance, one.store));
             let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
-            if let Some((_, key)) = StoreView::new(self.tables).named(&one.balance)?
+            if let Some((_, key)) = StoreView::new(self.tables).resolve_balance(&one.balance)?
                 && one.total > before
             {
                 self.add_credit(
                     &key,
-                    one.total - planted::instead("balance-taken-twice", 0, before),
+                    one.total - failpoints::instead("transfer-credited-twice", 0, before),
                 )?;
                 self.put(Table::Transfer, &counter, &one.total)?;
             }
         }
-        let given = give.iter().map(|one| self.give(one));
-        Ok(Outcome::Given(given.collect::<Result<_, _>>()?))
+        let given = outgoing.iter().map(|one| self.send_balance(one));
+        Ok(Outcome::Transferred(given.collect::<Result<_, _>>()?))
     }
 
-    fn give(&mut self, asked: &Transfer) -> Result<Transfer, TableError> {
+    fn send_balance(&mut self, request: &Transfer) -> Result<Transfer, TableError> {
         let store = StoreView::new(self.tables);
-        let counter = encode(&Key::Given(&asked.balance, asked.store));
+        let counter = encode(&Key::Sent(&request.balance, request.store));
         let mut total: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
-        if let Some((what, key)) = store.named(&asked.balance)?
-            && store.chain_name(&what)?.is_some()
+        if let Some((resource, key)) = store.resolve_balance(&request.balance)?
+            && store.chain_name(&resource)?.is_some()
         {
-            let units = store.free(&store.escrow(&what)?)?;
+            let units = store.available(&store.escrow(&resource)?)?;
             if units > 0 {
                 total = total.saturating_add(units);
-                self.add_credit(&key, planted::instead("balance-given-and-kept", 0, -units))?;
+                self.add_credit(&key, failpoints::instead("transfer-not-debited", 0, -units))?;
                 self.put(Table::Transfer, &counter, &total)?;
             }
         }
         Ok(Transfer {
             total,
-            ..asked.clone()
+            ..request.clone()
         })
     }
 

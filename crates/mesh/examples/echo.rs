@@ -1,6 +1,5 @@
-//! How long a 200-byte frame takes to another lane and back, over QUIC and over TCP, beside plain
-//! TCP without encryption on the same runtime. All three take turns, so that a busy machine does
-//! not favour one.
+//! Measures the round-trip time of a 200-byte frame over QUIC and over TCP, compared with unencrypted TCP on
+//! the same runtime. The three take turns, so that load on the machine affects them equally.
 //!
 //! Run it with `cargo run --release -p mesh --example echo`.
 
@@ -20,7 +19,7 @@ const ROUNDS_PER_TURN: usize = 1_000;
 
 type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 
-/// Keys for a measurement, not for a shop.
+/// Generates fixed keys for the benchmark. Not for production use.
 struct Seed(u8);
 
 impl Random for Seed {
@@ -44,7 +43,7 @@ async fn echo_frames(mut stream: FrameStream) -> Outcome<()> {
     Ok(())
 }
 
-/// Two lanes, one of which sends everything back. The lanes are returned to keep them alive.
+/// Starts two lanes, one of which echoes every frame. The lanes are returned to keep them alive.
 async fn mesh_echo(transports: Transports) -> Outcome<(FrameStream, [Arc<Mesh>; 2])> {
     let (one, two) = (lane(1, transports).await?, lane(2, transports).await?);
     one.set_members([two.local_peer()].into());
@@ -75,7 +74,7 @@ async fn plain_echo() -> Outcome<TcpStream> {
     Ok(near)
 }
 
-async fn turn_of_mesh(stream: &mut FrameStream, times: &mut Vec<Duration>) -> Outcome<()> {
+async fn measure_mesh(stream: &mut FrameStream, times: &mut Vec<Duration>) -> Outcome<()> {
     let frame = Bytes::from_static(&[7; FRAME_BYTES]);
     for _ in 0..ROUNDS_PER_TURN {
         let start = Instant::now();
@@ -86,7 +85,7 @@ async fn turn_of_mesh(stream: &mut FrameStream, times: &mut Vec<Duration>) -> Ou
     Ok(())
 }
 
-async fn turn_of_plain(stream: &mut TcpStream, times: &mut Vec<Duration>) -> Outcome<()> {
+async fn measure_plain(stream: &mut TcpStream, times: &mut Vec<Duration>) -> Outcome<()> {
     let mut frame = [7; FRAME_BYTES];
     for _ in 0..ROUNDS_PER_TURN {
         let start = Instant::now();
@@ -111,20 +110,20 @@ fn report(what: &str, times: &mut [Duration], baseline: Option<Duration>) -> Dur
     at(50)
 }
 
-// The kind of runtime a lane has.
+// Use the same runtime configuration as a lane.
 #[tokio::main(worker_threads = 2)]
 async fn main() -> Outcome<()> {
     let mut plain = plain_echo().await?;
     let (mut quic, _quic_lanes) = mesh_echo(Transports::QuicOnly).await?;
     let (mut tcp, _tcp_lanes) = mesh_echo(Transports::TcpOnly).await?;
-    let [mut of_plain, mut of_quic, mut of_tcp] = [const { Vec::new() }; 3];
+    let [mut plain_times, mut quic_times, mut tcp_times] = [const { Vec::new() }; 3];
     for _ in 0..TURNS {
-        turn_of_plain(&mut plain, &mut of_plain).await?;
-        turn_of_mesh(&mut quic, &mut of_quic).await?;
-        turn_of_mesh(&mut tcp, &mut of_tcp).await?;
+        measure_plain(&mut plain, &mut plain_times).await?;
+        measure_mesh(&mut quic, &mut quic_times).await?;
+        measure_mesh(&mut tcp, &mut tcp_times).await?;
     }
-    let baseline = report("plain TCP", &mut of_plain, None);
-    report("mesh QUIC", &mut of_quic, Some(baseline));
-    report("mesh TCP", &mut of_tcp, Some(baseline));
+    let baseline = report("plain TCP", &mut plain_times, None);
+    report("mesh QUIC", &mut quic_times, Some(baseline));
+    report("mesh TCP", &mut tcp_times, Some(baseline));
     Ok(())
 }

@@ -1,77 +1,87 @@
-//! Addresses of lanes: reading them, and the book of those to try.
+//! Parses lane addresses and keeps the address book used for dialing. This module does no I/O.
 //!
-//! Invariant: the book holds at most `PEERS_MAX` peers with `ADDRESSES_MAX` addresses each, and a
-//! hint never pushes out an address that has worked. No I/O.
+//! Invariant: the book holds at most `PEERS_MAX` peers with `ADDRESSES_MAX` addresses each, and an untested
+//! address never evicts one that has worked.
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use libp2p::{Multiaddr, PeerId, multiaddr::Protocol};
 
-/// The most addresses remembered for one peer.
+/// The maximum number of addresses stored per peer.
 const ADDRESSES_MAX: usize = 16;
-/// The most peers in the book. A store has a few dozen lanes; the rest is room for old ones.
+/// The maximum number of peers in the book. A store has a few dozen lanes, and the rest is headroom for
+/// former lanes.
 const PEERS_MAX: usize = 256;
 
-/// How a lane's address is reached.
+/// The transport protocol of an address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Carrier {
+pub(crate) enum TransportKind {
     Quic,
     Tcp,
 }
 
-impl Carrier {
-    /// The carrier of an address of a connection, whatever else is in it.
-    pub fn of(address: &Multiaddr) -> Carrier {
+impl TransportKind {
+    /// Returns the transport of a connection's address, ignoring its other components.
+    pub fn from_address(address: &Multiaddr) -> TransportKind {
         let quic = address.iter().any(|part| matches!(part, Protocol::QuicV1));
-        if quic { Carrier::Quic } else { Carrier::Tcp }
+        if quic {
+            TransportKind::Quic
+        } else {
+            TransportKind::Tcp
+        }
     }
 }
 
-/// An address split into what the mesh needs of it.
+/// The components of an address that the mesh uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Endpoint {
     pub ip: IpAddr,
     pub port: u16,
-    pub carrier: Carrier,
+    pub transport: TransportKind,
 }
 
 impl Endpoint {
-    /// Reads `/ip4/…/udp/…/quic-v1` and `/ip4/…/tcp/…` (or `ip6`), with or without a peer at the
-    /// end. `None` for every other form, and where nothing can be dialled (port 0, no certain IP).
-    pub fn of(address: &Multiaddr) -> Option<Endpoint> {
+    /// Parses `/ip4/…/udp/…/quic-v1` or `/ip4/…/tcp/…` (or `ip6`), with an optional trailing peer id. Returns
+    /// `None` for any other form and for addresses that cannot be dialed (port 0, or an unspecified or
+    /// multicast IP).
+    pub fn from_address(address: &Multiaddr) -> Option<Endpoint> {
         let mut parts = address.iter();
         let ip = match parts.next()? {
             Protocol::Ip4(ip) => IpAddr::V4(ip),
             Protocol::Ip6(ip) => IpAddr::V6(ip),
             _ => return None,
         };
-        let (port, carrier) = match (parts.next()?, parts.next()) {
-            (Protocol::Udp(port), Some(Protocol::QuicV1)) => (port, Carrier::Quic),
-            (Protocol::Tcp(port), None | Some(Protocol::P2p(_))) => (port, Carrier::Tcp),
+        let (port, transport) = match (parts.next()?, parts.next()) {
+            (Protocol::Udp(port), Some(Protocol::QuicV1)) => (port, TransportKind::Quic),
+            (Protocol::Tcp(port), None | Some(Protocol::P2p(_))) => (port, TransportKind::Tcp),
             _ => return None,
         };
         let rest_is_peer = parts.all(|part| matches!(part, Protocol::P2p(_)));
         let dialable = port != 0 && !ip.is_unspecified() && !ip.is_multicast();
-        (rest_is_peer && dialable).then_some(Endpoint { ip, port, carrier })
+        (rest_is_peer && dialable).then_some(Endpoint {
+            ip,
+            port,
+            transport,
+        })
     }
 
     pub fn parse(text: &str) -> Option<Endpoint> {
-        Endpoint::of(&text.parse().ok()?)
+        Endpoint::from_address(&text.parse().ok()?)
     }
 
-    /// As a multiaddr without the peer part.
+    /// Returns the endpoint as a multiaddr without a peer id.
     pub fn address(&self) -> Multiaddr {
         let address = Multiaddr::from(self.ip);
-        match self.carrier {
-            Carrier::Quic => address
+        match self.transport {
+            TransportKind::Quic => address
                 .with(Protocol::Udp(self.port))
                 .with(Protocol::QuicV1),
-            Carrier::Tcp => address.with(Protocol::Tcp(self.port)),
+            TransportKind::Tcp => address.with(Protocol::Tcp(self.port)),
         }
     }
 
-    /// The same port on this machine itself.
+    /// Returns the same port on the loopback interface.
     pub fn on_loopback(self) -> Endpoint {
         let ip = match self.ip {
             IpAddr::V4(_) => IpAddr::V4(Ipv4Addr::LOCALHOST),
@@ -80,26 +90,26 @@ impl Endpoint {
         Endpoint { ip, ..self }
     }
 
-    /// Whether the address only means something together with the interface it was seen on.
-    fn needs_a_scope(&self) -> bool {
+    /// Whether this is a link-local IPv6 address, which is meaningless without its interface.
+    fn needs_scope_id(&self) -> bool {
         matches!(self.ip, IpAddr::V6(ip) if ip.is_unicast_link_local())
     }
 }
 
-/// What of `listening` others can be told: no link-local IPv6, and loopback only if it was asked
-/// for or if there is nothing else. QUIC first.
-pub(crate) fn to_tell<'a>(
+/// Returns the addresses in `listening` to advertise, QUIC first. Link-local IPv6 addresses are excluded.
+/// Loopback addresses are included only if requested or if there are no others.
+pub(crate) fn advertised_addresses<'a>(
     listening: impl Iterator<Item = &'a Multiaddr>,
     loopback_wanted: bool,
 ) -> Vec<String> {
     let mut endpoints: Vec<Endpoint> = listening
-        .filter_map(Endpoint::of)
-        .filter(|endpoint| !endpoint.needs_a_scope())
+        .filter_map(Endpoint::from_address)
+        .filter(|endpoint| !endpoint.needs_scope_id())
         .collect();
     if !loopback_wanted && endpoints.iter().any(|endpoint| !endpoint.ip.is_loopback()) {
         endpoints.retain(|endpoint| !endpoint.ip.is_loopback());
     }
-    endpoints.sort_by_key(|endpoint| (endpoint.ip.is_loopback(), endpoint.carrier, endpoint.ip));
+    endpoints.sort_by_key(|endpoint| (endpoint.ip.is_loopback(), endpoint.transport, endpoint.ip));
     let text = |endpoint: &Endpoint| endpoint.address().to_string();
     endpoints.iter().map(text).collect()
 }
@@ -107,32 +117,32 @@ pub(crate) fn to_tell<'a>(
 #[derive(Debug)]
 struct Entry {
     endpoint: Endpoint,
-    /// When a connection to it last succeeded, by the book's own count; 0 for never.
-    worked: u64,
-    /// When it was last heard of, by the same count.
-    heard: u64,
+    /// The value of the book's counter at the last successful connection, or 0 if there was none.
+    last_success: u64,
+    /// The value of the book's counter when the address was last reported.
+    last_seen: u64,
 }
 
 /// The addresses of each peer, best first.
 #[derive(Debug, Default)]
 pub(crate) struct AddressBook {
     peers: BTreeMap<PeerId, Vec<Entry>>,
-    /// Counts what happens to the book: an order without a clock.
+    /// A logical clock that increases with every update to the book.
     count: u64,
 }
 
 impl AddressBook {
-    /// Remembers a hint. It is tried after the addresses that have worked, the newest hint first.
+    /// Adds an untested address. Untested addresses are tried after those that have worked, newest first.
     pub fn add(&mut self, peer: PeerId, endpoint: Endpoint) {
-        self.note(peer, endpoint, false);
+        self.upsert(peer, endpoint, false);
     }
 
-    /// Notes that a connection to `peer` was made there.
-    pub fn worked(&mut self, peer: PeerId, endpoint: Endpoint) {
-        self.note(peer, endpoint, true);
+    /// Records a successful connection to `peer` at `endpoint`.
+    pub fn record_success(&mut self, peer: PeerId, endpoint: Endpoint) {
+        self.upsert(peer, endpoint, true);
     }
 
-    /// Drops an address that turned out to be somebody else's.
+    /// Removes an address that turned out to belong to a different peer.
     pub fn forget(&mut self, peer: PeerId, endpoint: Endpoint) {
         if let Some(entries) = self.peers.get_mut(&peer) {
             entries.retain(|entry| entry.endpoint != endpoint);
@@ -140,37 +150,41 @@ impl AddressBook {
     }
 
     /// The addresses of `peer`, the most recently successful first.
-    pub fn of(&self, peer: &PeerId) -> Vec<Endpoint> {
+    pub fn get(&self, peer: &PeerId) -> Vec<Endpoint> {
         let entries = self.peers.get(peer).map_or(&[][..], Vec::as_slice);
         entries.iter().map(|entry| entry.endpoint).collect()
     }
 
-    fn note(&mut self, peer: PeerId, endpoint: Endpoint, worked: bool) {
+    fn upsert(&mut self, peer: PeerId, endpoint: Endpoint, worked: bool) {
         self.count += 1;
         let now = self.count;
         let entries = self.peers.entry(peer).or_default();
         match entries.iter_mut().find(|entry| entry.endpoint == endpoint) {
             Some(entry) => {
-                entry.heard = now;
-                entry.worked = if worked { now } else { entry.worked };
+                entry.last_seen = now;
+                entry.last_success = if worked { now } else { entry.last_success };
             }
             None => entries.push(Entry {
                 endpoint,
-                worked: if worked { now } else { 0 },
-                heard: now,
+                last_success: if worked { now } else { 0 },
+                last_seen: now,
             }),
         }
-        entries.sort_by_key(|entry| std::cmp::Reverse((entry.worked, entry.heard)));
+        entries.sort_by_key(|entry| std::cmp::Reverse((entry.last_success, entry.last_seen)));
         entries.truncate(ADDRESSES_MAX);
         if self.peers.len() > PEERS_MAX {
-            self.drop_the_least_useful(peer);
+            self.evict_least_useful(peer);
         }
     }
 
-    fn drop_the_least_useful(&mut self, newest: PeerId) {
-        let use_of = |entries: &Vec<Entry>| entries.first().map(|best| (best.worked, best.heard));
+    fn evict_least_useful(&mut self, newest: PeerId) {
+        let usefulness = |entries: &Vec<Entry>| {
+            entries
+                .first()
+                .map(|best| (best.last_success, best.last_seen))
+        };
         let others = self.peers.iter().filter(|(peer, _)| **peer != newest);
-        let least = others.min_by_key(|(_, entries)| use_of(entries));
+        let least = others.min_by_key(|(_, entries)| usefulness(entries));
         if let Some(peer) = least.map(|(peer, _)| *peer) {
             self.peers.remove(&peer);
         }
@@ -193,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn addresses_are_read_strictly() {
+    fn parses_addresses_strictly() {
         let check = |text: &str, expected: Option<&str>| {
             let read = Endpoint::parse(text).map(|endpoint| endpoint.address().to_string());
             assert_eq!(read.as_deref(), expected, "{text}");
@@ -229,13 +243,16 @@ mod tests {
     }
 
     #[test]
-    fn others_are_told_what_they_can_dial() {
+    fn advertises_only_dialable_addresses() {
         let check = |listening: &[&str], loopback_wanted: bool, expected: &[&str]| {
             let listening: Vec<Multiaddr> = listening
                 .iter()
                 .map(|text| text.parse().expect(text))
                 .collect();
-            assert_eq!(to_tell(listening.iter(), loopback_wanted), expected);
+            assert_eq!(
+                advertised_addresses(listening.iter(), loopback_wanted),
+                expected
+            );
         };
         let all = [
             "/ip4/127.0.0.1/tcp/1",
@@ -251,38 +268,38 @@ mod tests {
     }
 
     #[test]
-    fn what_worked_last_is_tried_first() {
+    fn tries_the_last_successful_address_first() {
         let mut book = AddressBook::default();
         let check = |book: &AddressBook, expected: &[&str]| {
             let expected: Vec<Endpoint> = expected.iter().map(|text| endpoint(text)).collect();
-            assert_eq!(book.of(&peer(1)), expected);
+            assert_eq!(book.get(&peer(1)), expected);
         };
         let [a, b, c] = [1, 2, 3].map(|n| format!("/ip4/10.0.0.{n}/tcp/1"));
         check(&book, &[]);
         book.add(peer(1), endpoint(&a));
         book.add(peer(1), endpoint(&b));
         check(&book, &[&b, &a]);
-        book.worked(peer(1), endpoint(&a));
+        book.record_success(peer(1), endpoint(&a));
         check(&book, &[&a, &b]);
         book.add(peer(1), endpoint(&c));
         check(&book, &[&a, &c, &b]);
-        book.worked(peer(1), endpoint(&b));
+        book.record_success(peer(1), endpoint(&b));
         check(&book, &[&b, &a, &c]);
         book.forget(peer(1), endpoint(&a));
         check(&book, &[&b, &c]);
     }
 
     #[test]
-    fn the_book_is_bounded_and_keeps_what_worked() {
+    fn the_book_is_bounded_and_keeps_successful_addresses() {
         let mut book = AddressBook::default();
         let good = endpoint("/ip4/10.0.0.1/tcp/1");
-        book.worked(peer(0), good);
+        book.record_success(peer(0), good);
         for port in 2..100 {
             let hint = endpoint(&format!("/ip4/10.0.0.9/tcp/{port}"));
             book.add(peer(0), hint);
         }
-        assert_eq!(book.of(&peer(0)).len(), ADDRESSES_MAX);
-        assert_eq!(book.of(&peer(0))[0], good);
+        assert_eq!(book.get(&peer(0)).len(), ADDRESSES_MAX);
+        assert_eq!(book.get(&peer(0))[0], good);
 
         for number in 0..300u32 {
             let key = libp2p::identity::Keypair::ed25519_from_bytes({
@@ -294,6 +311,6 @@ mod tests {
             book.add(stranger, endpoint("/ip4/10.0.0.2/tcp/1"));
         }
         assert_eq!(book.peers.len(), PEERS_MAX);
-        assert_eq!(book.of(&peer(0))[0], good);
+        assert_eq!(book.get(&peer(0))[0], good);
     }
 }

@@ -1,10 +1,10 @@
 //! The task that owns the libp2p swarm: `loop { apply(select().await) }`.
 //!
-//! Only `select` waits; `apply` owns all state. It dials when a stream is wanted and there is no
-//! connection, keeps the shared view (`View`) up to date, and winds everything up at the end.
+//! Only `select` waits, and `apply` owns all state. The task dials when a stream is requested and there is no
+//! connection, keeps the `SharedState` up to date, and closes everything on shutdown.
 //!
-//! A dial tries the QUIC addresses first and adds the TCP ones after `QUIC_HEAD_START`: QUIC takes
-//! longer to connect than TCP, so a plain race would always end with TCP.
+//! A dial tries the QUIC addresses first and adds the TCP addresses after `QUIC_HEAD_START`. QUIC takes
+//! longer to connect, so TCP would always win a plain race.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -20,40 +20,40 @@ use providers::StreamClass;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-use crate::address::{AddressBook, Carrier, Endpoint, to_tell};
-use crate::gate::{Arrival, Gate, OpenError, OpenReply, Policy, Request};
+use crate::address::{AddressBook, Endpoint, TransportKind, advertised_addresses};
+use crate::gate::{Gate, IncomingStream, OpenError, OpenReply, OpenRequest, Policy};
 
-/// How long QUIC is tried alone.
+/// How long QUIC is tried before TCP is tried as well.
 const QUIC_HEAD_START: Duration = Duration::from_millis(300);
-/// How long a dial may take. What has not answered by then goes on in the background, but the next
-/// `open` starts anew: a handshake with a lane that was just restarted is tried ever less often.
+/// The dial timeout. Unanswered attempts continue in the background, but the next `open` starts a new dial,
+/// because the old handshake backs off and would be slow to reach a lane that just restarted.
 const DIAL_TIME_MAX: Duration = Duration::from_secs(2);
-/// The most streams that may wait for one dial.
+/// The maximum number of stream requests waiting for one dial.
 const WAITING_MAX: usize = 64;
-/// How often connections are checked for silence and guests for overstaying.
+/// How often to check for silent connections and expired guests.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the connections may take to close at shutdown.
 const SHUTDOWN_TIME_MAX: Duration = Duration::from_secs(1);
-/// When there is nothing to wait for.
+/// The sleep duration when no timer is pending.
 const IDLE: Duration = Duration::from_secs(3600);
-/// How many failed addresses an error names.
+/// The maximum number of failed addresses listed in an error.
 const REASONS_MAX: usize = 3;
 
-/// What the handle and the driver share. Locked for moments only, never across an await.
-pub(crate) struct View {
+/// State shared by the handle and the driver. The lock is held only briefly and never across an await.
+pub(crate) struct SharedState {
     pub book: AddressBook,
     pub addresses: Vec<String>,
     pub connected: BTreeSet<PeerId>,
 }
 
-pub(crate) type SharedView = Arc<Mutex<View>>;
+pub(crate) type SharedStateHandle = Arc<Mutex<SharedState>>;
 
-pub(crate) fn lock(view: &SharedView) -> MutexGuard<'_, View> {
-    // Nothing panics while it is held; the view is whole even so.
+pub(crate) fn lock(view: &SharedStateHandle) -> MutexGuard<'_, SharedState> {
+    // Nothing panics while holding the lock, and the state would still be consistent if it did.
     view.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// From the handle to the driver.
+/// A command from the handle to the driver.
 pub(crate) enum Command {
     Open {
         peer: PeerId,
@@ -66,8 +66,8 @@ pub(crate) enum Command {
 
 #[derive(NetworkBehaviour)]
 pub(crate) struct Behaviour {
-    // First, so that a stranger is refused before any other protocol sees it. There is no
-    // `identify`: it would tell whoever asks which addresses and protocols this lane has.
+    // The gate comes first, so that a non-member is rejected before any other protocol sees it. `identify` is
+    // omitted because it would reveal this lane's addresses and protocols to anyone.
     pub gate: Gate,
     pub ping: ping::Behaviour,
 }
@@ -76,73 +76,73 @@ enum Event {
     Swarm(Box<SwarmEvent<BehaviourEvent>>),
     Command(Command),
     Policy,
-    /// Every handle is gone.
-    Abandoned,
+    /// All handles have been dropped.
+    HandlesDropped,
     Tick,
 }
 
-/// One peer that is being dialled.
+/// A dial in progress to one peer.
 struct Dial {
-    until: Instant,
-    waiting: Vec<Request>,
+    deadline: Instant,
+    waiting: Vec<OpenRequest>,
     attempts: BTreeSet<ConnectionId>,
-    /// Addresses to add to the attempt, and when.
-    later: Option<(Instant, Vec<Multiaddr>)>,
+    /// When to add the fallback addresses to the dial, and which addresses.
+    fallback: Option<(Instant, Vec<Multiaddr>)>,
     failures: Vec<String>,
 }
 
 impl Dial {
-    /// When something is to be done about it.
-    fn wake(&self) -> Instant {
-        let later = self.later.as_ref().map(|(at, _)| *at);
-        later.map_or(self.until, |at| at.min(self.until))
+    /// Returns the time at which the dial next needs attention.
+    fn next_wake(&self) -> Instant {
+        let later = self.fallback.as_ref().map(|(at, _)| *at);
+        later.map_or(self.deadline, |at| at.min(self.deadline))
     }
 
     fn is_exhausted(&self) -> bool {
-        self.attempts.is_empty() && self.later.is_none()
+        self.attempts.is_empty() && self.fallback.is_none()
     }
 }
 
 pub(crate) struct Driver {
     swarm: Swarm<Behaviour>,
-    carriers: &'static [Carrier],
+    transports: &'static [TransportKind],
     loopback_wanted: bool,
     commands: mpsc::Receiver<Command>,
     policy: watch::Receiver<Policy>,
-    arrivals: mpsc::Sender<Arrival>,
-    view: SharedView,
+    arrivals: mpsc::Sender<IncomingStream>,
+    view: SharedStateHandle,
     dials: BTreeMap<PeerId, Dial>,
     next_check: Instant,
-    /// When set, the driver is winding up and ends at this moment at the latest.
-    ends: Option<Instant>,
+    /// Set during shutdown to the time by which the driver must exit.
+    shutdown_deadline: Option<Instant>,
 }
 
-/// The driver's ends of what connects it to its handle.
-pub(crate) struct Ends {
+/// The driver's side of the channels that connect it to its handle.
+pub(crate) struct DriverChannels {
     pub commands: mpsc::Receiver<Command>,
     pub policy: watch::Receiver<Policy>,
-    pub arrivals: mpsc::Sender<Arrival>,
-    pub view: SharedView,
+    pub arrivals: mpsc::Sender<IncomingStream>,
+    pub view: SharedStateHandle,
 }
 
 impl Driver {
     pub fn new(
         swarm: Swarm<Behaviour>,
-        carriers: &'static [Carrier],
+        transports: &'static [TransportKind],
         loopback_wanted: bool,
-        ends: Ends,
+        channels: DriverChannels,
     ) -> Driver {
         let driver = Driver {
             swarm,
-            carriers,
+            transports,
             loopback_wanted,
-            commands: ends.commands,
-            policy: ends.policy,
-            arrivals: ends.arrivals,
-            view: ends.view,
+            commands: channels.commands,
+            policy: channels.policy,
+            arrivals: channels.arrivals,
+            view: channels.view,
             dials: BTreeMap::new(),
             next_check: Instant::now(),
-            ends: None,
+            shutdown_deadline: None,
         };
         driver.publish_addresses();
         driver
@@ -150,7 +150,7 @@ impl Driver {
 
     /// Runs until shutdown. The listeners are closed when it returns.
     pub async fn run(mut self) {
-        while !self.done() {
+        while !self.is_done() {
             let event = self.select().await;
             self.apply(event);
         }
@@ -158,57 +158,57 @@ impl Driver {
 
     async fn select(&mut self) -> Event {
         let wake = self.next_wake();
-        let open = self.ends.is_none();
+        let open = self.shutdown_deadline.is_none();
         tokio::select! {
             event = self.swarm.select_next_some() => Event::Swarm(Box::new(event)),
             command = self.commands.recv(), if open => {
-                command.map_or(Event::Abandoned, Event::Command)
+                command.map_or(Event::HandlesDropped, Event::Command)
             }
             changed = self.policy.changed(), if open => {
-                changed.map_or(Event::Abandoned, |()| Event::Policy)
+                changed.map_or(Event::HandlesDropped, |()| Event::Policy)
             }
             () = sleep_until(wake) => Event::Tick,
         }
     }
 
     fn apply(&mut self, event: Event) {
-        // Before anything else, so that whatever is asked after `set_members` sees its effect.
-        // An error means that every handle is gone, and with them the need for a policy.
-        let news = self.policy.has_changed().unwrap_or(false);
-        if news || matches!(event, Event::Policy) {
+        // Apply policy changes first, so that any request made after `set_members` sees the new policy. An
+        // error means that all handles were dropped, so the policy no longer matters.
+        let policy_changed = self.policy.has_changed().unwrap_or(false);
+        if policy_changed || matches!(event, Event::Policy) {
             let policy = self.policy.borrow_and_update().clone();
             self.gate().set_policy(policy);
         }
         match event {
             Event::Swarm(event) => self.on_swarm_event(*event),
             Event::Command(Command::Open { peer, class, reply }) => {
-                self.open(peer, Request { class, reply });
+                self.open(peer, OpenRequest { class, reply });
             }
-            Event::Command(Command::Shutdown) | Event::Abandoned => {
-                self.ends = Some(Instant::now() + SHUTDOWN_TIME_MAX);
+            Event::Command(Command::Shutdown) | Event::HandlesDropped => {
+                self.shutdown_deadline = Some(Instant::now() + SHUTDOWN_TIME_MAX);
                 self.dials.clear();
                 self.gate().close_all();
             }
             Event::Policy => {}
             Event::Tick => self.on_tick(Instant::now()),
         }
-        let connected = self.swarm.behaviour().gate.members_connected();
+        let connected = self.swarm.behaviour().gate.connected_members();
         lock(&self.view).connected = connected;
-        let sound = |dial: &Dial| dial.waiting.len() <= WAITING_MAX && !dial.is_exhausted();
-        debug_assert!(self.dials.values().all(sound));
+        let is_valid = |dial: &Dial| dial.waiting.len() <= WAITING_MAX && !dial.is_exhausted();
+        debug_assert!(self.dials.values().all(is_valid));
     }
 
-    fn done(&self) -> bool {
-        self.ends.is_some_and(|ends| {
-            !self.swarm.behaviour().gate.has_connections() || Instant::now() >= ends
+    fn is_done(&self) -> bool {
+        self.shutdown_deadline.is_some_and(|deadline| {
+            !self.swarm.behaviour().gate.has_connections() || Instant::now() >= deadline
         })
     }
 
     fn next_wake(&self) -> Instant {
-        let dials = self.dials.values().map(Dial::wake);
+        let dials = self.dials.values().map(Dial::next_wake);
         let busy = self.swarm.behaviour().gate.has_connections();
         let check = busy.then_some(self.next_check);
-        let soonest = dials.chain(check).chain(self.ends).min();
+        let soonest = dials.chain(check).chain(self.shutdown_deadline).min();
         soonest.unwrap_or_else(|| Instant::now() + IDLE)
     }
 
@@ -219,60 +219,61 @@ impl Driver {
     fn on_tick(&mut self, now: Instant) {
         if now >= self.next_check {
             self.next_check = now + CHECK_INTERVAL;
-            self.gate().check(now.into_std());
+            self.gate().close_expired(now.into_std());
         }
         let all = self.dials.iter();
         let due: Vec<PeerId> = all
-            .filter(|(_, dial)| dial.wake() <= now)
+            .filter(|(_, dial)| dial.next_wake() <= now)
             .map(|(peer, _)| *peer)
             .collect();
         for peer in due {
-            if self.dials[&peer].until <= now {
+            if self.dials[&peer].deadline <= now {
                 self.give_up(peer, format!("no answer within {DIAL_TIME_MAX:?}"));
             } else {
-                self.dial_the_rest(peer);
+                self.dial_fallback(peer);
             }
         }
     }
 
     fn on_swarm_event(&mut self, event: SwarmEvent<BehaviourEvent>) {
         match event {
-            SwarmEvent::Behaviour(BehaviourEvent::Gate(arrival)) => self.pass_on(arrival),
+            SwarmEvent::Behaviour(BehaviourEvent::Gate(arrival)) => self.forward_incoming(arrival),
             SwarmEvent::Behaviour(BehaviourEvent::Ping(ping::Event {
                 connection,
                 result: Ok(_),
                 ..
-            })) => self.gate().heard(connection),
+            })) => self.gate().record_ping(connection),
             SwarmEvent::ConnectionEstablished {
                 peer_id, endpoint, ..
-            } => self.connected(peer_id, &endpoint),
+            } => self.on_connected(peer_id, &endpoint),
             SwarmEvent::OutgoingConnectionError {
                 connection_id,
                 peer_id: Some(peer),
                 error,
-            } => self.not_connected(peer, connection_id, &error),
+            } => self.on_dial_failed(peer, connection_id, &error),
             SwarmEvent::NewListenAddr { .. }
             | SwarmEvent::ExpiredListenAddr { .. }
             | SwarmEvent::ListenerClosed { .. } => self.publish_addresses(),
             SwarmEvent::ListenerError { error, .. } => {
-                tracing::warn!(%error, "the mesh has trouble accepting connections");
+                tracing::warn!(%error, "failed to accept a connection");
             }
             _ => {}
         }
     }
 
     fn publish_addresses(&self) {
-        lock(&self.view).addresses = to_tell(self.swarm.listeners(), self.loopback_wanted);
+        lock(&self.view).addresses =
+            advertised_addresses(self.swarm.listeners(), self.loopback_wanted);
     }
 
-    fn pass_on(&self, arrival: Arrival) {
+    fn forward_incoming(&self, arrival: IncomingStream) {
         if let Err(error) = self.arrivals.try_send(arrival) {
-            // Dropping it resets the stream, and the peer tries again.
-            tracing::warn!(%error, "an incoming stream is dropped: too many wait to be accepted");
+            // Dropping the stream resets it, and the peer retries.
+            tracing::warn!(%error, "dropped an incoming stream: the accept queue is full");
         }
     }
 
-    fn open(&mut self, peer: PeerId, request: Request) {
+    fn open(&mut self, peer: PeerId, request: OpenRequest) {
         let policy = self.swarm.behaviour().gate.policy();
         let refusal = if request.class != StreamClass::Join && !policy.members.contains(&peer) {
             OpenError::NotAMember
@@ -283,54 +284,56 @@ impl Driver {
             if dial.waiting.len() < WAITING_MAX {
                 return dial.waiting.push(request);
             }
-            OpenError::Unreachable("too many streams wait for the same connection".to_owned())
+            OpenError::Unreachable(
+                "too many streams are waiting for the same connection".to_owned(),
+            )
         } else {
             return self.begin_dial(peer, request);
         };
-        // Whoever asked may have given up.
+        // The caller may have stopped waiting.
         let _ = request.reply.send(Err(refusal));
     }
 
-    fn begin_dial(&mut self, peer: PeerId, request: Request) {
-        let known = lock(&self.view).book.of(&peer);
+    fn begin_dial(&mut self, peer: PeerId, request: OpenRequest) {
+        let known = lock(&self.view).book.get(&peer);
         let usable = known
             .into_iter()
-            .filter(|endpoint| self.carriers.contains(&endpoint.carrier));
+            .filter(|endpoint| self.transports.contains(&endpoint.transport));
         let (quic, tcp): (Vec<Endpoint>, Vec<Endpoint>) =
-            usable.partition(|endpoint| endpoint.carrier == Carrier::Quic);
+            usable.partition(|endpoint| endpoint.transport == TransportKind::Quic);
         let head_start = if quic.is_empty() {
             Duration::ZERO
         } else {
             QUIC_HEAD_START
         };
         let mut dial = Dial {
-            until: Instant::now() + DIAL_TIME_MAX,
+            deadline: Instant::now() + DIAL_TIME_MAX,
             waiting: vec![request],
             attempts: BTreeSet::new(),
-            later: None,
+            fallback: None,
             failures: Vec::new(),
         };
         if !tcp.is_empty() {
-            dial.later = Some((Instant::now() + head_start, addresses(&tcp)));
+            dial.fallback = Some((Instant::now() + head_start, addresses(&tcp)));
         }
         if quic.is_empty() && tcp.is_empty() {
             dial.failures
-                .push("no address of it is known yet".to_owned());
+                .push("no address is known for it yet".to_owned());
         }
         self.dials.insert(peer, dial);
         if quic.is_empty() {
-            self.dial_the_rest(peer);
+            self.dial_fallback(peer);
         } else {
             self.attempt(peer, addresses(&quic));
         }
     }
 
-    /// Adds the addresses that were kept for later, and gives up when there is nothing left.
-    fn dial_the_rest(&mut self, peer: PeerId) {
+    /// Dials the fallback addresses, or gives up if there is nothing left to try.
+    fn dial_fallback(&mut self, peer: PeerId) {
         let Some(dial) = self.dials.get_mut(&peer) else {
             return;
         };
-        if let Some((_, addresses)) = dial.later.take() {
+        if let Some((_, addresses)) = dial.fallback.take() {
             self.attempt(peer, addresses);
         } else if dial.is_exhausted() {
             let reason = dial.failures.join("; ");
@@ -339,8 +342,8 @@ impl Driver {
     }
 
     fn attempt(&mut self, peer: PeerId, addresses: Vec<Multiaddr>) {
-        // A port of its own for each dial: a listener bound to loopback cannot reach further, and
-        // a TCP connection from the listening port blocks the next one to the same address.
+        // Use a new port for each dial. A listener bound to loopback cannot reach other machines, and a TCP
+        // connection from the listening port would block the next one to the same address.
         let options = DialOpts::peer_id(peer)
             .addresses(addresses)
             .condition(PeerCondition::Always)
@@ -357,27 +360,27 @@ impl Driver {
             }
             Err(error) => {
                 dial.failures.extend(reasons(&error));
-                self.dial_the_rest(peer);
+                self.dial_fallback(peer);
             }
         }
     }
 
-    fn connected(&mut self, peer: PeerId, endpoint: &ConnectedPoint) {
+    fn on_connected(&mut self, peer: PeerId, endpoint: &ConnectedPoint) {
         if let ConnectedPoint::Dialer { address, .. } = endpoint
-            && let Some(endpoint) = Endpoint::of(address)
+            && let Some(endpoint) = Endpoint::from_address(address)
         {
-            lock(&self.view).book.worked(peer, endpoint);
+            lock(&self.view).book.record_success(peer, endpoint);
         }
-        // What is still being tried goes on, and ends as a second connection or not at all.
+        // Other attempts keep running, and either fail or become a second connection.
         let waiting = self.dials.remove(&peer).map(|dial| dial.waiting);
         for request in waiting.into_iter().flatten() {
             self.gate().open(&peer, request);
         }
     }
 
-    fn not_connected(&mut self, peer: PeerId, id: ConnectionId, error: &DialError) {
+    fn on_dial_failed(&mut self, peer: PeerId, id: ConnectionId, error: &DialError) {
         if let DialError::WrongPeerId { address, .. } = error
-            && let Some(endpoint) = Endpoint::of(address)
+            && let Some(endpoint) = Endpoint::from_address(address)
         {
             lock(&self.view).book.forget(peer, endpoint);
         }
@@ -385,8 +388,8 @@ impl Driver {
             && dial.attempts.remove(&id)
         {
             dial.failures.extend(reasons(error));
-            // No head start for what has failed already.
-            self.dial_the_rest(peer);
+            // The attempt failed, so try the fallback without waiting for the head start to end.
+            self.dial_fallback(peer);
         }
     }
 
@@ -394,7 +397,7 @@ impl Driver {
         let waiting = self.dials.remove(&peer).map(|dial| dial.waiting);
         for request in waiting.into_iter().flatten() {
             let refusal = OpenError::Unreachable(reason.clone());
-            // Whoever asked may have given up.
+            // The caller may have stopped waiting.
             let _ = request.reply.send(Err(refusal));
         }
     }
@@ -404,12 +407,12 @@ fn addresses(endpoints: &[Endpoint]) -> Vec<Multiaddr> {
     endpoints.iter().map(Endpoint::address).collect()
 }
 
-/// A failed dial in words, an address each.
+/// Describes a failed dial, with one message per address.
 fn reasons(error: &DialError) -> Vec<String> {
     match error {
         DialError::Transport(failed) => {
             let named = failed.iter().take(REASONS_MAX).map(|(address, error)| {
-                let address = Endpoint::of(address)
+                let address = Endpoint::from_address(address)
                     .map_or_else(|| address.clone(), |endpoint| endpoint.address());
                 format!("{address}: {}", root_cause(error))
             });
@@ -422,7 +425,7 @@ fn reasons(error: &DialError) -> Vec<String> {
     }
 }
 
-/// The innermost error: libp2p wraps the one that says something in several that do not.
+/// Returns the innermost error, because libp2p wraps the informative error in several uninformative ones.
 fn root_cause(error: &dyn Error) -> String {
     let mut cause = error;
     while let Some(inner) = cause.source() {

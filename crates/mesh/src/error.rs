@@ -1,11 +1,11 @@
-//! What can go wrong when the mesh starts. Once it runs, errors are `providers::NetworkError`.
+//! Errors from starting the mesh. A running mesh reports `providers::NetworkError`.
 
 /// Why the mesh could not start.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MeshError {
     #[error(
-        "this is not a lane key: {reason}. Restore the key file from a copy; without it this lane \
-         has to join the store again as a new lane"
+        "this is not a lane key: {reason}. Restore the key file from a backup; without it \
+         this lane must rejoin the store as a new lane"
     )]
     BadKey { reason: String },
     #[error(

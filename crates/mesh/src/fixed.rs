@@ -1,36 +1,36 @@
-//! Discovery from a list, for networks that do not carry multicast.
+//! Discovery from a static list, for networks without multicast.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use async_trait::async_trait;
-use providers::{Announcement, Discovery, Found, PeerId};
+use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until};
 
-/// How often the whole list is yielded again: the lanes on it may have been away.
+/// How often the list is repeated, in case its lanes were offline before.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Yields the lanes of a list, all of them at once and again every 10 s. What is yielded carries
-/// no store and no lane name (empty text): the list does not know them.
+/// Yields every lane in a list immediately and again every 10 s. The store and lane name in each result are
+/// empty, because the list does not include them.
 pub struct StaticDiscovery {
-    list: Vec<Found>,
+    list: Vec<DiscoveredLane>,
     interval: Duration,
     round: Mutex<Round>,
 }
 
-/// What is left of this round, and when the next one starts.
+/// The lanes remaining in the current round, and the start time of the next round.
 struct Round {
-    left: VecDeque<Found>,
+    left: VecDeque<DiscoveredLane>,
     next: Instant,
 }
 
 impl StaticDiscovery {
-    /// `list`: each lane with its addresses as multiaddr text. An entry for `local`, this lane, is
-    /// left out, so that all lanes of a store can be given the same list.
+    /// `list` holds each lane's addresses as multiaddr strings. The entry for `local` (this lane) is skipped,
+    /// so all lanes of a store can use the same list.
     pub fn new(local: &PeerId, list: Vec<(PeerId, Vec<String>)>) -> StaticDiscovery {
         let others = list.into_iter().filter(|(peer, _)| peer != local);
-        let list = others.map(|(peer, addresses)| Found {
+        let list = others.map(|(peer, addresses)| DiscoveredLane {
             store: String::new(),
             peer,
             lane_name: String::new(),
@@ -52,7 +52,7 @@ impl Discovery for StaticDiscovery {
     /// Does nothing: the others have this lane on their own lists.
     fn announce(&self, _announcement: Announcement) {}
 
-    async fn next(&self) -> Option<Found> {
+    async fn next(&self) -> Option<DiscoveredLane> {
         let mut round = self.round.lock().await;
         loop {
             if let Some(found) = round.left.pop_front() {
@@ -64,7 +64,7 @@ impl Discovery for StaticDiscovery {
         }
     }
 
-    fn unavailable(&self) -> Option<String> {
+    fn unavailable_reason(&self) -> Option<String> {
         None
     }
 }
@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn the_list_comes_round_without_this_lane() {
+    async fn repeats_the_list_and_skips_the_local_lane() {
         let peer = |name: &str| PeerId(name.to_owned());
         let address = |port: u16| vec![format!("/ip4/10.0.0.7/tcp/{port}")];
         let list = vec![
@@ -97,6 +97,6 @@ mod tests {
             ("three".to_owned(), address(3)),
         ];
         assert_eq!(seen, [round.clone(), round].concat());
-        assert_eq!(discovery.unavailable(), None);
+        assert_eq!(discovery.unavailable_reason(), None);
     }
 }

@@ -1,15 +1,15 @@
-//! Frames on a libp2p stream.
+//! Framing on a libp2p stream.
 //!
-//! Layout: the length of the frame in bytes as a big-endian `u32`, then that many bytes. The length
-//! `0xffff_ffff` stands alone and says that the sender closed in good order; a stream that ends
-//! without it was cut off, also between two frames (Yamux reports a lost connection as a plain end
-//! of stream, so the end alone proves nothing).
+//! Each frame is a big-endian `u32` length followed by that many bytes. The length `0xffff_ffff` is an end
+//! marker with no payload, and means that the sender closed cleanly. A stream that ends without the marker
+//! was interrupted, even between two frames. The marker is needed because Yamux reports a lost connection as
+//! a normal end of stream.
 //!
-//! Invariant: frames arrive whole and in order, or the stream ends with an error. The length is
-//! checked before anything is allocated for it, and memory grows only with bytes that arrived.
+//! Invariant: frames arrive complete and in order, or the stream ends with an error. The length is validated
+//! before any allocation, and memory grows only with the bytes actually received.
 //!
-//! Both halves may be cancelled at any await: a frame whose `send` was cancelled is finished by the
-//! next `send` or by the close, and what `recv` had read stays for the next `recv`.
+//! Both halves are cancel-safe. If a `send` is canceled, the next `send` or the close finishes the frame. If
+//! a `recv` is canceled, the bytes it read are kept for the next `recv`.
 
 use std::fmt;
 use std::future::poll_fn;
@@ -24,36 +24,36 @@ use futures::{AsyncRead, AsyncWrite};
 use libp2p::Stream;
 use providers::{FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, NetworkError};
 
-use crate::heard::Heard;
+use crate::activity::LastActivity;
 
 const HEADER_BYTES: usize = 4;
-/// Stands where a length would and ends the stream in good order.
+/// The length value that marks a clean end of the stream.
 const END: u32 = u32::MAX;
-/// A frame up to this size goes out in one piece with its header: one write, one wake-up.
-const ONE_PIECE_BYTES_MAX: usize = 16 * 1024;
-/// The least and the most asked of the stream by one read.
+/// A frame up to this size is written together with its header, in one write and one wakeup.
+const SINGLE_WRITE_BYTES_MAX: usize = 16 * 1024;
+/// The minimum and maximum number of bytes requested per read.
 const READ_BYTES_MIN: usize = 4 * 1024;
 const READ_BYTES_MAX: usize = 64 * 1024;
-/// How long a dropped sink may go on in the background to hand over what it still holds.
+/// How long a dropped sink may keep flushing its remaining data in the background.
 const CLOSE_TIME_MAX: Duration = Duration::from_secs(5);
 
 const _: () = assert!(FRAME_BYTES_MAX < END as usize);
 
-/// A frame as the pieces to write; the second is empty for a small frame.
+/// Encodes a frame as two buffers to write. The second is empty for a small frame.
 fn encode(frame: Bytes) -> Result<[Bytes; 2], NetworkError> {
     let bytes = frame.len();
     if bytes > FRAME_BYTES_MAX {
         return Err(NetworkError::FrameTooLarge { bytes });
     }
-    let with_header = bytes.min(ONE_PIECE_BYTES_MAX);
+    let with_header = bytes.min(SINGLE_WRITE_BYTES_MAX);
     let mut first = BytesMut::with_capacity(HEADER_BYTES + with_header);
-    // Cannot fail to fit: the limit is below `END`.
+    // The cast cannot truncate, because the size limit is below `END`.
     first.put_u32(bytes as u32);
     first.put_slice(&frame[..with_header]);
     Ok([first.freeze(), frame.slice(with_header..)])
 }
 
-fn farewell() -> Bytes {
+fn end_marker() -> Bytes {
     Bytes::copy_from_slice(&END.to_be_bytes())
 }
 
@@ -63,14 +63,14 @@ enum Decoded {
     End,
 }
 
-/// Turns bytes as they arrive into frames.
+/// Decodes a byte stream into frames.
 #[derive(Debug, Default)]
 struct Decoder {
-    arrived: BytesMut,
+    buffer: BytesMut,
 }
 
 impl Decoder {
-    /// The next frame, once all of it is here.
+    /// Returns the next frame if it has been received completely.
     fn next(&mut self) -> Result<Option<Decoded>, NetworkError> {
         let Some(length) = self.length() else {
             return Ok(None);
@@ -82,69 +82,69 @@ impl Decoder {
         if bytes > FRAME_BYTES_MAX {
             return Err(NetworkError::FrameTooLarge { bytes });
         }
-        if self.arrived.len() < HEADER_BYTES + bytes {
+        if self.buffer.len() < HEADER_BYTES + bytes {
             return Ok(None);
         }
-        self.arrived.advance(HEADER_BYTES);
-        Ok(Some(Decoded::Frame(self.arrived.split_to(bytes).freeze())))
+        self.buffer.advance(HEADER_BYTES);
+        Ok(Some(Decoded::Frame(self.buffer.split_to(bytes).freeze())))
     }
 
     fn length(&self) -> Option<u32> {
-        let header = self.arrived.first_chunk::<HEADER_BYTES>()?;
+        let header = self.buffer.first_chunk::<HEADER_BYTES>()?;
         Some(u32::from_be_bytes(*header))
     }
 
-    /// How many bytes to ask for next: what the frame lacks, within reason.
-    fn wanted(&self) -> usize {
+    /// Returns the size of the next read: the rest of the frame, clamped to the read limits.
+    fn next_read_size(&self) -> usize {
         let frame = self
             .length()
             .map_or(0, |length| HEADER_BYTES + length as usize);
-        let lacking = frame.saturating_sub(self.arrived.len());
-        lacking.clamp(READ_BYTES_MIN, READ_BYTES_MAX)
+        let missing = frame.saturating_sub(self.buffer.len());
+        missing.clamp(READ_BYTES_MIN, READ_BYTES_MAX)
     }
 
-    /// What it means that the bytes ended here.
-    fn cut_off(&self) -> NetworkError {
-        let reason = if self.arrived.is_empty() {
+    /// Returns the error for a stream that ends at the current position.
+    fn eof_error(&self) -> NetworkError {
+        let reason = if self.buffer.is_empty() {
             "the connection was lost"
         } else {
-            "it was cut off inside a frame"
+            "it was interrupted in the middle of a frame"
         };
         NetworkError::Closed(reason.to_owned())
     }
 }
 
-struct LineState {
+struct StreamState {
     stream: Option<Stream>,
     reader: Option<Waker>,
     writer: Option<Waker>,
-    /// Why there is no stream any more.
-    ended: String,
+    /// The reason the stream was closed.
+    close_reason: String,
 }
 
-/// One libp2p stream, shared by its two halves and by the gate, which ends it when its peer may no
-/// longer talk to this lane or no longer answers.
-pub(crate) struct Line {
-    state: Mutex<LineState>,
-    /// Of the connection it is on.
-    heard: Arc<Heard>,
+/// A libp2p stream shared by its two halves and the gate. The gate closes it when the peer loses access or
+/// stops responding.
+pub(crate) struct SharedStream {
+    state: Mutex<StreamState>,
+    /// The activity tracker of the stream's connection.
+    activity: Arc<LastActivity>,
 }
 
-impl fmt::Debug for Line {
+impl fmt::Debug for SharedStream {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Line")
     }
 }
 
-impl Line {
-    pub fn new(stream: Stream, heard: Arc<Heard>) -> Arc<Line> {
-        Arc::new(Line {
-            heard,
-            state: Mutex::new(LineState {
+impl SharedStream {
+    pub fn new(stream: Stream, activity: Arc<LastActivity>) -> Arc<SharedStream> {
+        Arc::new(SharedStream {
+            activity,
+            state: Mutex::new(StreamState {
                 stream: Some(stream),
                 reader: None,
                 writer: None,
-                ended: String::new(),
+                close_reason: String::new(),
             }),
         })
     }
@@ -154,22 +154,22 @@ impl Line {
         let (stream, wakers) = {
             let mut state = self.lock();
             if state.stream.is_some() {
-                state.ended = reason.to_owned();
+                state.close_reason = reason.to_owned();
             }
             let wakers = [state.reader.take(), state.writer.take()];
             (state.stream.take(), wakers)
         };
-        // Outside the lock: dropping the stream resets it and may wake others.
+        // Do this outside the lock, because dropping the stream resets it and may wake other tasks.
         drop(stream);
         wakers.into_iter().flatten().for_each(Waker::wake);
     }
 
-    fn lock(&self) -> MutexGuard<'_, LineState> {
-        // Nothing panics while it is held; the state is whole even so.
+    fn lock(&self) -> MutexGuard<'_, StreamState> {
+        // Nothing panics while holding the lock, and the state would still be consistent if it did.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads up to `wanted` bytes to the end of `arrived`; 0 at the end of the stream.
+    /// Appends up to `wanted` bytes to `arrived` and returns the count, which is 0 at the end of the stream.
     fn poll_read(
         &self,
         context: &mut Context<'_>,
@@ -177,9 +177,9 @@ impl Line {
         wanted: usize,
     ) -> Poll<Result<usize, NetworkError>> {
         let mut state = self.lock();
-        let LineState { stream, reader, .. } = &mut *state;
+        let StreamState { stream, reader, .. } = &mut *state;
         let Some(stream) = stream else {
-            return Poll::Ready(Err(NetworkError::Closed(state.ended.clone())));
+            return Poll::Ready(Err(NetworkError::Closed(state.close_reason.clone())));
         };
         let start = arrived.len();
         arrived.resize(start + wanted, 0);
@@ -189,32 +189,32 @@ impl Line {
             Poll::Ready(Err(_)) | Poll::Pending => 0,
         };
         if read > 0 {
-            self.heard.note(Instant::now());
+            self.activity.record(Instant::now());
         }
         arrived.truncate(start + read);
-        remember(reader, context, outcome.is_pending());
+        update_waker(reader, context, outcome.is_pending());
         outcome.map_err(closed)
     }
 
-    /// Writes, flushes or closes: whatever `work` does with the stream.
+    /// Polls a write, flush or close operation on the stream.
     fn poll_with<T>(
         &self,
         context: &mut Context<'_>,
         work: impl FnOnce(Pin<&mut Stream>, &mut Context<'_>) -> Poll<std::io::Result<T>>,
     ) -> Poll<Result<T, NetworkError>> {
         let mut state = self.lock();
-        let LineState { stream, writer, .. } = &mut *state;
+        let StreamState { stream, writer, .. } = &mut *state;
         let Some(stream) = stream else {
-            return Poll::Ready(Err(NetworkError::Closed(state.ended.clone())));
+            return Poll::Ready(Err(NetworkError::Closed(state.close_reason.clone())));
         };
         let outcome = work(Pin::new(stream), context);
-        remember(writer, context, outcome.is_pending());
+        update_waker(writer, context, outcome.is_pending());
         outcome.map_err(closed)
     }
 }
 
-/// Keeps the waker of a half that waits, so that `Line::end` can tell it.
-fn remember(place: &mut Option<Waker>, context: &Context<'_>, waits: bool) {
+/// Stores the waker of a pending half, so that `SharedStream::end` can wake it.
+fn update_waker(place: &mut Option<Waker>, context: &Context<'_>, waits: bool) {
     match place {
         _ if !waits => *place = None,
         Some(waker) => waker.clone_from(context.waker()),
@@ -226,60 +226,62 @@ fn closed(error: std::io::Error) -> NetworkError {
     NetworkError::Closed(error.to_string())
 }
 
-/// The two halves of `line`, for whoever opened or accepted it.
-pub(crate) fn halves(line: Arc<Line>) -> FrameStream {
+/// Splits a stream into a frame sink and a frame source.
+pub(crate) fn split(shared: Arc<SharedStream>) -> FrameStream {
     FrameStream {
         sink: Box::new(Sink(Outbox {
-            line: Arc::clone(&line),
+            shared: Arc::clone(&shared),
             unsent: Default::default(),
         })),
         source: Box::new(Source {
-            line,
+            shared,
             decoder: Decoder::default(),
         }),
     }
 }
 
-/// What is still to be written: at most one frame, or the farewell.
+/// Data waiting to be written: at most one frame or the end marker.
 struct Outbox {
-    line: Arc<Line>,
+    shared: Arc<SharedStream>,
     unsent: [Bytes; 2],
 }
 
 impl Outbox {
-    /// Writes all there is and flushes it. What several callers queue on one connection is
-    /// gathered below this layer: Yamux and QUIC write once for all frames that are ready.
+    /// Writes and flushes all pending data. Batching happens below this layer: Yamux and QUIC combine all
+    /// ready frames on a connection into one write.
     fn poll_drain(&mut self, context: &mut Context<'_>) -> Poll<Result<(), NetworkError>> {
         for piece in &mut self.unsent {
             while !piece.is_empty() {
                 let written = ready!(
-                    self.line
+                    self.shared
                         .poll_with(context, |stream, context| stream.poll_write(context, piece))
                 )?;
                 if written == 0 {
-                    return Poll::Ready(Err(NetworkError::Closed("it takes no more".to_owned())));
+                    return Poll::Ready(Err(NetworkError::Closed(
+                        "it accepts no more data".to_owned(),
+                    )));
                 }
                 piece.advance(written);
             }
         }
-        self.line
+        self.shared
             .poll_with(context, |stream, context| stream.poll_flush(context))
     }
 
-    /// Finishes a frame that was cancelled half-way, says farewell and closes this direction.
+    /// Finishes any partly written frame, writes the end marker and closes this direction.
     async fn close(mut self) -> Result<(), NetworkError> {
         poll_fn(|context| self.poll_drain(context)).await?;
-        self.unsent[0] = farewell();
+        self.unsent[0] = end_marker();
         poll_fn(|context| self.poll_drain(context)).await?;
         poll_fn(|context| {
-            self.line
+            self.shared
                 .poll_with(context, |stream, context| stream.poll_close(context))
         })
         .await
     }
 }
 
-/// The sending half; closes in good order when it is dropped.
+/// The sending half. It closes the stream cleanly when dropped.
 struct Sink(Outbox);
 
 #[async_trait]
@@ -287,7 +289,7 @@ impl FrameSink for Sink {
     async fn send(&mut self, frame: Bytes) -> Result<(), NetworkError> {
         let pieces = encode(frame)?;
         let outbox = &mut self.0;
-        // What a cancelled `send` left behind goes first.
+        // First write whatever a canceled `send` left behind.
         poll_fn(|context| outbox.poll_drain(context)).await?;
         outbox.unsent = pieces;
         poll_fn(|context| outbox.poll_drain(context)).await
@@ -297,11 +299,11 @@ impl FrameSink for Sink {
 impl Drop for Sink {
     fn drop(&mut self) {
         let rest = Outbox {
-            line: Arc::clone(&self.0.line),
+            shared: Arc::clone(&self.0.shared),
             unsent: std::mem::take(&mut self.0.unsent),
         };
         let mut closing = Box::pin(rest.close());
-        // Nearly always there is room for the farewell, and this is all.
+        // The end marker almost always fits in the send buffer, so this usually completes immediately.
         let now = closing
             .as_mut()
             .poll(&mut Context::from_waker(Waker::noop()));
@@ -314,7 +316,7 @@ impl Drop for Sink {
 }
 
 struct Source {
-    line: Arc<Line>,
+    shared: Arc<SharedStream>,
     decoder: Decoder,
 }
 
@@ -326,11 +328,11 @@ impl Source {
                 Some(Decoded::End) => return Ok(None),
                 None => {}
             }
-            let wanted = self.decoder.wanted();
-            let arrived = &mut self.decoder.arrived;
-            let read = poll_fn(|context| self.line.poll_read(context, arrived, wanted)).await?;
+            let wanted = self.decoder.next_read_size();
+            let arrived = &mut self.decoder.buffer;
+            let read = poll_fn(|context| self.shared.poll_read(context, arrived, wanted)).await?;
             if read == 0 {
-                return Err(self.decoder.cut_off());
+                return Err(self.decoder.eof_error());
             }
         }
     }
@@ -341,8 +343,8 @@ impl FrameSource for Source {
     async fn recv(&mut self) -> Result<Option<Bytes>, NetworkError> {
         let outcome = self.next().await;
         if let Err(error) = &outcome {
-            // The other direction ends too: a peer that breaks the framing is not answered.
-            self.line.end(&error.to_string());
+            // Close the other direction too, because a peer that violates the framing gets no response.
+            self.shared.end(&error.to_string());
         }
         outcome
     }
@@ -357,12 +359,12 @@ mod tests {
         pieces.concat()
     }
 
-    /// What a decoder makes of `bytes` when they arrive `at_once` bytes at a time.
+    /// Decodes `bytes`, feeding the decoder `at_once` bytes at a time.
     fn decoded(bytes: &[u8], at_once: usize) -> Result<Vec<Decoded>, NetworkError> {
         let mut decoder = Decoder::default();
         let mut all = Vec::new();
         for part in bytes.chunks(at_once) {
-            decoder.arrived.put_slice(part);
+            decoder.buffer.put_slice(part);
             while let Some(next) = decoder.next()? {
                 let last = next == Decoded::End;
                 all.push(next);
@@ -381,14 +383,14 @@ mod tests {
         check(b"lane", &[0, 0, 0, 4, b'l', b'a', b'n', b'e']);
         let frame = [7; 0x0102];
         check(&frame, &[&[0, 0, 1, 2][..], &frame].concat());
-        assert_eq!(farewell()[..], [0xff; 4]);
+        assert_eq!(end_marker()[..], [0xff; 4]);
     }
 
     #[test]
-    fn frames_come_back_however_they_are_cut() {
-        let frames: [&[u8]; 4] = [b"", b"a", &[1; 300], &[2; 3 * ONE_PIECE_BYTES_MAX]];
+    fn frames_round_trip_with_any_chunk_size() {
+        let frames: [&[u8]; 4] = [b"", b"a", &[1; 300], &[2; 3 * SINGLE_WRITE_BYTES_MAX]];
         let mut bytes: Vec<u8> = frames.iter().flat_map(|frame| encoded(frame)).collect();
-        bytes.extend_from_slice(&farewell());
+        bytes.extend_from_slice(&end_marker());
         let mut expected: Vec<Decoded> = frames
             .iter()
             .map(|frame| Decoded::Frame(Bytes::copy_from_slice(frame)))
@@ -417,28 +419,31 @@ mod tests {
     }
 
     #[test]
-    fn a_length_alone_reserves_little() {
+    fn a_header_alone_does_not_allocate_the_whole_frame() {
         let mut decoder = Decoder::default();
-        assert_eq!(decoder.wanted(), READ_BYTES_MIN);
-        decoder.arrived.put_u32(FRAME_BYTES_MAX as u32);
+        assert_eq!(decoder.next_read_size(), READ_BYTES_MIN);
+        decoder.buffer.put_u32(FRAME_BYTES_MAX as u32);
         assert_eq!(decoder.next(), Ok(None));
-        assert_eq!(decoder.wanted(), READ_BYTES_MAX);
-        assert!(decoder.arrived.capacity() <= READ_BYTES_MAX);
+        assert_eq!(decoder.next_read_size(), READ_BYTES_MAX);
+        assert!(decoder.buffer.capacity() <= READ_BYTES_MAX);
     }
 
     #[test]
-    fn an_end_without_farewell_is_an_error() {
+    fn eof_without_the_end_marker_is_an_error() {
         let check = |bytes: &[u8], expected: &str| {
             let mut decoder = Decoder::default();
-            decoder.arrived.put_slice(bytes);
+            decoder.buffer.put_slice(bytes);
             assert_eq!(decoder.next(), Ok(None));
-            assert_eq!(decoder.cut_off().to_string(), expected);
+            assert_eq!(decoder.eof_error().to_string(), expected);
         };
         check(b"", "the stream ended: the connection was lost");
-        check(&[0, 0], "the stream ended: it was cut off inside a frame");
+        check(
+            &[0, 0],
+            "the stream ended: it was interrupted in the middle of a frame",
+        );
         check(
             &[0, 0, 0, 4, b'l'],
-            "the stream ended: it was cut off inside a frame",
+            "the stream ended: it was interrupted in the middle of a frame",
         );
     }
 }

@@ -1,23 +1,22 @@
-//! The gate: who may connect, and who may open which stream. A libp2p behaviour.
+//! A libp2p behavior that controls which peers may connect and which streams they may open.
 //!
-//! Invariant: every connection it keeps is of one of three kinds (`Access`), every stream it hands
-//! over is allowed by the kind its connection has at that moment, and when a connection loses its
-//! kind its streams end at once, before the connection itself is wound up.
+//! Invariant: every connection has one of three access levels (`Access`), and a stream is delivered only if
+//! the connection's current level allows it. When a connection loses access, its streams end immediately,
+//! before the connection itself is closed.
 //!
-//! A stranger gets no further than the handshake that proves its key: its connection is refused
-//! before any protocol of ours is offered on it. While joining is open, a bounded number of
-//! strangers is let in as guests, who are offered `Join` and nothing else, for a bounded time.
+//! A non-member gets no further than the authentication handshake. Its connection is rejected before any of
+//! our protocols are offered. While joining is open, a limited number of non-members are admitted as guests
+//! for a limited time, and may open only `Join` streams.
 //!
-//! Two lanes that dial each other at once have two connections. Streams are opened on the newest
-//! (the older may be half dead); one of them, the same on both sides, is kept while idle, and the
-//! other ends once nothing uses it, so no stream is broken by tidying up.
+//! Two lanes that dial each other simultaneously end up with two connections. New streams use the newest one,
+//! because the older one may be half dead. Both sides choose the same connection to keep alive while idle.
+//! The other closes once it is unused, so cleanup never breaks a stream.
 //!
-//! How bulk and heartbeats share a connection: on QUIC each stream has its own flow control and
-//! order, and the connection sends a little of each stream in turn. On TCP all streams of a
-//! connection are one byte stream: Yamux interleaves them in pieces of 16 KiB and bounds what one
-//! stream has in flight by its window, so a heartbeat waits for what is in the socket's buffer
-//! (milliseconds on a shop's network), and a lost segment stalls all of them. TCP is the second
-//! choice for that reason.
+//! Bulk data and heartbeats share a connection. With QUIC, each stream has its own flow control and ordering,
+//! and the streams take turns. With TCP, all streams share one byte stream. Yamux interleaves them in 16 KiB
+//! pieces and limits each stream's in-flight data to its window, so a heartbeat waits only for the socket
+//! buffer to drain (milliseconds on a store network). However, a lost segment stalls every stream, which is
+//! why TCP is only the fallback.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
@@ -44,62 +43,63 @@ use libp2p::{Multiaddr, PeerId, Stream};
 use providers::StreamClass;
 use tokio::sync::oneshot;
 
-use crate::address::Carrier;
-use crate::frame::Line;
-use crate::heard::Heard;
+use crate::activity::LastActivity;
+use crate::address::TransportKind;
+use crate::frame::SharedStream;
 
-/// The most connections of guests at a time; further strangers are refused.
+/// The maximum number of concurrent guest connections. Further non-members are rejected.
 const GUESTS_MAX: usize = 8;
-/// The most streams a guest may have open at a time.
+/// The maximum number of open streams per guest.
 const STREAMS_PER_GUEST_MAX: usize = 2;
-/// After this long a guest's connection is closed, whatever it is doing.
+/// A guest's connection is closed after this long, even if it is in use.
 const GUEST_TIME_MAX: Duration = Duration::from_secs(30);
-/// The most connections of one member at a time: two from dialling at once, and some that are
-/// not known to be dead yet.
+/// The maximum number of connections per member. This allows two from simultaneous dialing, plus some that
+/// have not yet been detected as dead.
 const CONNECTIONS_PER_MEMBER_MAX: usize = 8;
-/// The most streams one connection of a member may have open at a time.
+/// The maximum number of open streams on one member connection.
 const STREAMS_PER_MEMBER_MAX: usize = 64;
-/// The most handshakes of incoming connections at a time.
+/// The maximum number of concurrent incoming handshakes.
 const HANDSHAKES_MAX: usize = 128;
-/// Of these, the most with one address, so that a single stranger who begins handshakes and never
-/// ends them leaves room for lanes. Lanes of one machine share an address.
+/// The maximum number of concurrent handshakes from one IP address, so that an attacker who never finishes
+/// handshakes cannot lock lanes out. Lanes on the same machine share an address.
 const HANDSHAKES_PER_ADDRESS_MAX: usize = 32;
-/// The most streams one connection may have waiting, each way; more are dropped.
+/// The maximum number of queued streams per connection and direction. Further streams are dropped.
 const WAITING_STREAMS_MAX: usize = 64;
-/// A connection that brings nothing for this long, not even the answer to a ping, is taken for dead.
+/// A connection that receives nothing for this long, not even a ping response, is considered dead.
 const SILENCE_MS_MAX: u64 = 3_000;
-/// How long agreeing on the class of a new stream may take.
-const AGREEMENT_TIME_MAX: Duration = Duration::from_secs(3);
+/// The timeout for negotiating the class of a new stream.
+const NEGOTIATION_TIME_MAX: Duration = Duration::from_secs(3);
 
-/// Who may talk to this lane.
+/// Specifies which peers may talk to this lane.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Policy {
     pub members: BTreeSet<PeerId>,
-    /// Whether strangers may come in as guests.
+    /// Whether non-members may connect as guests.
     pub joining: bool,
 }
 
 impl Policy {
-    /// Whether `peer` may have a stream of `class` with this lane that it opened.
+    /// Whether `peer` may open a stream of `class` to this lane.
     pub fn allows(&self, peer: &PeerId, class: StreamClass) -> bool {
         self.members.contains(peer) || (self.joining && class == StreamClass::Join)
     }
 }
 
-/// What the peer of a connection may do.
+/// The access level of a connection's peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// A member of the store: every class, both ways.
+    /// A member of the store. Both sides may open streams of any class.
     Member,
-    /// A stranger that dialled us while joining is open: it may open `Join`.
+    /// A non-member that dialed this lane while joining is open. It may open `Join` streams.
     Guest,
-    /// A lane we dialled in order to join its store: we may open `Join`, it may open nothing.
+    /// A lane that this lane dialed in order to join its store. This lane may open `Join` streams, and the
+    /// host may open none.
     Host,
 }
 
 impl Access {
     /// The classes the peer may open.
-    fn offered(self) -> &'static [StreamClass] {
+    fn inbound_classes(self) -> &'static [StreamClass] {
         match self {
             Access::Member => &StreamClass::ALL,
             Access::Guest => &[StreamClass::Join],
@@ -107,7 +107,7 @@ impl Access {
         }
     }
 
-    fn may_be_asked_for(self, class: StreamClass) -> bool {
+    fn allows_outbound(self, class: StreamClass) -> bool {
         match self {
             Access::Member => true,
             Access::Guest => false,
@@ -127,26 +127,26 @@ impl Access {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OpenError {
     NotAMember,
-    /// Another connection may do: this one ended.
-    Gone(String),
+    /// The connection ended, but a retry on another connection may succeed.
+    ConnectionLost(String),
     Unreachable(String),
 }
 
-pub(crate) type OpenReply = oneshot::Sender<Result<Arc<Line>, OpenError>>;
+pub(crate) type OpenReply = oneshot::Sender<Result<Arc<SharedStream>, OpenError>>;
 
-/// A stream that is wanted from a peer.
+/// A request to open a stream to a peer.
 #[derive(Debug)]
-pub(crate) struct Request {
+pub(crate) struct OpenRequest {
     pub class: StreamClass,
     pub reply: OpenReply,
 }
 
-/// A stream that a peer opened, as the gate lets it in.
+/// An incoming stream that the gate has admitted.
 #[derive(Debug)]
-pub(crate) struct Arrival {
+pub(crate) struct IncomingStream {
     pub peer: PeerId,
     pub class: StreamClass,
-    pub line: Arc<Line>,
+    pub stream: Arc<SharedStream>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -161,7 +161,7 @@ fn protocol(class: StreamClass) -> StreamProtocol {
     StreamProtocol::new(match class {
         StreamClass::Control => "/lanemesh/control/1",
         StreamClass::Append => "/lanemesh/append/1",
-        StreamClass::Copies => "/lanemesh/copies/1",
+        StreamClass::Replication => "/lanemesh/copies/1",
         StreamClass::Snapshot => "/lanemesh/snapshot/1",
         StreamClass::Join => "/lanemesh/join/1",
     })
@@ -170,45 +170,45 @@ fn protocol(class: StreamClass) -> StreamProtocol {
 struct Connection {
     peer: PeerId,
     access: Access,
-    dialled_by: PeerId,
-    carrier: Carrier,
+    dialed_by: PeerId,
+    transport: TransportKind,
     since: Instant,
-    /// When it last brought anything.
-    heard: Arc<Heard>,
-    /// Told to stay open while idle.
-    kept: bool,
-    /// Being closed: neither used nor counted any more.
-    ending: bool,
-    lines: Vec<Weak<Line>>,
+    /// Tracks when the connection last received data.
+    activity: Arc<LastActivity>,
+    /// Whether the connection stays open while idle.
+    keep_alive: bool,
+    /// Whether the connection is being closed. If so, it is no longer used or counted.
+    is_closing: bool,
+    streams: Vec<Weak<SharedStream>>,
 }
 
 impl Connection {
-    /// Takes a new stream in, or drops it when there are too many.
-    fn take_in(&mut self, stream: Stream) -> Option<Arc<Line>> {
-        self.lines.retain(|line| line.strong_count() > 0);
-        if self.lines.len() >= self.access.streams_max() {
+    /// Registers a new stream, or drops it if the connection has too many.
+    fn add_stream(&mut self, stream: Stream) -> Option<Arc<SharedStream>> {
+        self.streams.retain(|line| line.strong_count() > 0);
+        if self.streams.len() >= self.access.streams_max() {
             return None;
         }
-        let line = Line::new(stream, Arc::clone(&self.heard));
-        self.lines.push(Arc::downgrade(&line));
+        let line = SharedStream::new(stream, Arc::clone(&self.activity));
+        self.streams.push(Arc::downgrade(&line));
         Some(line)
     }
 
-    fn end_lines(&mut self, reason: &str) {
-        let lines = self.lines.drain(..).filter_map(|line| line.upgrade());
+    fn end_streams(&mut self, reason: &str) {
+        let lines = self.streams.drain(..).filter_map(|line| line.upgrade());
         lines.for_each(|line| line.end(reason));
     }
 }
 
-/// The behaviour. `driver` calls it, the swarm polls it.
+/// The access control behavior. The driver calls it, and the swarm polls it.
 pub(crate) struct Gate {
     local: PeerId,
     policy: Policy,
     connections: BTreeMap<ConnectionId, Connection>,
-    /// The incoming connections that have not proved their key yet, and where they come from.
+    /// Incoming connections that are not yet authenticated, with their source addresses.
     handshakes: BTreeMap<ConnectionId, Option<IpAddr>>,
-    /// Emptied by the swarm, which polls after every call.
-    events: VecDeque<ToSwarm<Arrival, ToHandler>>,
+    /// Events for the swarm, which polls after every call.
+    events: VecDeque<ToSwarm<IncomingStream, ToHandler>>,
 }
 
 impl Gate {
@@ -226,7 +226,7 @@ impl Gate {
         &self.policy
     }
 
-    /// Replaces the policy. Who loses access by it is cut off at once.
+    /// Replaces the policy and immediately disconnects peers that lose access.
     pub fn set_policy(&mut self, policy: Policy) {
         self.policy = policy;
         let mut lost = Vec::new();
@@ -250,23 +250,25 @@ impl Gate {
             }
         }
         for id in lost {
-            self.close(id, "its peer may not talk to this lane any more");
+            self.close(id, "its peer is no longer allowed to talk to this lane");
         }
         let peers: BTreeSet<PeerId> = self.live().map(|(_, live)| live.peer).collect();
-        peers.into_iter().for_each(|peer| self.choose_kept(peer));
+        peers
+            .into_iter()
+            .for_each(|peer| self.choose_keep_alive(peer));
     }
 
-    /// Whether a stream to `peer` can be asked for without dialling.
+    /// Whether a stream to `peer` can be opened without dialing.
     pub fn is_connected(&self, peer: &PeerId) -> bool {
         self.newest(peer).is_some()
     }
 
-    /// Asks for a stream on the newest connection of `peer`. The answer goes to the request; when
-    /// the connection ends first, its sender is dropped.
-    pub fn open(&mut self, peer: &PeerId, request: Request) {
+    /// Opens a stream on the newest connection to `peer` and sends the result to the request's reply channel.
+    /// If the connection ends first, the reply sender is dropped.
+    pub fn open(&mut self, peer: &PeerId, request: OpenRequest) {
         let refusal = match self.newest(peer) {
-            None => OpenError::Gone("the connection ended".to_owned()),
-            Some(id) if !self.connections[&id].access.may_be_asked_for(request.class) => {
+            None => OpenError::ConnectionLost("the connection ended".to_owned()),
+            Some(id) if !self.connections[&id].access.allows_outbound(request.class) => {
                 OpenError::NotAMember
             }
             Some(id) => {
@@ -275,21 +277,21 @@ impl Gate {
                 return;
             }
         };
-        // Whoever asked may have given up.
+        // The caller may have stopped waiting.
         let _ = request.reply.send(Err(refusal));
     }
 
-    /// Notes that the peer answered a ping.
-    pub fn heard(&self, id: ConnectionId) {
+    /// Records that the peer answered a ping.
+    pub fn record_ping(&self, id: ConnectionId) {
         if let Some(connection) = self.connections.get(&id) {
-            connection.heard.note(Instant::now());
+            connection.activity.record(Instant::now());
         }
     }
 
-    /// Closes what does not answer any more, and guests who have stayed too long.
-    pub fn check(&mut self, now: Instant) {
+    /// Closes unresponsive connections and expired guest connections.
+    pub fn close_expired(&mut self, now: Instant) {
         let overdue = |live: &Connection| {
-            if live.heard.silent_ms(now) > SILENCE_MS_MAX {
+            if live.activity.silent_ms(now) > SILENCE_MS_MAX {
                 Some("its peer does not answer")
             } else if live.access == Access::Guest
                 && now.saturating_duration_since(live.since) > GUEST_TIME_MAX
@@ -317,74 +319,74 @@ impl Gate {
         }
     }
 
-    /// Members with a live connection.
-    pub fn members_connected(&self) -> BTreeSet<PeerId> {
+    /// Returns the members that have a live connection.
+    pub fn connected_members(&self) -> BTreeSet<PeerId> {
         let members = self
             .live()
             .filter(|(_, live)| live.access == Access::Member);
         members.map(|(_, live)| live.peer).collect()
     }
 
-    /// Whether there is a connection to watch.
     pub fn has_connections(&self) -> bool {
         !self.connections.is_empty()
     }
 
     fn live(&self) -> impl Iterator<Item = (ConnectionId, &Connection)> {
         let all = self.connections.iter().map(|(id, all)| (*id, all));
-        all.filter(|(_, connection)| !connection.ending)
+        all.filter(|(_, connection)| !connection.is_closing)
     }
 
-    fn live_of(&self, peer: &PeerId) -> impl Iterator<Item = (ConnectionId, &Connection)> {
+    fn live_for_peer(&self, peer: &PeerId) -> impl Iterator<Item = (ConnectionId, &Connection)> {
         self.live().filter(move |(_, live)| live.peer == *peer)
     }
 
     fn newest(&self, peer: &PeerId) -> Option<ConnectionId> {
-        let of_peer = self.live_of(peer);
+        let of_peer = self.live_for_peer(peer);
         of_peer
             .max_by_key(|(id, live)| (live.since, *id))
             .map(|(id, _)| id)
     }
 
-    /// Ends the streams of a connection now and the connection as soon as the peer allows.
+    /// Ends a connection's streams immediately and closes the connection as soon as the peer allows.
     fn close(&mut self, id: ConnectionId, reason: &str) {
         let Some(connection) = self.connections.get_mut(&id) else {
             return;
         };
-        connection.ending = true;
-        connection.end_lines(reason);
+        connection.is_closing = true;
+        connection.end_streams(reason);
         let peer_id = connection.peer;
         self.events.push_back(ToSwarm::CloseConnection {
             peer_id,
             connection: CloseConnection::One(id),
         });
-        self.choose_kept(peer_id);
+        self.choose_keep_alive(peer_id);
     }
 
-    /// Picks the one connection of a member that stays open while idle. Both lanes pick the same:
-    /// they agree on who dialled and on the carrier.
-    fn choose_kept(&mut self, peer: PeerId) {
-        let of_peer = self.live_of(&peer);
+    /// Chooses which of a member's connections stays open while idle. Both lanes choose the same one, because
+    /// the choice depends on the dialer and the transport.
+    fn choose_keep_alive(&mut self, peer: PeerId) {
+        let of_peer = self.live_for_peer(&peer);
         let members = of_peer.filter(|(_, live)| live.access == Access::Member);
         let chosen = members
-            .min_by_key(|(id, live)| (live.dialled_by, live.carrier, std::cmp::Reverse(*id)))
+            .min_by_key(|(id, live)| (live.dialed_by, live.transport, std::cmp::Reverse(*id)))
             .map(|(id, _)| id);
         for (id, connection) in &mut self.connections {
-            let kept = Some(*id) == chosen;
-            if connection.peer == peer && connection.kept != kept {
-                connection.kept = kept;
+            let keep_alive = Some(*id) == chosen;
+            if connection.peer == peer && connection.keep_alive != keep_alive {
+                connection.keep_alive = keep_alive;
                 self.events
-                    .push_back(notify(peer, *id, ToHandler::Keep(kept)));
+                    .push_back(notify(peer, *id, ToHandler::KeepAlive(keep_alive)));
             }
         }
     }
 
-    /// What a new connection with `peer` may do; `None` when it is refused.
-    fn access_of(&self, peer: &PeerId, dialled_by_us: bool) -> Option<Access> {
+    /// Returns the access level for a new connection with `peer`, or `None` to reject it.
+    fn access_for(&self, peer: &PeerId, dialed_by_us: bool) -> Option<Access> {
         if self.policy.members.contains(peer) {
-            (self.live_of(peer).count() < CONNECTIONS_PER_MEMBER_MAX).then_some(Access::Member)
-        } else if dialled_by_us {
-            // The driver dials a stranger only to join its store.
+            (self.live_for_peer(peer).count() < CONNECTIONS_PER_MEMBER_MAX)
+                .then_some(Access::Member)
+        } else if dialed_by_us {
+            // The driver dials a non-member only to join its store.
             Some(Access::Host)
         } else if self.policy.joining {
             let guests = self.live().filter(|(_, live)| live.access == Access::Guest);
@@ -394,15 +396,15 @@ impl Gate {
         }
     }
 
-    fn admit(&self, peer: PeerId, dialled_by_us: bool) -> Result<Handler, ConnectionDenied> {
-        let access = self.access_of(&peer, dialled_by_us).ok_or_else(refused)?;
+    fn admit(&self, peer: PeerId, dialed_by_us: bool) -> Result<Handler, ConnectionDenied> {
+        let access = self.access_for(&peer, dialed_by_us).ok_or_else(refused)?;
         Ok(Handler::new(access))
     }
 
-    fn established(&mut self, peer: PeerId, id: ConnectionId, endpoint: &ConnectedPoint) {
-        let dialled_by_us = endpoint.is_dialer();
-        // The same answer as `admit` gave a moment ago: nothing can have happened in between.
-        let Some(access) = self.access_of(&peer, dialled_by_us) else {
+    fn on_established(&mut self, peer: PeerId, id: ConnectionId, endpoint: &ConnectedPoint) {
+        let dialed_by_us = endpoint.is_dialer();
+        // This gives the same result as in `admit`, because nothing can have changed in between.
+        let Some(access) = self.access_for(&peer, dialed_by_us) else {
             return;
         };
         let local = match endpoint {
@@ -413,56 +415,59 @@ impl Gate {
         let connection = Connection {
             peer,
             access,
-            dialled_by: if dialled_by_us { self.local } else { peer },
-            carrier: Carrier::of(local),
+            dialed_by: if dialed_by_us { self.local } else { peer },
+            transport: TransportKind::from_address(local),
             since: now,
-            heard: Arc::new(Heard::new(now)),
-            kept: false,
-            ending: false,
-            lines: Vec::new(),
+            activity: Arc::new(LastActivity::new(now)),
+            keep_alive: false,
+            is_closing: false,
+            streams: Vec::new(),
         };
         self.connections.insert(id, connection);
-        self.choose_kept(peer);
+        self.choose_keep_alive(peer);
     }
 
-    fn closed(&mut self, id: ConnectionId) {
+    fn on_closed(&mut self, id: ConnectionId) {
         if let Some(mut connection) = self.connections.remove(&id) {
-            connection.end_lines("the connection was lost");
-            self.choose_kept(connection.peer);
+            connection.end_streams("the connection was lost");
+            self.choose_keep_alive(connection.peer);
         }
     }
 
-    fn arrived(&mut self, id: ConnectionId, class: StreamClass, stream: Stream) {
-        let live = self.connections.get_mut(&id).filter(|all| !all.ending);
-        let Some(connection) = live.filter(|live| live.access.offered().contains(&class)) else {
+    fn on_inbound_stream(&mut self, id: ConnectionId, class: StreamClass, stream: Stream) {
+        let live = self.connections.get_mut(&id).filter(|all| !all.is_closing);
+        let Some(connection) = live.filter(|live| live.access.inbound_classes().contains(&class))
+        else {
             return;
         };
         let peer = connection.peer;
-        match connection.take_in(stream) {
-            Some(line) => {
-                self.events
-                    .push_back(ToSwarm::GenerateEvent(Arrival { peer, class, line }))
-            }
-            None => tracing::warn!(%peer, ?class, "too many streams: one is dropped"),
+        match connection.add_stream(stream) {
+            Some(line) => self
+                .events
+                .push_back(ToSwarm::GenerateEvent(IncomingStream {
+                    peer,
+                    class,
+                    stream: line,
+                })),
+            None => tracing::warn!(%peer, ?class, "dropped a stream: the connection has too many"),
         }
     }
 
-    fn opened(&mut self, id: ConnectionId, request: Request, stream: Stream) {
-        let live = self.connections.get_mut(&id).filter(|all| !all.ending);
-        let allowed = live.filter(|live| live.access.may_be_asked_for(request.class));
-        let outcome = match allowed.map(|connection| connection.take_in(stream)) {
+    fn on_outbound_stream(&mut self, id: ConnectionId, request: OpenRequest, stream: Stream) {
+        let live = self.connections.get_mut(&id).filter(|all| !all.is_closing);
+        let allowed = live.filter(|live| live.access.allows_outbound(request.class));
+        let outcome = match allowed.map(|connection| connection.add_stream(stream)) {
             Some(Some(line)) => Ok(line),
             Some(None) => Err(OpenError::Unreachable(
                 "there are too many streams on the connection already".to_owned(),
             )),
-            None => Err(OpenError::Gone("the connection ended".to_owned())),
+            None => Err(OpenError::ConnectionLost("the connection ended".to_owned())),
         };
-        // Whoever asked may have given up; the stream is then dropped.
+        // If the caller has stopped waiting, the stream is dropped.
         let _ = request.reply.send(outcome);
     }
 }
 
-/// Where a connection comes from.
 fn ip_of(address: &Multiaddr) -> Option<IpAddr> {
     address.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(IpAddr::V4(ip)),
@@ -471,7 +476,11 @@ fn ip_of(address: &Multiaddr) -> Option<IpAddr> {
     })
 }
 
-fn notify(peer_id: PeerId, id: ConnectionId, event: ToHandler) -> ToSwarm<Arrival, ToHandler> {
+fn notify(
+    peer_id: PeerId,
+    id: ConnectionId,
+    event: ToHandler,
+) -> ToSwarm<IncomingStream, ToHandler> {
     ToSwarm::NotifyHandler {
         peer_id,
         handler: NotifyHandler::One(id),
@@ -481,7 +490,7 @@ fn notify(peer_id: PeerId, id: ConnectionId, event: ToHandler) -> ToSwarm<Arriva
 
 impl NetworkBehaviour for Gate {
     type ConnectionHandler = Handler;
-    type ToSwarm = Arrival;
+    type ToSwarm = IncomingStream;
 
     fn handle_pending_inbound_connection(
         &mut self,
@@ -490,8 +499,9 @@ impl NetworkBehaviour for Gate {
         remote: &Multiaddr,
     ) -> Result<(), ConnectionDenied> {
         let from = ip_of(remote);
-        let of_same = self.handshakes.values().filter(|other| **other == from);
-        if self.handshakes.len() >= HANDSHAKES_MAX || of_same.count() >= HANDSHAKES_PER_ADDRESS_MAX
+        let from_same_ip = self.handshakes.values().filter(|other| **other == from);
+        if self.handshakes.len() >= HANDSHAKES_MAX
+            || from_same_ip.count() >= HANDSHAKES_PER_ADDRESS_MAX
         {
             return Err(refused());
         }
@@ -528,9 +538,9 @@ impl NetworkBehaviour for Gate {
                 connection_id,
                 endpoint,
                 ..
-            }) => self.established(peer_id, connection_id, endpoint),
+            }) => self.on_established(peer_id, connection_id, endpoint),
             FromSwarm::ConnectionClosed(ConnectionClosed { connection_id, .. }) => {
-                self.closed(connection_id);
+                self.on_closed(connection_id);
             }
             FromSwarm::ListenFailure(ListenFailure { connection_id, .. }) => {
                 self.handshakes.remove(&connection_id);
@@ -546,8 +556,8 @@ impl NetworkBehaviour for Gate {
         event: THandlerOutEvent<Self>,
     ) {
         match event {
-            FromHandler::Arrived(class, stream) => self.arrived(id, class, stream),
-            FromHandler::Opened(request, stream) => self.opened(id, request, stream),
+            FromHandler::Arrived(class, stream) => self.on_inbound_stream(id, class, stream),
+            FromHandler::Opened(request, stream) => self.on_outbound_stream(id, request, stream),
         }
     }
 
@@ -555,31 +565,31 @@ impl NetworkBehaviour for Gate {
         &mut self,
         _context: &mut Context<'_>,
     ) -> Poll<ToSwarm<Self::ToSwarm, THandlerInEvent<Self>>> {
-        // No waker: events come only from calls after which the swarm polls again.
+        // No waker is needed, because events are only queued by calls after which the swarm polls again.
         self.events.pop_front().map_or(Poll::Pending, Poll::Ready)
     }
 }
 
-/// From the gate to one connection.
+/// A message from the gate to a connection handler.
 #[derive(Debug)]
 pub(crate) enum ToHandler {
-    Open(Request),
+    Open(OpenRequest),
     Access(Access),
-    Keep(bool),
+    KeepAlive(bool),
 }
 
-/// From one connection to the gate.
+/// A message from a connection handler to the gate.
 #[derive(Debug)]
 pub(crate) enum FromHandler {
     Arrived(StreamClass, Stream),
-    Opened(Request, Stream),
+    Opened(OpenRequest, Stream),
 }
 
-/// The gate's part of one connection.
+/// The gate's handler for one connection.
 pub(crate) struct Handler {
     access: Access,
-    kept: bool,
-    requests: VecDeque<Request>,
+    keep_alive: bool,
+    requests: VecDeque<OpenRequest>,
     outbox: VecDeque<FromHandler>,
 }
 
@@ -587,7 +597,7 @@ impl Handler {
     fn new(access: Access) -> Handler {
         Handler {
             access,
-            kept: false,
+            keep_alive: false,
             requests: VecDeque::new(),
             outbox: VecDeque::new(),
         }
@@ -597,33 +607,34 @@ impl Handler {
 impl ConnectionHandler for Handler {
     type FromBehaviour = ToHandler;
     type ToBehaviour = FromHandler;
-    type InboundProtocol = Classes;
-    type OutboundProtocol = Classes;
+    type InboundProtocol = ClassUpgrade;
+    type OutboundProtocol = ClassUpgrade;
     type InboundOpenInfo = ();
-    type OutboundOpenInfo = Request;
+    type OutboundOpenInfo = OpenRequest;
 
-    fn listen_protocol(&self) -> SubstreamProtocol<Classes> {
-        let classes = Classes(self.access.offered().to_vec());
-        SubstreamProtocol::new(classes, ()).with_timeout(AGREEMENT_TIME_MAX)
+    fn listen_protocol(&self) -> SubstreamProtocol<ClassUpgrade> {
+        let classes = ClassUpgrade(self.access.inbound_classes().to_vec());
+        SubstreamProtocol::new(classes, ()).with_timeout(NEGOTIATION_TIME_MAX)
     }
 
     fn connection_keep_alive(&self) -> bool {
-        self.kept
+        self.keep_alive
     }
 
     fn poll(
         &mut self,
         _context: &mut Context<'_>,
-    ) -> Poll<ConnectionHandlerEvent<Classes, Request, FromHandler>> {
-        // No waker: both queues are filled only by calls after which the connection polls again.
+    ) -> Poll<ConnectionHandlerEvent<ClassUpgrade, OpenRequest, FromHandler>> {
+        // No waker is needed, because both queues are only filled by calls after which the connection polls
+        // again.
         if let Some(event) = self.outbox.pop_front() {
             return Poll::Ready(ConnectionHandlerEvent::NotifyBehaviour(event));
         }
         let Some(request) = self.requests.pop_front() else {
             return Poll::Pending;
         };
-        let protocol = SubstreamProtocol::new(Classes(vec![request.class]), request)
-            .with_timeout(AGREEMENT_TIME_MAX);
+        let protocol = SubstreamProtocol::new(ClassUpgrade(vec![request.class]), request)
+            .with_timeout(NEGOTIATION_TIME_MAX);
         Poll::Ready(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol })
     }
 
@@ -632,14 +643,17 @@ impl ConnectionHandler for Handler {
             ToHandler::Open(request) if self.requests.len() < WAITING_STREAMS_MAX => {
                 self.requests.push_back(request);
             }
-            // Dropped, which answers it.
+            // Dropping the request closes its reply channel, which notifies the caller.
             ToHandler::Open(_) => {}
             ToHandler::Access(access) => self.access = access,
-            ToHandler::Keep(kept) => self.kept = kept,
+            ToHandler::KeepAlive(keep_alive) => self.keep_alive = keep_alive,
         }
     }
 
-    fn on_connection_event(&mut self, event: ConnectionEvent<'_, Classes, Classes, (), Request>) {
+    fn on_connection_event(
+        &mut self,
+        event: ConnectionEvent<'_, ClassUpgrade, ClassUpgrade, (), OpenRequest>,
+    ) {
         match event {
             ConnectionEvent::FullyNegotiatedInbound(FullyNegotiatedInbound {
                 protocol: (stream, class),
@@ -652,32 +666,32 @@ impl ConnectionHandler for Handler {
                 info,
             }) => self.outbox.push_back(FromHandler::Opened(info, stream)),
             ConnectionEvent::DialUpgradeError(DialUpgradeError { info, error }) => {
-                // Whoever asked may have given up.
-                let _ = info.reply.send(Err(not_opened(error)));
+                // The caller may have stopped waiting.
+                let _ = info.reply.send(Err(to_open_error(error)));
             }
             _ => {}
         }
     }
 }
 
-fn not_opened(error: StreamUpgradeError<Infallible>) -> OpenError {
+fn to_open_error(error: StreamUpgradeError<Infallible>) -> OpenError {
     match error {
         StreamUpgradeError::NegotiationFailed => OpenError::Unreachable(
-            "it does not offer this lane such a stream: it may not know this lane as a member \
-             yet, or run another version"
+            "it does not accept this kind of stream: it may not know this lane as a member \
+             yet, or it may run another version"
                 .to_owned(),
         ),
-        StreamUpgradeError::Timeout => OpenError::Gone("it does not answer".to_owned()),
-        StreamUpgradeError::Io(error) => OpenError::Gone(error.to_string()),
+        StreamUpgradeError::Timeout => OpenError::ConnectionLost("it does not answer".to_owned()),
+        StreamUpgradeError::Io(error) => OpenError::ConnectionLost(error.to_string()),
         StreamUpgradeError::Apply(never) => match never {},
     }
 }
 
-/// Agreeing on the class of a stream, by protocol name.
+/// Negotiates the class of a stream by protocol name.
 #[derive(Debug)]
-pub(crate) struct Classes(Vec<StreamClass>);
+pub(crate) struct ClassUpgrade(Vec<StreamClass>);
 
-impl UpgradeInfo for Classes {
+impl UpgradeInfo for ClassUpgrade {
     type Info = NamedClass;
     type InfoIter = std::vec::IntoIter<NamedClass>;
 
@@ -690,7 +704,7 @@ impl UpgradeInfo for Classes {
     }
 }
 
-/// A class with its protocol name, so that nothing has to be looked up from the name.
+/// A stream class paired with its protocol name, which avoids a reverse lookup after negotiation.
 #[derive(Clone, Debug)]
 pub(crate) struct NamedClass {
     class: StreamClass,
@@ -703,7 +717,7 @@ impl AsRef<str> for NamedClass {
     }
 }
 
-impl InboundUpgrade<Stream> for Classes {
+impl InboundUpgrade<Stream> for ClassUpgrade {
     type Output = (Stream, StreamClass);
     type Error = Infallible;
     type Future = Ready<Result<Self::Output, Infallible>>;
@@ -713,7 +727,7 @@ impl InboundUpgrade<Stream> for Classes {
     }
 }
 
-impl OutboundUpgrade<Stream> for Classes {
+impl OutboundUpgrade<Stream> for ClassUpgrade {
     type Output = (Stream, StreamClass);
     type Error = Infallible;
     type Future = Ready<Result<Self::Output, Infallible>>;
@@ -728,7 +742,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_address_does_not_take_every_handshake() {
+    fn one_address_cannot_use_all_handshake_slots() {
         let mut gate = Gate::new(PeerId::random());
         let local: Multiaddr = "/ip4/10.0.0.1/tcp/4001".parse().expect("an address");
         let mut next = 0;

@@ -1,6 +1,6 @@
-//! A lane's identity: an ed25519 key. Its public half is the lane's `PeerId`.
+//! A lane's identity: an ed25519 key pair whose public key is the lane's `PeerId`.
 //!
-//! The secret leaves this type only through `to_bytes`; it is in no `Debug` output and no error.
+//! The secret is exposed only through `to_bytes`. It never appears in `Debug` output or errors.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ use providers::{PeerId, Random};
 
 use crate::MeshError;
 
-/// The secret of an ed25519 key, in bytes (RFC 8032).
+/// The length of an ed25519 secret key (RFC 8032).
 const SECRET_BYTES: usize = 32;
 
 /// A lane's key pair.
@@ -19,22 +19,23 @@ pub struct LaneKey {
 }
 
 impl LaneKey {
-    /// A new key. The same bytes from `random` give the same key.
+    /// Generates a key. The same bytes from `random` produce the same key.
     pub fn generate(random: &dyn Random) -> LaneKey {
         loop {
             let mut secret = [0; SECRET_BYTES];
             random.fill(&mut secret);
-            // Any 32 bytes are an ed25519 secret, so this ends with its first round.
+            // Any 32 bytes are a valid ed25519 secret, so the loop ends on its first iteration.
             if let Ok(key) = LaneKey::from_bytes(&secret) {
                 return key;
             }
         }
     }
 
-    /// The key that `to_bytes` wrote.
+    /// Restores a key from the output of `to_bytes`.
     ///
     /// # Errors
-    /// `BadKey` unless there are exactly 32 bytes.
+    ///
+    /// Returns `BadKey` unless there are exactly 32 bytes.
     pub fn from_bytes(bytes: &[u8]) -> Result<LaneKey, MeshError> {
         let mut secret: [u8; SECRET_BYTES] = bytes.try_into().map_err(|_| MeshError::BadKey {
             reason: format!("it has {} bytes instead of {SECRET_BYTES}", bytes.len()),
@@ -49,7 +50,8 @@ impl LaneKey {
         })
     }
 
-    /// The 32 secret bytes. Whoever has them is this lane: keep them in a file only it can read.
+    /// Returns the 32 secret bytes. Anyone who has them can impersonate this lane, so store them in a file
+    /// that only the lane can read.
     pub fn to_bytes(&self) -> Vec<u8> {
         self.pair.secret().as_ref().to_vec()
     }
@@ -83,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_survives_its_bytes() {
+    fn a_key_round_trips_through_bytes() {
         let key = LaneKey::generate(&Fixed(7));
         let again = LaneKey::from_bytes(&key.to_bytes()).expect("its own bytes");
         assert_eq!(again.peer_id(), key.peer_id());
@@ -92,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_randomness_is_the_same_lane() {
+    fn the_same_random_bytes_produce_the_same_peer_id() {
         assert_eq!(
             LaneKey::generate(&Fixed(1)).peer_id().0,
             "12D3KooWK99VoVxNE7XzyBwXEzW7xhK7Gpv85r9F3V3fyKSUKPH5"

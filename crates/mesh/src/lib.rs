@@ -1,33 +1,32 @@
-//! The mesh between lanes: the production `Network` and `Discovery`, on libp2p and mDNS.
+//! The network between lanes: the production `Network` and `Discovery`, built on libp2p and mDNS.
 //!
-//! Invariant: a frame is handed over only from a peer whose key libp2p has proved and that is a
-//! member of the store at that moment; the one exception is a `Join` stream while an invitation is
-//! open. Everything a stranger can make this lane hold (connections, streams, handshakes, bytes)
-//! has a named maximum.
+//! Invariant: a frame is delivered only if libp2p has authenticated its sender and the sender is currently a
+//! member of the store. The one exception is a `Join` stream while an invitation is open. Every resource that
+//! a non-member can make this lane allocate (connections, streams, handshakes, bytes) has a named maximum.
 //!
-//! Not here: what the frames mean, who is a member (the node says so through `set_members`), and
-//! when to connect again (whoever needs a stream opens it; nothing is dialled in the background).
+//! This crate does not interpret frames, decide who is a member (the node calls `set_members`), or reconnect
+//! in the background (callers open a stream when they need one).
 //!
 //! - `key`: the lane's identity.
-//! - `address`: reading addresses, and the book of those that worked.
-//! - `frame`: the frame layout, and a libp2p stream as a pair of frame halves.
-//! - `gate`: which peer may open what; streams by class. A libp2p behaviour.
-//! - `heard`: when a connection last brought anything.
-//! - `driver`: the task that owns the swarm: dials, liveness, shutdown.
-//! - `mesh`: the handle, `providers::Network`.
-//! - `mdns`, `fixed`: `providers::Discovery` by multicast and from a list.
+//! - `address`: address parsing and the address book.
+//! - `frame`: the frame layout, and a libp2p stream split into a frame sink and source.
+//! - `gate`: a libp2p behavior that controls which peers may open which stream classes.
+//! - `activity`: tracks when a connection last received data.
+//! - `driver`: the task that owns the swarm and handles dialing, liveness and shutdown.
+//! - `mesh`: the handle that implements `providers::Network`.
+//! - `mdns`, `fixed`: `providers::Discovery` by multicast and from a static list.
 //!
-//! The streams are opened by `gate` and not by the crate `libp2p-stream`, which drops an incoming
-//! stream when two of a class arrive at once, opens on a random connection of a peer even when
-//! that one is half dead, and keeps a sender for every connection there ever was.
+//! `gate` opens streams itself instead of using the `libp2p-stream` crate. That crate drops an incoming
+//! stream when two of the same class arrive at once, opens streams on a random connection even if it is half
+//! dead, and keeps a sender for every connection that ever existed.
 
+mod activity;
 mod address;
 mod driver;
 mod error;
 mod fixed;
 mod frame;
 mod gate;
-mod heard;
 mod key;
 mod listen;
 mod mdns;

@@ -1,7 +1,7 @@
-//! What the mesh listens on: configuration, the choice of a port, the transports.
+//! Listener configuration, port selection and transport setup.
 //!
-//! Invariant: QUIC (UDP) and TCP have the same port number, so that one number is all a person has
-//! to open in a firewall or to read out.
+//! Invariant: QUIC (UDP) and TCP use the same port number, so users have only one number to open in a
+//! firewall or pass on.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener, UdpSocket};
@@ -15,21 +15,21 @@ use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId, identity, noise, quic, tcp, yamux};
 
 use crate::MeshError;
-use crate::address::{Carrier, Endpoint};
+use crate::address::{Endpoint, TransportKind};
 
-/// How often a free port is looked for that is free for both QUIC and TCP.
+/// The maximum number of attempts to find a port that is free for both QUIC and TCP.
 const PORT_ATTEMPTS_MAX: usize = 16;
 /// How long a handshake may take.
 const HANDSHAKE_TIME_MAX: Duration = Duration::from_secs(3);
-/// After this long without a packet QUIC takes a connection for dead. The gate is faster; this is
-/// for the side that only waits.
+/// QUIC considers a connection dead after this long without a packet. The gate usually notices sooner, so
+/// this matters only for a side that is passively waiting.
 const QUIC_IDLE_MS_MAX: u32 = 5_000;
 const QUIC_KEEP_ALIVE: Duration = Duration::from_secs(2);
 
-/// Which transports are used. Both, unless a network or a test is at odds with one.
+/// The transports to use. Use both unless one of them causes problems on a network or in a test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Transports {
-    /// QUIC, and TCP where QUIC does not get through.
+    /// QUIC, falling back to TCP if QUIC is blocked.
     #[default]
     QuicThenTcp,
     QuicOnly,
@@ -37,11 +37,11 @@ pub enum Transports {
 }
 
 impl Transports {
-    pub(crate) fn carriers(self) -> &'static [Carrier] {
+    pub(crate) fn kinds(self) -> &'static [TransportKind] {
         match self {
-            Transports::QuicThenTcp => &[Carrier::Quic, Carrier::Tcp],
-            Transports::QuicOnly => &[Carrier::Quic],
-            Transports::TcpOnly => &[Carrier::Tcp],
+            Transports::QuicThenTcp => &[TransportKind::Quic, TransportKind::Tcp],
+            Transports::QuicOnly => &[TransportKind::Quic],
+            Transports::TcpOnly => &[TransportKind::Tcp],
         }
     }
 }
@@ -56,7 +56,7 @@ pub struct ListenOn {
 }
 
 impl ListenOn {
-    /// All IPv4 addresses of this machine.
+    /// Listens on all IPv4 addresses of this machine.
     pub fn every_interface(port: u16) -> ListenOn {
         ListenOn {
             ips: vec![IpAddr::V4(Ipv4Addr::UNSPECIFIED)],
@@ -64,7 +64,7 @@ impl ListenOn {
         }
     }
 
-    /// This machine alone.
+    /// Listens on the loopback interface only.
     pub fn loopback(port: u16) -> ListenOn {
         ListenOn {
             ips: vec![IpAddr::V4(Ipv4Addr::LOCALHOST)],
@@ -76,10 +76,10 @@ impl ListenOn {
         self.ips.iter().any(IpAddr::is_loopback)
     }
 
-    /// The same with a port that is free now.
+    /// Returns a copy with a port that is currently free.
     ///
-    /// libp2p shares TCP ports between sockets, so a second process on the same port would not
-    /// fail but take some of the first one's connections. Asking for the port alone finds that out.
+    /// libp2p enables port reuse for TCP, so a second process on the same port would not fail but would steal
+    /// some of the first one's connections. Binding the port exclusively here detects that case.
     pub(crate) fn with_free_port(&self, transports: Transports) -> Result<ListenOn, MeshError> {
         let first = *self.ips.first().ok_or(MeshError::NoAddress)?;
         if self.port != 0 {
@@ -105,10 +105,10 @@ impl ListenOn {
     pub(crate) fn check_free(&self, transports: Transports) -> Result<(), MeshError> {
         for ip in &self.ips {
             let at = SocketAddr::new(*ip, self.port);
-            for carrier in transports.carriers() {
+            for carrier in transports.kinds() {
                 let bound = match carrier {
-                    Carrier::Quic => UdpSocket::bind(at).map(drop),
-                    Carrier::Tcp => TcpListener::bind(at).map(drop),
+                    TransportKind::Quic => UdpSocket::bind(at).map(drop),
+                    TransportKind::Tcp => TcpListener::bind(at).map(drop),
                 };
                 match bound {
                     Ok(()) => {}
@@ -122,22 +122,22 @@ impl ListenOn {
         Ok(())
     }
 
-    /// As libp2p wants them, QUIC first.
+    /// Returns the listen addresses as multiaddrs, QUIC first.
     pub(crate) fn addresses(&self, transports: Transports) -> Vec<Multiaddr> {
-        let carriers = transports.carriers().iter();
+        let carriers = transports.kinds().iter();
         let all = carriers.flat_map(|carrier| {
             self.ips.iter().map(|ip| Endpoint {
                 ip: *ip,
                 port: self.port,
-                carrier: *carrier,
+                transport: *carrier,
             })
         });
         all.map(|endpoint| endpoint.address()).collect()
     }
 }
 
-/// The addresses that listening on `address` amounts to: itself, or that of every interface.
-pub(crate) fn on_interfaces(address: &Multiaddr) -> Vec<Multiaddr> {
+/// Expands a wildcard `address` to the address of every interface. Any other address is returned unchanged.
+pub(crate) fn expand_wildcard(address: &Multiaddr) -> Vec<Multiaddr> {
     let mut parts: Vec<Protocol<'_>> = address.iter().collect();
     let is_v4 = match parts.first() {
         Some(Protocol::Ip4(ip)) if ip.is_unspecified() => true,
@@ -167,7 +167,7 @@ fn cannot_listen(address: impl ToString, error: &io::Error) -> MeshError {
     }
 }
 
-/// How the mesh is set up.
+/// The configuration of the mesh.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MeshConfig {
     pub listen: ListenOn,
@@ -175,7 +175,7 @@ pub struct MeshConfig {
 }
 
 impl MeshConfig {
-    /// `listen` with both transports.
+    /// Creates a configuration that uses both transports.
     pub fn new(listen: ListenOn) -> MeshConfig {
         MeshConfig {
             listen,
@@ -184,7 +184,7 @@ impl MeshConfig {
     }
 }
 
-/// QUIC, and TCP with Noise and Yamux: both prove the peer's key before anything else.
+/// Builds the transport: QUIC, and TCP with Noise and Yamux. Both authenticate the peer's key first.
 pub(crate) fn transport(
     key: &identity::Keypair,
     transports: Transports,
@@ -219,7 +219,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_somebody_has_is_refused_with_what_to_do() {
+    fn a_port_in_use_is_rejected_with_a_hint() {
         let udp = UdpSocket::bind("127.0.0.1:0").expect("a free port");
         let tcp = TcpListener::bind("127.0.0.1:0").expect("a free port");
         let check = |port: u16, transports: Transports, expected: Result<(), MeshError>| {
@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn any_port_is_one_port_for_both() {
+    fn port_zero_picks_the_same_port_for_quic_and_tcp() {
         let listen = ListenOn::loopback(0);
         let listen = listen
             .with_free_port(Transports::QuicThenTcp)

@@ -1,17 +1,17 @@
-//! Discovery by multicast DNS (RFC 6762, 6763): `_lanemesh._udp.local.`.
+//! Discovery by multicast DNS (RFC 6762, 6763), using the service `_lanemesh._udp.local.`.
 //!
-//! What a lane announces is in the TXT record: `store`, `peer`, `name`, and its addresses as
-//! `address0`, `address1`, … (one each, because a TXT string holds 255 bytes).
+//! A lane's TXT record holds `store`, `peer`, `name`, and its addresses as `address0`, `address1`, and so on.
+//! Each address has its own key because a TXT string holds only 255 bytes.
 //!
-//! Invariant: nothing read from the network is passed on unless it has the right form, and at most
-//! `FOUND_MAX` findings wait. It proves nothing about a peer; only the mesh's handshake does.
+//! Invariant: only well-formed announcements are passed on, and at most `FOUND_MAX` results are queued.
+//! Discovery does not authenticate a peer. Only the mesh's handshake does.
 //!
-//! Loopback addresses mean something only on the machine that announces them. They are passed on
-//! when the announcement comes from this machine, and then also added, so that the lanes of one
-//! machine find each other when its network is unplugged.
+//! Loopback addresses are only meaningful on the machine that announces them. If an announcement comes from
+//! this machine, its loopback addresses are kept and loopback variants of its other addresses are added, so
+//! lanes on one machine find each other even when the network is unplugged.
 //!
-//! The mDNS daemon does not recover from an interface that goes down and up, so the interfaces are
-//! watched, and it is started anew when they change or when it does not hear itself any more.
+//! The mDNS daemon does not recover when an interface goes down and comes back up. It is therefore restarted
+//! when the interfaces change or when it does not receive its own announcement.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -20,42 +20,42 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use mdns_sd::{DaemonEvent, Receiver, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
-use providers::{Announcement, Discovery, Found, PeerId};
+use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::{Mutex as AsyncMutex, mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use crate::address::Endpoint;
 
 const SERVICE: &str = "_lanemesh._udp.local.";
-/// The most findings that wait to be asked for; more are dropped, they come again.
+/// The maximum number of queued results. Further results are dropped, since announcements repeat.
 const FOUND_MAX: usize = 64;
-/// The most addresses announced, and taken from an announcement.
+/// The maximum number of addresses written to or read from an announcement.
 const ADDRESSES_MAX: usize = 8;
-/// The most bytes of a store or lane name. With its key it must fit into 255 bytes.
+/// The maximum length of a store or lane name. The name and its key must fit in 255 bytes.
 const NAME_BYTES_MAX: usize = 120;
-/// How often the interfaces are compared.
+/// How often to check whether the network interfaces have changed.
 const WATCH_INTERVAL: Duration = Duration::from_secs(2);
-/// How often the network is asked anew. The daemon itself asks ever less often.
-const ASK_INTERVAL: Duration = Duration::from_secs(30);
+/// How often to repeat the query. On its own, the daemon queries less and less often.
+const QUERY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long this lane's own announcement may take to come back.
 const ECHO_TIME_MAX: Duration = Duration::from_secs(5);
-/// How often a daemon that does not work is started anew.
+/// How often a failing daemon is restarted.
 const RESTART_INTERVAL: Duration = Duration::from_secs(30);
-/// How long a stopped daemon may take to say goodbye.
+/// How long a stopping daemon may take to send its mDNS goodbye packet.
 const GOODBYE_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// Announces this lane and finds others by multicast.
 pub struct MdnsDiscovery {
     announcement: watch::Sender<Option<Announcement>>,
-    found: AsyncMutex<mpsc::Receiver<Found>>,
-    trouble: Trouble,
+    found: AsyncMutex<mpsc::Receiver<DiscoveredLane>>,
+    fault: SharedFault,
 }
 
-/// Why discovery does not work, shared between the task and the handle.
+/// The reason discovery is not working, if any. Shared by the task and the handle.
 #[derive(Clone, Default)]
-struct Trouble(Arc<Mutex<Option<String>>>);
+struct SharedFault(Arc<Mutex<Option<String>>>);
 
-impl Trouble {
+impl SharedFault {
     fn lock(&self) -> MutexGuard<'_, Option<String>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -73,17 +73,17 @@ impl Trouble {
 }
 
 impl MdnsDiscovery {
-    /// Starts looking for other lanes, on the current tokio runtime. `peer` is this lane, whose own
-    /// announcements are left out. Ends when it is dropped.
+    /// Starts discovery on the current tokio runtime. `peer` is this lane, whose own announcements are
+    /// ignored. Discovery stops when the value is dropped.
     pub fn start(peer: PeerId) -> MdnsDiscovery {
         let (announcement, announcements) = watch::channel(None);
         let (found_sender, found) = mpsc::channel(FOUND_MAX);
-        let trouble = Trouble::default();
+        let fault = SharedFault::default();
         let watcher = Watcher {
             peer,
             announcements,
             found: found_sender,
-            trouble: trouble.clone(),
+            fault: fault.clone(),
             daemon: None,
             interfaces: interfaces(),
             started: Instant::now(),
@@ -92,7 +92,7 @@ impl MdnsDiscovery {
         MdnsDiscovery {
             announcement,
             found: AsyncMutex::new(found),
-            trouble,
+            fault,
         }
     }
 }
@@ -103,22 +103,22 @@ impl Discovery for MdnsDiscovery {
         self.announcement.send_replace(Some(announcement));
     }
 
-    async fn next(&self) -> Option<Found> {
+    async fn next(&self) -> Option<DiscoveredLane> {
         self.found.lock().await.recv().await
     }
 
-    fn unavailable(&self) -> Option<String> {
-        self.trouble.lock().clone()
+    fn unavailable_reason(&self) -> Option<String> {
+        self.fault.lock().clone()
     }
 }
 
-/// A running daemon and what it tells.
+/// A running mDNS daemon and its event channels.
 struct Daemon {
     handle: ServiceDaemon,
     events: Receiver<ServiceEvent>,
     monitor: Receiver<DaemonEvent>,
-    asked: Instant,
-    /// The name it announces, and since when it announces anything.
+    last_query: Instant,
+    /// The announced service name and the time of the first announcement.
     announced: Option<(String, Instant)>,
     /// Whether it has heard its own announcement.
     echoed: bool,
@@ -130,7 +130,7 @@ impl Daemon {
         Ok(Daemon {
             events: handle.browse(SERVICE)?,
             monitor: handle.monitor()?,
-            asked: Instant::now(),
+            last_query: Instant::now(),
             announced: None,
             echoed: false,
             handle,
@@ -141,29 +141,29 @@ impl Daemon {
         let service = service(announcement)?;
         let name = service.get_fullname().to_owned();
         self.handle.register(service)?;
-        // The time of the first one: a later one that says the same has no echo of its own.
+        // Keep the time of the first announcement, because repeating an identical one produces no new echo.
         let since = self.announced.take().map(|(_, since)| since);
         self.announced = Some((name, since.unwrap_or_else(Instant::now)));
         Ok(())
     }
 
-    fn ask_again(&mut self) -> Result<(), mdns_sd::Error> {
+    fn query_again(&mut self) -> Result<(), mdns_sd::Error> {
         self.events = self.handle.browse(SERVICE)?;
-        self.asked = Instant::now();
+        self.last_query = Instant::now();
         Ok(())
     }
 
-    fn is_deaf(&self, now: Instant) -> bool {
+    fn is_echo_overdue(&self, now: Instant) -> bool {
         let since = self.announced.as_ref().map(|(_, since)| *since);
         !self.echoed && since.is_some_and(|since| now - since > ECHO_TIME_MAX)
     }
 
-    /// Ends the daemon's thread; the others are told that this lane is gone if `goodbye`.
+    /// Stops the daemon's thread. If `goodbye` is true, first tells other lanes that this one is leaving.
     async fn stop(self, goodbye: bool) {
         if let Some((name, _)) = self.announced.filter(|_| goodbye)
             && let Ok(done) = self.handle.unregister(&name)
         {
-            // Late or not at all: the others notice in their own time.
+            // If the goodbye is late or lost, the other lanes notice eventually.
             let _ = tokio::time::timeout(GOODBYE_TIME_MAX, done.recv_async()).await;
         }
         if let Err(error) = self.handle.shutdown() {
@@ -177,21 +177,21 @@ enum Event {
     Daemon(DaemonEvent),
     Announcement,
     Tick,
-    /// The daemon's thread is gone.
+    /// The daemon's thread has exited.
     DaemonEnded,
-    /// The handle is gone.
-    Abandoned,
+    /// The handle has been dropped.
+    HandleDropped,
 }
 
 /// The task behind `MdnsDiscovery`.
 struct Watcher {
     peer: PeerId,
     announcements: watch::Receiver<Option<Announcement>>,
-    found: mpsc::Sender<Found>,
-    trouble: Trouble,
+    found: mpsc::Sender<DiscoveredLane>,
+    fault: SharedFault,
     daemon: Option<Daemon>,
     interfaces: BTreeSet<(String, IpAddr)>,
-    /// When a daemon was last started, or failed to.
+    /// The time of the last attempt to start a daemon.
     started: Instant,
 }
 
@@ -203,7 +203,7 @@ impl Watcher {
         loop {
             let event = self.select(&mut ticks).await;
             match event {
-                Event::Abandoned => break,
+                Event::HandleDropped => break,
                 Event::Tick => {
                     if self.needs_restart() {
                         self.restart().await;
@@ -231,7 +231,7 @@ impl Watcher {
         tokio::select! {
             event = heard => event.unwrap_or(Event::DaemonEnded),
             changed = self.announcements.changed() => {
-                changed.map_or(Event::Abandoned, |()| Event::Announcement)
+                changed.map_or(Event::HandleDropped, |()| Event::Announcement)
             }
             _ = ticks.tick() => Event::Tick,
         }
@@ -241,15 +241,15 @@ impl Watcher {
         match event {
             Event::Service(ServiceEvent::ServiceResolved(service)) => self.on_resolved(&service),
             Event::Daemon(DaemonEvent::Error(error)) => {
-                tracing::debug!(%error, "the mDNS daemon has trouble");
+                tracing::debug!(%error, "the mDNS daemon reported an error");
             }
             Event::Announcement => self.announce(),
             Event::DaemonEnded => self.daemon = None,
-            Event::Service(_) | Event::Daemon(_) | Event::Tick | Event::Abandoned => {}
+            Event::Service(_) | Event::Daemon(_) | Event::Tick | Event::HandleDropped => {}
         }
     }
 
-    /// Looks after the daemon; true when it has to be started anew.
+    /// Checks the daemon, repeats the query if it is due, and returns whether the daemon needs a restart.
     fn needs_restart(&mut self) -> bool {
         let now = Instant::now();
         let interfaces = interfaces();
@@ -258,20 +258,23 @@ impl Watcher {
         let Some(daemon) = &mut self.daemon else {
             return changed || now - self.started > RESTART_INTERVAL;
         };
-        let deaf = daemon.is_deaf(now);
-        if !deaf && now - daemon.asked > ASK_INTERVAL && daemon.ask_again().is_err() {
-            // Its queue is full or its thread is gone: it is no use any more.
+        let echo_overdue = daemon.is_echo_overdue(now);
+        if !echo_overdue
+            && now - daemon.last_query > QUERY_INTERVAL
+            && daemon.query_again().is_err()
+        {
+            // The daemon's queue is full or its thread has exited, so it is unusable.
             return true;
         }
-        if deaf {
-            self.trouble.set(Some(format!(
+        if echo_overdue {
+            self.fault.set(Some(format!(
                 "this lane's own multicast announcement did not come back within {} s: a \
                  firewall may block UDP port 5353, or no network interface carries multicast. \
                  Lanes can be listed by address instead",
                 ECHO_TIME_MAX.as_secs()
             )));
         }
-        changed || (deaf && now - self.started > RESTART_INTERVAL)
+        changed || (echo_overdue && now - self.started > RESTART_INTERVAL)
     }
 
     async fn restart(&mut self) {
@@ -284,7 +287,7 @@ impl Watcher {
                 self.daemon = Some(daemon);
                 self.announce();
             }
-            Err(error) => self.trouble.set(Some(format!(
+            Err(error) => self.fault.set(Some(format!(
                 "the multicast service could not be started: {error}. Lanes can be listed by \
                  address instead"
             ))),
@@ -296,7 +299,7 @@ impl Watcher {
         if let (Some(daemon), Some(announcement)) = (&mut self.daemon, announcement)
             && let Err(error) = daemon.announce(&announcement)
         {
-            self.trouble.set(Some(format!(
+            self.fault.set(Some(format!(
                 "this lane could not be announced: {error}. Lanes can be listed by address instead"
             )));
         }
@@ -310,17 +313,20 @@ impl Watcher {
             .collect();
         let own = self.interfaces.iter().map(|(_, ip)| *ip).collect();
         let property = |key: &str| service.get_property_val_str(key);
-        let Some(found) = read(property, from_this_machine(&sender, &own)) else {
-            tracing::debug!(name = service.get_fullname(), "an unreadable announcement");
+        let Some(found) = parse_announcement(property, is_from_this_machine(&sender, &own)) else {
+            tracing::debug!(
+                name = service.get_fullname(),
+                "ignored a malformed announcement"
+            );
             return;
         };
         if found.peer == self.peer {
             if let Some(daemon) = &mut self.daemon {
                 daemon.echoed = true;
             }
-            self.trouble.set(None);
+            self.fault.set(None);
         } else if self.found.try_send(found).is_err() {
-            tracing::debug!("too many findings wait; one is dropped and will come again");
+            tracing::debug!("dropped a discovery result: the queue is full");
         }
     }
 }
@@ -336,9 +342,9 @@ fn interfaces() -> BTreeSet<(String, IpAddr)> {
         .collect()
 }
 
-/// Whether an announcement with these host addresses was made on this machine. Every machine has
-/// loopback, so it counts only when there is nothing else.
-fn from_this_machine(sender: &[IpAddr], own: &BTreeSet<IpAddr>) -> bool {
+/// Whether an announcement with these host addresses came from this machine. Every machine has a loopback
+/// address, so loopback counts only if the sender has no other address.
+fn is_from_this_machine(sender: &[IpAddr], own: &BTreeSet<IpAddr>) -> bool {
     let mut outside = sender.iter().filter(|ip| !ip.is_loopback()).peekable();
     if outside.peek().is_none() {
         return !sender.is_empty();
@@ -359,14 +365,14 @@ fn service(announcement: &Announcement) -> Result<ServiceInfo, mdns_sd::Error> {
         .take(ADDRESSES_MAX)
         .collect();
     let mut properties = vec![
-        ("store".to_owned(), readable(&announcement.store)),
+        ("store".to_owned(), sanitize(&announcement.store)),
         ("peer".to_owned(), peer.clone()),
-        ("name".to_owned(), readable(&announcement.lane_name)),
+        ("name".to_owned(), sanitize(&announcement.lane_name)),
     ];
     for (index, endpoint) in endpoints.iter().enumerate() {
         properties.push((address_key(index), endpoint.address().to_string()));
     }
-    // The end of the peer id differs between lanes; its start is the kind of key.
+    // Use the end of the peer id, because the start only encodes the key type and is the same for all lanes.
     let tail: String = peer.chars().rev().take(12).collect();
     let host = format!("lanemesh-{}.local.", tail.to_lowercase());
     let port = endpoints.first().map_or(0, |endpoint| endpoint.port);
@@ -374,8 +380,8 @@ fn service(announcement: &Announcement) -> Result<ServiceInfo, mdns_sd::Error> {
     Ok(service.enable_addr_auto())
 }
 
-/// Text from a stranger or a person, cut to what a record holds and a screen can show.
-fn readable(text: &str) -> String {
+/// Removes control characters from untrusted text and truncates it to fit in a TXT record.
+fn sanitize(text: &str) -> String {
     let mut kept = String::new();
     for character in text.chars().filter(|character| !character.is_control()) {
         if kept.len() + character.len_utf8() > NAME_BYTES_MAX {
@@ -386,8 +392,11 @@ fn readable(text: &str) -> String {
     kept
 }
 
-/// An announcement from its TXT record; `None` when it is not from a lane.
-fn read<'a>(property: impl Fn(&str) -> Option<&'a str>, from_here: bool) -> Option<Found> {
+/// Parses an announcement from its TXT record. Returns `None` if the record is not from a lane.
+fn parse_announcement<'a>(
+    property: impl Fn(&str) -> Option<&'a str>,
+    from_here: bool,
+) -> Option<DiscoveredLane> {
     let peer = property("peer")?;
     let _: libp2p::PeerId = peer.parse().ok()?;
     let announced = (0..ADDRESSES_MAX).map_while(|index| property(&address_key(index)));
@@ -405,10 +414,10 @@ fn read<'a>(property: impl Fn(&str) -> Option<&'a str>, from_here: bool) -> Opti
             addresses.push(address);
         }
     }
-    Some(Found {
-        store: readable(property("store")?),
+    Some(DiscoveredLane {
+        store: sanitize(property("store")?),
         peer: PeerId(peer.to_owned()),
-        lane_name: readable(property("name").unwrap_or_default()),
+        lane_name: sanitize(property("name").unwrap_or_default()),
         addresses,
     })
 }
@@ -429,17 +438,17 @@ mod tests {
     }
 
     #[test]
-    fn an_announcement_comes_back_as_it_was_made() {
+    fn an_announcement_round_trips() {
         let check = |addresses: &[&str], from_here: bool, expected: &[&str]| {
             let service = service(&announcement("Lane 1", addresses)).expect("a service");
-            let found = read(|key| service.get_property_val_str(key), from_here);
+            let found = parse_announcement(|key| service.get_property_val_str(key), from_here);
             let Announcement {
                 store,
                 peer,
                 lane_name,
                 addresses,
             } = announcement("Lane 1", expected);
-            let expected = Found {
+            let expected = DiscoveredLane {
                 store,
                 peer,
                 lane_name,
@@ -458,8 +467,8 @@ mod tests {
     }
 
     #[test]
-    fn names_are_cut_and_cleaned() {
-        let check = |text: &str, expected: &str| assert_eq!(readable(text), expected);
+    fn names_are_truncated_and_sanitized() {
+        let check = |text: &str, expected: &str| assert_eq!(sanitize(text), expected);
         check("Lane 1", "Lane 1");
         check("Kasse\u{1b}[2J\n", "Kasse[2J");
         check(&"ü".repeat(200), &"ü".repeat(60));
@@ -468,7 +477,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_from_a_lane_is_left_out() {
+    fn ignores_records_that_are_not_from_a_lane() {
         let check = |properties: &[(&str, &str)], expected: bool| {
             let property = |key: &str| {
                 let all = properties.iter();
@@ -476,7 +485,11 @@ mod tests {
                     .find(|(name, _)| *name == key)
                     .map(|(_, value)| *value)
             };
-            assert_eq!(read(property, false).is_some(), expected, "{properties:?}");
+            assert_eq!(
+                parse_announcement(property, false).is_some(),
+                expected,
+                "{properties:?}"
+            );
         };
         check(&[("store", "7f3a"), ("peer", PEER)], true);
         check(&[("store", "7f3a"), ("peer", "somebody")], false);
@@ -486,11 +499,11 @@ mod tests {
     }
 
     #[test]
-    fn loopback_tells_a_machine_only_when_it_has_nothing_else() {
+    fn loopback_identifies_this_machine_only_if_there_is_no_other_address() {
         let own: BTreeSet<IpAddr> = ["127.0.0.1", "10.0.0.7"].map(ip).into();
         let check = |sender: &[&str], expected: bool| {
             let sender: Vec<IpAddr> = sender.iter().copied().map(ip).collect();
-            assert_eq!(from_this_machine(&sender, &own), expected, "{sender:?}");
+            assert_eq!(is_from_this_machine(&sender, &own), expected, "{sender:?}");
         };
         check(&["127.0.0.1"], true);
         check(&["127.0.0.1", "10.0.0.7"], true);

@@ -1,4 +1,4 @@
-//! The handle to the mesh: `providers::Network` on libp2p.
+//! The handle to the mesh, which implements `providers::Network` on libp2p.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
@@ -14,61 +14,64 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::address::{AddressBook, Endpoint};
-use crate::driver::{Behaviour, Command, Driver, Ends, SharedView, View, lock};
-use crate::frame::{Line, halves};
-use crate::gate::{Arrival, Gate, OpenError, Policy};
+use crate::driver::{
+    Behaviour, Command, Driver, DriverChannels, SharedState, SharedStateHandle, lock,
+};
+use crate::frame::{SharedStream, split};
+use crate::gate::{Gate, IncomingStream, OpenError, Policy};
 use crate::{LaneKey, MeshConfig, MeshError, listen};
 
-/// How long `open` takes at most; the contract says 5 s.
+/// The timeout for `open`. The `Network` contract allows 5 s.
 const OPEN_TIME_MAX: Duration = Duration::from_millis(4_500);
-/// How often `open` starts over when the connection it was promised ends.
+/// The maximum number of attempts that `open` makes if the connection it was using ends.
 const OPEN_ATTEMPTS_MAX: usize = 2;
-/// The most incoming streams that wait to be accepted.
+/// The maximum number of incoming streams waiting to be accepted.
 const ARRIVALS_MAX: usize = 256;
-/// The most commands that wait for the driver.
+/// The capacity of the driver's command queue.
 const COMMANDS_MAX: usize = 256;
 /// How long the listeners may take to come up.
 const LISTEN_TIME_MAX: Duration = Duration::from_secs(5);
-/// How long `shutdown` waits for the port. QUIC holds its socket until late packets of the closed
-/// connections can no longer arrive: three times its estimate of a slow round trip, which is long
-/// on a busy machine. (A process that exits gives the port back at once.)
+/// How long `shutdown` waits for the port to be released. QUIC keeps its socket until late packets for closed
+/// connections can no longer arrive. That is three times its worst-case round-trip estimate, which can be
+/// long on a busy machine. A process that exits releases the port immediately.
 const PORT_FREE_TIME_MAX: Duration = Duration::from_secs(10);
 const PORT_FREE_INTERVAL: Duration = Duration::from_millis(10);
-/// The heartbeat of every connection: an answer is expected within `PING_TIME_MAX`.
+/// How often each connection is pinged. A response is expected within `PING_TIME_MAX`.
 const PING_INTERVAL: Duration = Duration::from_secs(1);
 const PING_TIME_MAX: Duration = Duration::from_secs(2);
-/// How long a connection stays open that nothing uses and that is not to be kept.
+/// How long an unused connection stays open unless it is marked keep-alive.
 const IDLE_TIME_MAX: Duration = Duration::from_secs(5);
 
-/// How often a free port is looked for that nobody takes before it is listened on.
+/// The maximum number of attempts to listen, in case another process takes the chosen port first.
 const LISTEN_TRIES: u32 = 4;
 
 /// A lane's connections to the other lanes.
 ///
-/// Connections are made when a stream is wanted and kept from then on; when one is lost, its
-/// streams end and the next `open` connects again. Dropping the last handle closes everything,
-/// without waiting for it; `shutdown` waits.
+/// A connection is made when a stream is first needed and then kept open. If it is lost, its streams end and
+/// the next `open` reconnects. Dropping the last handle closes everything in the background. Use `shutdown`
+/// to wait for that.
 pub struct Mesh {
     local: PeerId,
     config: MeshConfig,
     commands: mpsc::Sender<Command>,
     policy: watch::Sender<Policy>,
-    arrivals: AsyncMutex<mpsc::Receiver<Arrival>>,
-    view: SharedView,
+    arrivals: AsyncMutex<mpsc::Receiver<IncomingStream>>,
+    view: SharedStateHandle,
     driver: AsyncMutex<Option<JoinHandle<()>>>,
 }
 
 impl Mesh {
-    /// Listens and returns once every address is up. Runs on the current tokio runtime.
+    /// Starts listening on the current tokio runtime and returns once every address is up.
     ///
     /// # Errors
-    /// `PortInUse` when another process has the port, `Listen` when an address is not one of this
-    /// machine's or needs rights this process does not have.
+    ///
+    /// Returns `PortInUse` if another process has the port, or `Listen` if an address does not belong to this
+    /// machine or needs privileges that this process lacks.
     pub async fn start(key: LaneKey, config: MeshConfig) -> Result<Arc<Mesh>, MeshError> {
         let transports = config.transports;
-        let (swarm, config) = listening(&key, &config).await?;
+        let (swarm, config) = bind_swarm(&key, &config).await?;
 
-        let view = Arc::new(Mutex::new(View {
+        let view = Arc::new(Mutex::new(SharedState {
             book: AddressBook::default(),
             addresses: Vec::new(),
             connected: BTreeSet::new(),
@@ -76,14 +79,14 @@ impl Mesh {
         let (command_sender, commands) = mpsc::channel(COMMANDS_MAX);
         let (policy_sender, policy) = watch::channel(Policy::default());
         let (arrival_sender, arrivals) = mpsc::channel(ARRIVALS_MAX);
-        let ends = Ends {
+        let channels = DriverChannels {
             commands,
             policy,
             arrivals: arrival_sender,
             view: Arc::clone(&view),
         };
         let loopback_wanted = config.listen.loopback_wanted();
-        let driver = Driver::new(swarm, transports.carriers(), loopback_wanted, ends);
+        let driver = Driver::new(swarm, transports.kinds(), loopback_wanted, channels);
         Ok(Arc::new(Mesh {
             local: key.peer_id(),
             config,
@@ -95,22 +98,22 @@ impl Mesh {
         }))
     }
 
-    /// The port it listens on, for QUIC (UDP) and TCP alike.
+    /// Returns the port used for both QUIC (UDP) and TCP.
     pub fn port(&self) -> u16 {
         self.config.listen.port
     }
 
-    /// Closes every connection and stops listening; `accept` then yields `None` and `open` fails.
-    /// Returns once the port can be listened on again: a fraction of a second as a rule, 11 s at
-    /// most. Whoever exits anyway need not wait for it longer than for the goodbyes, 1 s.
+    /// Closes every connection and stops listening. Afterwards `accept` returns `None` and `open` fails.
+    /// Returns once the port is free again, usually in under a second and at most in 11 s. A caller that is
+    /// about to exit only needs to wait 1 s for the connections to close.
     pub async fn shutdown(&self) {
         let Some(driver) = self.driver.lock().await.take() else {
             return;
         };
-        // Fails only when the driver has ended already.
+        // This fails only if the driver has already exited.
         let _ = self.commands.send(Command::Shutdown).await;
         if let Err(error) = driver.await {
-            tracing::error!(%error, "the mesh ended badly");
+            tracing::error!(%error, "the mesh driver failed");
         }
         let until = Instant::now() + PORT_FREE_TIME_MAX;
         let config = &self.config;
@@ -119,7 +122,11 @@ impl Mesh {
         }
     }
 
-    async fn open_line(&self, peer: Key, class: StreamClass) -> Result<Arc<Line>, OpenError> {
+    async fn open_stream(
+        &self,
+        peer: Key,
+        class: StreamClass,
+    ) -> Result<Arc<SharedStream>, OpenError> {
         let mut last = String::new();
         for _ in 0..OPEN_ATTEMPTS_MAX {
             let (reply, answer) = oneshot::channel();
@@ -128,7 +135,7 @@ impl Mesh {
                 return Err(OpenError::Unreachable("the mesh was shut down".to_owned()));
             }
             match answer.await {
-                Ok(Err(OpenError::Gone(reason))) => last = reason,
+                Ok(Err(OpenError::ConnectionLost(reason))) => last = reason,
                 Ok(outcome) => return outcome,
                 Err(_) => last = "it closed the connection".to_owned(),
             }
@@ -154,8 +161,9 @@ fn build_swarm(key: &LaneKey, config: &MeshConfig) -> Result<Swarm<Behaviour>, M
     Ok(Swarm::new(transport, behaviour, local, options))
 }
 
-/// Listens as asked. Where any port does, somebody who is faster at a free one is made way for.
-async fn listening(
+/// Builds a swarm and starts listening. If any port is acceptable and another process takes the chosen one
+/// first, retries with a different port.
+async fn bind_swarm(
     key: &LaneKey,
     wanted: &MeshConfig,
 ) -> Result<(Swarm<Behaviour>, MeshConfig), MeshError> {
@@ -186,10 +194,10 @@ async fn start_listening(
     };
     let mut expected = BTreeSet::new();
     for address in config.listen.addresses(config.transports) {
-        // The port was free a moment ago, so an error is rare: somebody was faster.
+        // The port was free a moment ago, so this fails only if another process just took it.
         let started = swarm.listen_on(address.clone());
         started.map_err(|error| failed(&address, format!("{error:?}")))?;
-        expected.extend(listen::on_interfaces(&address));
+        expected.extend(listen::expand_wildcard(&address));
     }
     let up = async {
         while !expected.is_empty() {
@@ -198,7 +206,7 @@ async fn start_listening(
             }
         }
     };
-    // An interface may have gone away meanwhile; without any address there is no point.
+    // An interface may have disappeared in the meantime. Fail only if no address came up.
     if timeout(LISTEN_TIME_MAX, up).await.is_err() && swarm.listeners().next().is_none() {
         let missing = expected.first().cloned().unwrap_or_else(Multiaddr::empty);
         return Err(failed(&missing, "the address did not come up".to_owned()));
@@ -206,8 +214,8 @@ async fn start_listening(
     Ok(())
 }
 
-/// The key in a peer id; `None` for text that is none.
-fn key_of(peer: &PeerId) -> Option<Key> {
+/// Parses a peer id into a libp2p key. Returns `None` if the id is malformed.
+fn parse_key(peer: &PeerId) -> Option<Key> {
     peer.0.parse().ok()
 }
 
@@ -222,7 +230,7 @@ impl Network for Mesh {
     }
 
     fn set_members(&self, members: BTreeSet<PeerId>) {
-        let members: BTreeSet<Key> = members.iter().filter_map(key_of).collect();
+        let members: BTreeSet<Key> = members.iter().filter_map(parse_key).collect();
         self.policy.send_modify(|policy| policy.members = members);
     }
 
@@ -231,7 +239,7 @@ impl Network for Mesh {
     }
 
     fn add_address(&self, peer: &PeerId, address: &str) {
-        match (key_of(peer), Endpoint::parse(address)) {
+        match (parse_key(peer), Endpoint::parse(address)) {
             (Some(key), Some(endpoint)) => lock(&self.view).book.add(key, endpoint),
             _ => tracing::debug!(%peer, address, "not an address this mesh can dial"),
         }
@@ -243,16 +251,16 @@ impl Network for Mesh {
             reason,
         };
         let not_a_member = || NetworkError::NotAMember(peer.clone());
-        let Some(key) = key_of(peer) else {
+        let Some(key) = parse_key(peer) else {
             return Err(unreachable("this is not the id of a lane".to_owned()));
         };
         if class != StreamClass::Join && !self.policy.borrow().members.contains(&key) {
             return Err(not_a_member());
         }
-        match timeout(OPEN_TIME_MAX, self.open_line(key, class)).await {
-            Ok(Ok(line)) => Ok(halves(line)),
+        match timeout(OPEN_TIME_MAX, self.open_stream(key, class)).await {
+            Ok(Ok(line)) => Ok(split(line)),
             Ok(Err(OpenError::NotAMember)) => Err(not_a_member()),
-            Ok(Err(OpenError::Gone(reason) | OpenError::Unreachable(reason))) => {
+            Ok(Err(OpenError::ConnectionLost(reason) | OpenError::Unreachable(reason))) => {
                 Err(unreachable(reason))
             }
             Err(_) => Err(unreachable(format!("no answer within {OPEN_TIME_MAX:?}"))),
@@ -262,13 +270,17 @@ impl Network for Mesh {
     async fn accept(&self) -> Option<Incoming> {
         let mut arrivals = self.arrivals.lock().await;
         loop {
-            let Arrival { peer, class, line } = arrivals.recv().await?;
-            // It may have lost its access while it waited here.
+            let IncomingStream {
+                peer,
+                class,
+                stream,
+            } = arrivals.recv().await?;
+            // The peer may have lost access while the stream was queued.
             if self.policy.borrow().allows(&peer, class) {
                 return Some(Incoming {
                     peer: PeerId(peer.to_string()),
                     class,
-                    stream: halves(line),
+                    stream: split(stream),
                 });
             }
         }

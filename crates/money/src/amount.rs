@@ -1,4 +1,4 @@
-//! An exact amount with its currency, rates, and the roundings by name.
+//! Exact amounts of money, percentage rates and rounding modes.
 
 use std::fmt;
 use std::iter::Sum;
@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Currency, Quantity};
 
-/// The largest amount that input may carry, in minor units: 10^15. Sums of thousands of such
-/// amounts still fit an `i64`.
+/// The largest amount accepted as input, in minor units: 10^15. The sum of thousands of such amounts still
+/// fits in an `i64`.
 const MINOR_INPUT_MAX: i64 = 1_000_000_000_000_000;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -21,7 +21,7 @@ pub enum MoneyError {
     NotACurrency(String),
     #[error("'{0}' is not an amount: write it like 12.34")]
     NotAnAmount(String),
-    #[error("'{text}' has more than {digits} decimal places, the most that {currency} has")]
+    #[error("'{text}' has more than {digits} decimal places, the maximum for {currency}")]
     TooPrecise {
         text: String,
         digits: u32,
@@ -38,17 +38,17 @@ pub enum MoneyError {
 pub enum Rounding {
     /// Half away from zero: the usual rule for prices and sales tax.
     HalfUp,
-    /// Half to the even neighbour (banker's rounding).
+    /// Half to the nearest even number (banker's rounding).
     HalfEven,
-    /// Towards zero.
+    /// Toward zero.
     Down,
     /// Away from zero.
     Up,
 }
 
 /// An exact amount of money: minor units (cents) and a currency.
-// Arithmetic between two currencies, and sums beyond an `i64`, are bugs of the caller and panic; `parse` keeps
-// input within these bounds.
+// Mixing currencies or overflowing an `i64` is a bug in the caller and panics. `parse` limits input so that
+// sums cannot overflow.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Money {
     minor: i64,
@@ -64,7 +64,7 @@ impl Money {
         Money { minor: 0, currency }
     }
 
-    /// Minor units: cents for USD, whole yen for JPY.
+    /// Returns the amount in minor units: cents for USD, whole yen for JPY.
     pub const fn minor(self) -> i64 {
         self.minor
     }
@@ -81,8 +81,8 @@ impl Money {
         self.minor < 0
     }
 
-    /// Reads `12.34`, `12`, `-0.5`. Fails on anything else, and on more decimal places than the
-    /// currency has (trailing zeros excepted).
+    /// Parses an amount such as `12.34`, `12` or `-0.5`. Fails if the text is not a number or has more
+    /// decimal places than the currency allows (ignoring trailing zeros).
     pub fn parse(text: &str, currency: Currency) -> Result<Money, MoneyError> {
         let value: Decimal = text
             .trim()
@@ -105,7 +105,7 @@ impl Money {
         }
     }
 
-    /// The amount times a whole number.
+    /// Multiplies the amount by a whole number.
     pub fn times(self, count: i64) -> Money {
         let minor = self
             .minor
@@ -114,20 +114,20 @@ impl Money {
         Money { minor, ..self }
     }
 
-    /// A price per unit times a quantity, rounded once.
+    /// Multiplies a unit price by a quantity, rounding once.
     pub fn for_quantity(self, quantity: Quantity, rounding: Rounding) -> Money {
         self.ratio(quantity.milli(), 1000, rounding)
     }
 
     /// `self × numerator ÷ denominator`, rounded once. `denominator` is positive.
     pub fn ratio(self, numerator: i64, denominator: i64, rounding: Rounding) -> Money {
-        assert!(denominator > 0, "a ratio has a positive denominator");
+        assert!(denominator > 0, "the denominator must be positive");
         let product = i128::from(self.minor) * i128::from(numerator);
         let minor = divide(product, i128::from(denominator), rounding);
         Money { minor, ..self }
     }
 
-    /// The share of this amount at `rate`, rounded once.
+    /// Returns the given percentage of this amount, rounding once.
     pub fn share(self, rate: Rate, rounding: Rounding) -> Money {
         self.ratio(rate.0, Rate::WHOLE, rounding)
     }
@@ -137,8 +137,8 @@ impl Money {
         self.ratio(rate.0, Rate::WHOLE + rate.0, rounding)
     }
 
-    fn with(self, other: Money, minor: Option<i64>) -> Money {
-        assert_eq!(self.currency, other.currency, "one sale, one currency");
+    fn with_checked_result(self, other: Money, minor: Option<i64>) -> Money {
+        assert_eq!(self.currency, other.currency, "cannot mix currencies");
         Money {
             minor: minor.expect("amounts are bounded on input"),
             ..self
@@ -164,14 +164,14 @@ fn divide(product: i128, denominator: i128, rounding: Rounding) -> i64 {
 impl Add for Money {
     type Output = Money;
     fn add(self, other: Money) -> Money {
-        self.with(other, self.minor.checked_add(other.minor))
+        self.with_checked_result(other, self.minor.checked_add(other.minor))
     }
 }
 
 impl Sub for Money {
     type Output = Money;
     fn sub(self, other: Money) -> Money {
-        self.with(other, self.minor.checked_sub(other.minor))
+        self.with_checked_result(other, self.minor.checked_sub(other.minor))
     }
 }
 
@@ -205,8 +205,8 @@ impl PartialOrd for Money {
 }
 
 impl Sum for Money {
-    /// The sum of at least one amount; an empty sum has no currency and is zero US dollars only by
-    /// convention, so callers with possibly empty lists fold from `Money::zero`.
+    /// Sums the amounts. An empty sum has no currency and defaults to zero US dollars, so if the iterator may
+    /// be empty, fold from `Money::zero` instead.
     fn sum<I: Iterator<Item = Money>>(mut amounts: I) -> Money {
         let first = amounts.next().unwrap_or(Money::zero(Currency::USD));
         amounts.fold(first, Add::add)
@@ -214,7 +214,7 @@ impl Sum for Money {
 }
 
 impl fmt::Display for Money {
-    /// The bare number with the currency's decimal places: `-0.50`.
+    /// Formats the number with the currency's decimal places and no symbol: `-0.50`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let digits = self.currency.minor_digits();
         let sign = if self.minor < 0 { "-" } else { "" };
@@ -236,14 +236,14 @@ impl fmt::Debug for Money {
     }
 }
 
-/// A rate in millionths: 8.25 % is 82,500. Never negative, at most 100 %.
+/// A rate from 0% to 100%, stored in millionths: 8.25% is 82,500.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 pub struct Rate(i64);
 
 impl Rate {
-    /// One, in millionths.
+    /// 100%, in millionths.
     pub const WHOLE: i64 = 1_000_000;
     pub const ZERO: Rate = Rate(0);
 
@@ -251,12 +251,12 @@ impl Rate {
         Rate(i64::from(percent.min(100)) * 10_000)
     }
 
-    /// Millionths, 0 to 1,000,000.
+    /// Returns the rate in millionths, from 0 to 1,000,000.
     pub fn millionths(self) -> i64 {
         self.0
     }
 
-    /// Reads a percentage with up to four decimal places: `8.25`.
+    /// Parses a percentage with up to four decimal places, such as `8.25`.
     pub fn parse_percent(text: &str) -> Result<Rate, MoneyError> {
         let bad = || MoneyError::NotARate(text.to_owned());
         let value: Decimal = text.trim().parse().map_err(|_| bad())?;
@@ -272,7 +272,7 @@ impl Rate {
 }
 
 impl fmt::Display for Rate {
-    /// As a percentage without trailing zeros: `8.25%`.
+    /// Formats the rate as a percentage without trailing zeros: `8.25%`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let percent = Decimal::new(self.0, 4).normalize();
         write!(f, "{percent}%")
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn amounts_are_read_and_written_exactly() {
+    fn parses_and_formats_amounts_exactly() {
         let check = |text: &str, code: &str, expected: Result<i64, &str>| {
             let currency: Currency = code.parse().unwrap();
             let got = Money::parse(text, currency);
@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn rounding_is_what_its_name_says() {
+    fn each_rounding_mode_rounds_correctly() {
         use Rounding::*;
         let check = |minor, numerator, denominator, rounding, expected| {
             assert_eq!(

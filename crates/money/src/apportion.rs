@@ -2,13 +2,17 @@
 
 use crate::Money;
 
-/// Splits `total` over `weights` by largest remainder (Hamilton): each part is its exact share
-/// rounded down, and the minor units left over go to the largest remainders, earlier parts first
-/// among equals. Where every weight is zero the parts are equal. The parts always sum to `total`.
+/// Splits `total` in proportion to `weights` by the largest remainder (Hamilton) method. Each part is its
+/// exact share rounded down, and the leftover minor units go to the parts with the largest remainders, with
+/// ties going to earlier parts. If every weight is zero, the total is split evenly. The parts always sum to
+/// `total`.
 ///
-/// Weights are not negative. An empty list gives an empty list, so its caller keeps the total.
+/// Weights must not be negative. If `weights` is empty, the result is empty and nothing is distributed.
 pub fn apportion(total: Money, weights: &[i64]) -> Vec<Money> {
-    assert!(weights.iter().all(|w| *w >= 0), "weights are not negative");
+    assert!(
+        weights.iter().all(|w| *w >= 0),
+        "weights must not be negative"
+    );
     let sum: i128 = weights.iter().map(|w| i128::from(*w)).sum();
     let weight_of = |i: usize| -> i128 { if sum == 0 { 1 } else { i128::from(weights[i]) } };
     let whole = if sum == 0 {

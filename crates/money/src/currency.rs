@@ -14,8 +14,8 @@ use crate::MoneyError;
 #[schemars(extend("pattern" = "^[A-Z]{3}$"))]
 pub struct Currency([u8; 3]);
 
-/// Codes whose number of minor digits is not 2. Source: ISO 4217 list one.
-const DIGITS_NOT_TWO: &[(&[u8; 3], u32)] = &[
+/// Currencies that do not have two decimal places. Source: ISO 4217, list one.
+const UNUSUAL_MINOR_DIGITS: &[(&[u8; 3], u32)] = &[
     (b"BHD", 3),
     (b"BIF", 0),
     (b"CLF", 4),
@@ -44,9 +44,9 @@ const DIGITS_NOT_TWO: &[(&[u8; 3], u32)] = &[
     (b"XPF", 0),
 ];
 
-/// Currencies by their number, which barcodes and terminals use. Source: ISO 4217, list one.
+/// Numeric currency codes, as used by barcodes and payment terminals. Source: ISO 4217, list one.
 #[rustfmt::skip]
-const NUMBERS: &[(&[u8; 3], &[u8; 3])] = &[
+const NUMERIC_CODES: &[(&[u8; 3], &[u8; 3])] = &[
     (b"AED", b"784"), (b"AFN", b"971"), (b"ALL", b"008"), (b"AMD", b"051"), (b"AOA", b"973"), (b"ARS", b"032"),
     (b"AUD", b"036"), (b"AWG", b"533"), (b"AZN", b"944"), (b"BAM", b"977"), (b"BBD", b"052"), (b"BDT", b"050"),
     (b"BGN", b"975"), (b"BHD", b"048"), (b"BIF", b"108"), (b"BMD", b"060"), (b"BND", b"096"), (b"BOB", b"068"),
@@ -77,7 +77,7 @@ const NUMBERS: &[(&[u8; 3], &[u8; 3])] = &[
     (b"ZMW", b"967"), (b"ZWG", b"924"),
 ];
 
-/// Roughly how many units of a currency buy what a US dollar does, where that is not about one.
+/// The rough number of currency units per US dollar, for currencies where it is not close to one.
 const MAGNITUDES: [(i64, &str); 6] = [
     (
         10,
@@ -105,17 +105,17 @@ impl Currency {
     pub const USD: Currency = Currency(*b"USD");
     pub const EUR: Currency = Currency(*b"EUR");
 
-    /// Digits behind the decimal point, 0 to 4.
+    /// Returns the number of decimal places, from 0 to 4.
     pub fn minor_digits(self) -> u32 {
-        DIGITS_NOT_TWO
+        UNUSUAL_MINOR_DIGITS
             .iter()
             .find(|(code, _)| **code == self.0)
             .map_or(2, |(_, digits)| *digits)
     }
 
-    /// A round amount of the same order of magnitude as this many US dollars, in minor units. It scales limits and
-    /// defaults, and is not an exchange rate.
-    pub fn like_dollars(self, dollars: i64) -> i64 {
+    /// Returns a round amount, in minor units, of the same order of magnitude as `dollars` US dollars. This
+    /// is for scaling limits and defaults, and is not a currency conversion.
+    pub fn roughly_dollars(self, dollars: i64) -> i64 {
         let found = MAGNITUDES
             .iter()
             .find(|(_, codes)| codes.contains(self.code()));
@@ -123,9 +123,10 @@ impl Currency {
         dollars.saturating_mul(units * 10_i64.pow(self.minor_digits()))
     }
 
-    /// The currency of a three-digit number, such as `840`; `None` for a number that no currency has.
+    /// Looks up a currency by its three-digit numeric code, such as `840`. Returns `None` if the code is
+    /// unknown.
     pub fn from_numeric(number: &str) -> Option<Currency> {
-        let found = NUMBERS
+        let found = NUMERIC_CODES
             .iter()
             .find(|(_, known)| known.as_slice() == number.as_bytes())?;
         Some(Currency(*found.0))

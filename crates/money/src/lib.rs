@@ -1,8 +1,8 @@
-//! Money and quantities, exact.
+//! Exact money and quantities.
 //!
-//! An amount is a whole number of minor units (cents) with its currency; a quantity is a whole
-//! number of thousandths of its unit. There is no float anywhere, and every rounding is named where
-//! it happens. Nothing here does I/O or knows a clock.
+//! An amount is a whole number of minor units (cents) with its currency. A quantity is a whole number of
+//! thousandths of its unit. No floating point is used, and every operation that rounds takes an explicit
+//! rounding mode. This crate does no I/O and never reads a clock.
 
 mod amount;
 mod apportion;

@@ -1,4 +1,4 @@
-//! How much of something: pieces, a weight, a length, a volume or a time, in thousandths.
+//! Quantities (a count, weight, length, volume or duration), stored in thousandths of their unit.
 
 use std::fmt;
 
@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// The largest quantity of one line: 100,000 units, in thousandths.
 pub const MILLI_MAX: i64 = 100_000_000;
 
-/// What a quantity counts.
+/// The unit of measure of a quantity.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
@@ -19,34 +19,35 @@ pub enum Unit {
     Kilogram,
     /// Avoirdupois, 0.45359237 kg. Source: NIST Handbook 44, appendix C.
     Pound,
-    Metre,
-    Litre,
+    Meter,
+    Liter,
     Hour,
 }
 
 impl Unit {
-    /// Such as `kg`; nothing for pieces.
+    /// Returns the unit's symbol, such as `kg`, or an empty string for pieces.
     pub fn symbol(self) -> &'static str {
         match self {
             Unit::Each => "",
             Unit::Kilogram => "kg",
             Unit::Pound => "lb",
-            Unit::Metre => "m",
-            Unit::Litre => "l",
+            Unit::Meter => "m",
+            Unit::Liter => "l",
             Unit::Hour => "h",
         }
     }
 
-    /// What one weighs, in hundred-thousandths of a gram; `None` if it is not a weight.
+    /// Returns the mass of one unit in hundred-thousandths of a gram, or `None` if this is not a unit of
+    /// weight.
     fn mass(self) -> Option<i128> {
         match self {
-            Unit::Each | Unit::Metre | Unit::Litre | Unit::Hour => None,
+            Unit::Each | Unit::Meter | Unit::Liter | Unit::Hour => None,
             Unit::Kilogram => Some(100_000_000),
             Unit::Pound => Some(45_359_237),
         }
     }
 
-    /// Whether it is sold in fractions.
+    /// Whether items in this unit can be sold in fractional quantities.
     pub fn is_measured(self) -> bool {
         self != Unit::Each
     }
@@ -60,7 +61,7 @@ impl Unit {
 pub enum QuantityError {
     #[error("'{0}' is not a quantity: write a number such as 3 or 0.455")]
     NotAQuantity(String),
-    #[error("'{0}' is out of range: a quantity is over 0 and at most 100000")]
+    #[error("'{0}' is out of range: a quantity must be greater than 0 and at most 100000")]
     OutOfRange(String),
     #[error("this item is sold by the piece: '{0}' must be a whole number")]
     NotWhole(String),
@@ -92,40 +93,40 @@ impl Quantity {
         }
     }
 
-    /// A number of thousandths of a unit.
+    /// Creates a quantity from thousandths of a unit.
     pub const fn thousandths(milli: i64, unit: Unit) -> Quantity {
         Quantity { milli, unit }
     }
 
-    /// `number` with `decimals` of its digits behind the point, to the nearest thousandth; `None` if that is
-    /// zero or more than a line may have.
-    pub fn of_digits(number: i64, decimals: u32, unit: Unit) -> Option<Quantity> {
+    /// Creates a quantity from `number`, whose last `decimals` digits are decimal places, rounded to the
+    /// nearest thousandth. Returns `None` if the result is zero or exceeds `MILLI_MAX`.
+    pub fn from_digits(number: i64, decimals: u32, unit: Unit) -> Option<Quantity> {
         let one = 10_i128.checked_pow(decimals)?;
-        Quantity::within((i128::from(number) * 1000 + one / 2) / one, unit)
+        Quantity::if_in_range((i128::from(number) * 1000 + one / 2) / one, unit)
     }
 
-    /// The same quantity in another unit, to the nearest thousandth; `None` between pieces and weights, and if
-    /// the result is zero or more than a line may have.
-    pub fn to(self, unit: Unit) -> Option<Quantity> {
+    /// Converts to another unit, rounding to the nearest thousandth. Returns `None` if the units are
+    /// incompatible, or if the result is zero or exceeds `MILLI_MAX`.
+    pub fn convert_to(self, unit: Unit) -> Option<Quantity> {
         if unit == self.unit {
             return Some(self);
         }
         let (own, other) = (self.unit.mass()?, unit.mass()?);
-        Quantity::within((i128::from(self.milli) * own + other / 2) / other, unit)
+        Quantity::if_in_range((i128::from(self.milli) * own + other / 2) / other, unit)
     }
 
-    /// What it weighs, to the nearest gram; 0 for pieces.
+    /// Returns the weight to the nearest gram, or 0 if the quantity is not a weight.
     pub fn in_grams(self) -> i64 {
-        self.to(Unit::Kilogram).map_or(0, Quantity::milli)
+        self.convert_to(Unit::Kilogram).map_or(0, Quantity::milli)
     }
 
-    fn within(milli: i128, unit: Unit) -> Option<Quantity> {
+    fn if_in_range(milli: i128, unit: Unit) -> Option<Quantity> {
         let milli = i64::try_from(milli).ok()?;
-        let is_one = (1..=MILLI_MAX).contains(&milli);
-        is_one.then_some(Quantity { milli, unit })
+        let is_in_range = (1..=MILLI_MAX).contains(&milli);
+        is_in_range.then_some(Quantity { milli, unit })
     }
 
-    /// Thousandths of the unit.
+    /// Returns the quantity in thousandths of its unit.
     pub const fn milli(self) -> i64 {
         self.milli
     }
@@ -134,30 +135,33 @@ impl Quantity {
         self.unit
     }
 
-    /// This quantity times a number; `None` if the result is zero or more than a line may have.
+    /// Multiplies the quantity by `count`. Returns `None` if the result is zero or exceeds `MILLI_MAX`.
     pub fn times(self, count: i64) -> Option<Quantity> {
-        Quantity::within(self.milli.checked_mul(count)?.into(), self.unit)
+        Quantity::if_in_range(self.milli.checked_mul(count)?.into(), self.unit)
     }
 
-    /// Whole pieces; `None` for a weight.
+    /// Returns the number of pieces, or `None` for a measured quantity such as a weight.
     pub fn pieces(self) -> Option<i64> {
         (self.unit == Unit::Each).then_some(self.milli / 1000)
     }
 
-    /// Like `parse`, but a weight may name its own unit, such as `1.25 lb`, and is then converted.
-    pub fn parse_any(text: &str, unit: Unit) -> Result<Quantity, QuantityError> {
+    /// Like `parse`, but a weight may include its own unit, such as `1.25 lb`, and is then converted to
+    /// `unit`.
+    pub fn parse_with_unit(text: &str, unit: Unit) -> Result<Quantity, QuantityError> {
         let mut units = [Unit::Kilogram, Unit::Pound].into_iter();
-        let said = units.find_map(|said| Some((text.trim().strip_suffix(said.symbol())?, said)));
-        match said.filter(|_| unit.is_weight()) {
-            Some((number, said)) => Quantity::parse(number, said)?
-                .to(unit)
+        let stated_unit = units.find_map(|stated_unit| {
+            Some((text.trim().strip_suffix(stated_unit.symbol())?, stated_unit))
+        });
+        match stated_unit.filter(|_| unit.is_weight()) {
+            Some((number, stated_unit)) => Quantity::parse(number, stated_unit)?
+                .convert_to(unit)
                 .ok_or_else(|| QuantityError::OutOfRange(text.to_owned())),
             None => Quantity::parse(text.strip_suffix(unit.symbol()).unwrap_or(text), unit),
         }
     }
 
-    /// Reads `3` or `0.455`. Pieces are whole; a weight has up to three decimal places; both are above 0 and at
-    /// most `MILLI_MAX`.
+    /// Parses a quantity such as `3` or `0.455`. Pieces must be whole numbers, and other units allow up to
+    /// three decimal places. The result must be greater than 0 and at most `MILLI_MAX`.
     pub fn parse(text: &str, unit: Unit) -> Result<Quantity, QuantityError> {
         let value: Decimal = text
             .trim()
@@ -184,7 +188,7 @@ impl Quantity {
 }
 
 impl fmt::Display for Quantity {
-    /// `3` pieces, `0.455 kg`, `1.250 lb`.
+    /// Formats the quantity as `3` (pieces), `0.455 kg` or `1.250 lb`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.unit {
             Unit::Each => write!(f, "{}", self.milli / 1000),
@@ -204,9 +208,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digits_are_a_weight_to_the_thousandth() {
+    fn from_digits_rounds_to_the_nearest_thousandth() {
         let check = |number, decimals, milli: Option<i64>| {
-            let got = Quantity::of_digits(number, decimals, Unit::Pound);
+            let got = Quantity::from_digits(number, decimals, Unit::Pound);
             assert_eq!(got.map(Quantity::milli), milli, "{number} {decimals}");
         };
         check(1, 0, Some(1000));
@@ -221,7 +225,7 @@ mod tests {
     #[test]
     fn weights_are_converted_to_the_thousandth() {
         let check = |from: Quantity, to, expected: Option<&str>| {
-            let got = from.to(to).map(|quantity| quantity.to_string());
+            let got = from.convert_to(to).map(|quantity| quantity.to_string());
             assert_eq!(got.as_deref(), expected, "{from}");
         };
         let pounds = |milli| Quantity::thousandths(milli, Unit::Pound);
@@ -240,9 +244,9 @@ mod tests {
     }
 
     #[test]
-    fn quantities_are_read_exactly() {
+    fn parses_quantities_exactly() {
         let check = |text: &str, unit, expected: Result<i64, &str>| {
-            let got = Quantity::parse_any(text, unit);
+            let got = Quantity::parse_with_unit(text, unit);
             match expected {
                 Ok(milli) => assert_eq!(got.unwrap().milli(), milli, "{text}"),
                 Err(part) => assert!(got.unwrap_err().to_string().contains(part), "{text}"),

@@ -2,47 +2,47 @@
 
 use smallvec::SmallVec;
 
-use crate::Spread;
+use crate::RemainderRule;
 
-/// What the units of a share bear: discounts, and how many units take each.
-pub(crate) type Borne = SmallVec<[(i64, i64); 2]>;
+/// The discounts allocated to a share, as (discount per unit, number of units).
+pub(crate) type Allocation = SmallVec<[(i64, i64); 2]>;
 
-/// Equal units to apportion over.
+/// A group of identical units that receives part of a discount.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Share {
-    /// Its part is proportional to this: its price.
+    /// The unit price. The discount is split in proportion to it.
     pub weight: i64,
-    /// The most that one unit can take.
-    pub room: i64,
+    /// The largest discount that one unit can take.
+    pub headroom: i64,
     pub count: i64,
-    /// Whether it received the reward: of equal remainders, it comes first.
+    /// Whether these units received the reward. Rewarded units win ties between equal remainders.
     pub rewarded: bool,
 }
 
-/// For each of the shares, discounts with the number of units that take them, larger discounts first. The
-/// discounts sum to `total`, or to all the room where that is less.
-pub(crate) fn apportion(total: i64, shares: &[Share], rule: Spread) -> Vec<Borne> {
-    let mut parts: Vec<Borne> = vec![Borne::new(); shares.len()];
+/// Splits `total` over the shares and returns each share's allocation, larger discounts first. The discounts
+/// sum to `total`, or to the combined headroom of all units if that is less.
+pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Vec<Allocation> {
+    let mut parts: Vec<Allocation> = vec![Allocation::new(); shares.len()];
     let mut open: Vec<usize> = (0..shares.len())
-        .filter(|at| shares[*at].count > 0 && shares[*at].room > 0 && shares[*at].weight > 0)
+        .filter(|at| shares[*at].count > 0 && shares[*at].headroom > 0 && shares[*at].weight > 0)
         .collect();
     let mut left = i128::from(total);
-    // Units that cannot take their share take what they can; the others share the rest.
+    // Units that cannot take their full share take as much as they can, and the others split the rest.
     loop {
-        let sum = weight_of(shares, &open);
+        let sum = total_weight(shares, &open);
         let over = |at: &usize| {
-            left * i128::from(shares[*at].weight) / sum.max(1) > i128::from(shares[*at].room)
+            left * i128::from(shares[*at].weight) / sum.max(1) > i128::from(shares[*at].headroom)
         };
         let full = Vec::from_iter(open.extract_if(.., |at| over(at)));
         if full.is_empty() {
             break;
         }
         for at in full {
-            parts[at].push((shares[at].room, shares[at].count));
-            left -= i128::from(shares[at].room) * i128::from(shares[at].count);
+            parts[at].push((shares[at].headroom, shares[at].count));
+            left -= i128::from(shares[at].headroom) * i128::from(shares[at].count);
         }
     }
-    let sum = weight_of(shares, &open);
+    let sum = total_weight(shares, &open);
     if sum > 0 {
         let mut bases = vec![(0, 0); shares.len()];
         let mut rest = left;
@@ -54,21 +54,21 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: Spread) -> Vec<Borne
         let order = order(shares, &open, rule, |at| bases[at].1);
         for (place, &at) in order.iter().enumerate() {
             let (share, own) = (&shares[at], bases[at].0 as i64);
-            let all_to_one = rule != Spread::LargestRemainder && place == 0;
+            let all_to_one = rule != RemainderRule::LargestRemainder && place == 0;
             parts[at] = match all_to_one {
-                true => rest_to_one(share, own, &mut rest),
-                false => one_more_each(share, own, &mut rest),
+                true => give_remainder_to_one(share, own, &mut rest),
+                false => spread_remainder(share, own, &mut rest),
             };
         }
-        // What did not fit goes to units that still have room.
+        // Give any remainder to units that still have headroom.
         for at in order {
-            bear_rest(&shares[at], &mut parts[at], &mut rest);
+            absorb_remainder(&shares[at], &mut parts[at], &mut rest);
         }
     }
     parts
 }
 
-fn weight_of(shares: &[Share], open: &[usize]) -> i128 {
+fn total_weight(shares: &[Share], open: &[usize]) -> i128 {
     let weights = open.iter().map(|at| {
         let share = &shares[*at];
         i128::from(share.weight) * i128::from(share.count)
@@ -76,27 +76,27 @@ fn weight_of(shares: &[Share], open: &[usize]) -> i128 {
     weights.sum()
 }
 
-/// The order in which units take the remainder.
+/// Returns the order in which shares receive the remainder.
 fn order(
     shares: &[Share],
     open: &[usize],
-    rule: Spread,
+    rule: RemainderRule,
     remainder: impl Fn(usize) -> i128,
 ) -> Vec<usize> {
     let mut order = open.to_vec();
     match rule {
-        Spread::LargestRemainder => {
+        RemainderRule::LargestRemainder => {
             order.sort_unstable_by_key(|&at| (-remainder(at), !shares[at].rewarded, at));
         }
-        Spread::Last => order.reverse(),
-        Spread::First => {}
+        RemainderRule::Last => order.reverse(),
+        RemainderRule::First => {}
     }
     order
 }
 
-/// One more minor unit each, for as many units as there are minor units left and room for them.
-fn one_more_each(share: &Share, own: i64, rest: &mut i128) -> Borne {
-    let more = match own < share.room {
+/// Adds one minor unit to each unit's discount, while both the remainder and headroom last.
+fn spread_remainder(share: &Share, own: i64, rest: &mut i128) -> Allocation {
+    let more = match own < share.headroom {
         true => i128::from(share.count).min(*rest).max(0) as i64,
         false => 0,
     };
@@ -104,36 +104,37 @@ fn one_more_each(share: &Share, own: i64, rest: &mut i128) -> Borne {
     pieces([(own + 1, more), (own, share.count - more)])
 }
 
-/// The whole rest for one unit, as far as it has room.
-fn rest_to_one(share: &Share, own: i64, rest: &mut i128) -> Borne {
-    let more = i128::from(share.room - own).min(*rest).max(0);
+/// Gives the whole remainder to one unit, up to its headroom.
+fn give_remainder_to_one(share: &Share, own: i64, rest: &mut i128) -> Allocation {
+    let more = i128::from(share.headroom - own).min(*rest).max(0);
     *rest -= more;
     pieces([(own + more as i64, 1), (own, share.count - 1)])
 }
 
-fn bear_rest(share: &Share, parts: &mut Borne, rest: &mut i128) {
+fn absorb_remainder(share: &Share, parts: &mut Allocation, rest: &mut i128) {
     if *rest <= 0 {
         return;
     }
-    let mut borne = Borne::new();
+    let mut allocation = Allocation::new();
     for &(off, count) in parts.iter() {
-        let room = i128::from(share.room - off);
-        let whole = i64::try_from((*rest / room.max(1)).min(i128::from(count))).unwrap_or(count);
-        let whole = if room > 0 { whole } else { 0 };
-        *rest -= room * i128::from(whole);
+        let headroom = i128::from(share.headroom - off);
+        let whole =
+            i64::try_from((*rest / headroom.max(1)).min(i128::from(count))).unwrap_or(count);
+        let whole = if headroom > 0 { whole } else { 0 };
+        *rest -= headroom * i128::from(whole);
         let mut plain = count - whole;
-        borne.extend(pieces([(share.room, whole), (0, 0)]));
-        if plain > 0 && room > 0 && *rest > 0 {
-            borne.push((off + *rest as i64, 1));
+        allocation.extend(pieces([(share.headroom, whole), (0, 0)]));
+        if plain > 0 && headroom > 0 && *rest > 0 {
+            allocation.push((off + *rest as i64, 1));
             *rest = 0;
             plain -= 1;
         }
-        borne.extend(pieces([(off, plain), (0, 0)]));
+        allocation.extend(pieces([(off, plain), (0, 0)]));
     }
-    *parts = borne;
+    *parts = allocation;
 }
 
-fn pieces(pieces: [(i64, i64); 2]) -> Borne {
+fn pieces(pieces: [(i64, i64); 2]) -> Allocation {
     pieces.into_iter().filter(|(_, count)| *count > 0).collect()
 }
 
@@ -141,16 +142,17 @@ fn pieces(pieces: [(i64, i64); 2]) -> Borne {
 mod tests {
     use super::*;
 
-    /// `weight`, or `weight<room`, or `weight*count`, or `weight!` for a rewarded unit.
+    /// Parses shares written as `weight`, `weight<headroom`, `weight*count`, or `weight!` for a rewarded
+    /// unit.
     fn shares(text: &str) -> Vec<Share> {
         let share = |word: &str| {
             let rewarded = word.ends_with('!');
             let word = word.trim_end_matches('!');
             let (word, count) = word.split_once('*').unwrap_or((word, "1"));
-            let (weight, room) = word.split_once('<').unwrap_or((word, word));
+            let (weight, headroom) = word.split_once('<').unwrap_or((word, word));
             Share {
                 weight: weight.parse().unwrap(),
-                room: room.parse().unwrap(),
+                headroom: headroom.parse().unwrap(),
                 count: count.parse().unwrap(),
                 rewarded,
             }
@@ -158,7 +160,7 @@ mod tests {
         text.split(' ').map(share).collect()
     }
 
-    fn check(total: i64, units: &str, rule: Spread, expected: &str) {
+    fn check(total: i64, units: &str, rule: RemainderRule, expected: &str) {
         let parts = apportion(total, &shares(units), rule);
         let one = |part: &(i64, i64)| match part.1 {
             1 => part.0.to_string(),
@@ -170,16 +172,16 @@ mod tests {
             .collect();
         assert_eq!(shown.join(" "), expected, "{total} over {units}");
         let sum: i64 = parts.iter().flatten().map(|(off, count)| off * count).sum();
-        let room: i64 = shares(units)
+        let headroom: i64 = shares(units)
             .iter()
-            .map(|share| share.room * share.count)
+            .map(|share| share.headroom * share.count)
             .sum();
-        assert_eq!(sum, total.min(room), "{total} over {units}");
+        assert_eq!(sum, total.min(headroom), "{total} over {units}");
     }
 
     #[test]
-    fn the_parts_are_the_whole() {
-        use Spread::*;
+    fn parts_sum_to_the_total() {
+        use RemainderRule::*;
         check(299, "4300 1400 2300", LargestRemainder, "161 52 86");
         check(400, "200 200 200", LargestRemainder, "134 133 133");
         check(400, "200 200 200", Last, "133 133 134");
@@ -191,8 +193,8 @@ mod tests {
     }
 
     #[test]
-    fn what_a_floor_holds_back_goes_to_the_others() {
-        use Spread::*;
+    fn discount_blocked_by_a_floor_moves_to_other_units() {
+        use RemainderRule::*;
         check(2500, "5000<500 2000*3", LargestRemainder, "500 667*2+666");
         check(9000, "5000<500 2000*3", LargestRemainder, "500 2000*3");
         check(10, "100<3 100<3 100", LargestRemainder, "3 3 4");

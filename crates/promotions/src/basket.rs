@@ -1,4 +1,4 @@
-//! The basket to price, its customer and place, and the resulting pricing.
+//! The engine's input (basket, customer, location and time) and its output (`Pricing`).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -29,10 +29,10 @@ impl From<&str> for PromotionId {
     }
 }
 
-/// One line of a basket that is for sale: voided lines and returns are left out by the caller.
+/// A line of a basket. The caller leaves out voided lines and returns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BasketLine {
-    /// The line's number in its sale, unique in the basket.
+    /// The line's number in its sale. Must be unique within the basket.
     pub line: u32,
     pub item: ItemId,
     pub department: DepartmentId,
@@ -40,23 +40,23 @@ pub struct BasketLine {
     /// Other attributes of the item, such as `size` = `1l`.
     pub attributes: Attributes,
     pub quantity: Quantity,
-    /// Per piece or per kilogram, before any discount.
+    /// The price per piece or per kilogram, before any discount.
     pub unit_price: Money,
     /// The line's price before any discount, without deposit. Discounts cannot exceed it.
     pub extended: Money,
-    /// The least that a piece or kilogram may cost after all discounts.
+    /// The minimum price per piece or kilogram after all discounts.
     pub floor: Option<Money>,
-    /// The tax on the line: its rate, and whether prices include it.
+    /// The line's tax rate, and whether its price includes the tax.
     pub tax: Option<(Rate, bool)>,
-    /// A fee or a delivery: only promotions that say so apply to it.
+    /// Whether the line is a fee or delivery charge. Only promotions that explicitly select fees apply to it.
     pub fee: bool,
-    /// The GTIN, if it matters to a coupon.
+    /// The item's GTIN, used to check a coupon's purchase requirements.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gtin: Option<Gtin>,
 }
 
 impl BasketLine {
-    /// A line with nothing special about it; its price is unit price × quantity.
+    /// Creates a plain line whose extended price is unit price × quantity.
     pub fn new(
         line: u32,
         item: ItemId,
@@ -86,44 +86,43 @@ impl BasketLine {
 pub struct Basket {
     pub currency: Currency,
     pub lines: Vec<BasketLine>,
-    pub place: Place,
-    /// The coupons that were handed over, and how many of each. The caller checks whether they may still be
-    /// used.
+    pub place: SaleLocation,
+    /// The number of coupons presented, by code. The caller checks that they are still redeemable.
     pub coupons: BTreeMap<String, u32>,
-    /// The purchases that their codes require, one entry per coupon.
+    /// The purchase requirements encoded in the coupons' barcodes, by code, with one entry per coupon.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub asks: BTreeMap<String, Vec<Purchases>>,
-    /// How it is paid, as far as that is known, such as `store-card`.
+    pub coupon_requirements: BTreeMap<String, Vec<Purchases>>,
+    /// The tenders known so far, such as `store-card`.
     pub tenders: BTreeSet<String>,
-    /// How often this lane may still give each promotion that is limited in the store or per day: its rights. A
-    /// promotion that is not listed has none left.
-    pub rights: BTreeMap<PromotionId, u32>,
-    /// Manual discounts, taken off after everything else.
+    /// This lane's reservations: how many more times it may apply each promotion that has a store-wide or
+    /// daily limit. A promotion that is not listed has none left.
+    pub reservations: BTreeMap<PromotionId, u32>,
+    /// Manual discounts, which are applied after all promotions.
     pub manual: Vec<ManualDiscount>,
 }
 
 impl Basket {
-    /// A basket with only these lines.
+    /// Creates a basket with the given lines and no coupons, tenders or manual discounts.
     pub fn new(currency: Currency, lines: Vec<BasketLine>) -> Basket {
         Basket {
             currency,
             lines,
-            place: Place::default(),
+            place: SaleLocation::default(),
             coupons: BTreeMap::new(),
-            asks: BTreeMap::new(),
+            coupon_requirements: BTreeMap::new(),
             tenders: BTreeSet::new(),
-            rights: BTreeMap::new(),
+            reservations: BTreeMap::new(),
             manual: Vec::new(),
         }
     }
 }
 
-/// Where something is sold.
+/// The location of a sale.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Place {
+pub struct SaleLocation {
     pub store: Option<String>,
     pub store_groups: BTreeSet<String>,
-    /// Such as `store`, `phone`, `web`.
+    /// The sales channel, such as `store`, `phone` or `web`.
     pub channel: Option<String>,
     pub lane: Option<u32>,
     pub self_checkout: bool,
@@ -132,16 +131,16 @@ pub struct Place {
 /// A manual discount.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManualDiscount {
-    /// The line that it is for; if left out, the whole basket.
+    /// The line to discount, or `None` for the whole basket.
     pub line: Option<u32>,
-    pub off: ManualOff,
-    /// The role that gives it. The book limits what each role may give.
+    pub off: ManualDiscountValue,
+    /// The role of the employee who gives the discount. The book sets a limit for each role.
     pub role: Role,
     pub reason: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ManualOff {
+pub enum ManualDiscountValue {
     Percent(Rate),
     Amount(Money),
 }
@@ -153,21 +152,21 @@ pub struct Shopper {
     pub tier: Option<Tier>,
     pub groups: BTreeSet<String>,
     pub employee: bool,
-    /// The contracts whose prices a business customer gets.
+    /// The price contracts that apply to this business customer.
     pub contracts: BTreeSet<String>,
     /// The number of earlier purchases; `None` if not known.
     pub purchases: Option<u64>,
-    /// Month and day.
+    /// The customer's birthday, as (month, day).
     pub birthday: Option<(u8, u8)>,
-    /// The amount spent before, in minor units of the store's currency.
+    /// The customer's total past spending, in minor units of the store's currency.
     pub spent_minor: i64,
-    /// Pieces bought before, by item.
+    /// The number of pieces previously bought, by item.
     pub bought: BTreeMap<ItemId, u32>,
-    /// How often this customer was given each promotion that is limited per customer.
-    pub given: BTreeMap<PromotionId, u32>,
-    /// The stamps collected on each stamp card, including those of full cards.
+    /// How many times this customer has redeemed each promotion that has a per-customer limit.
+    pub redemptions: BTreeMap<PromotionId, u32>,
+    /// The stamps collected on each stamp card, including the stamps on completed cards.
     pub stamps: BTreeMap<String, i64>,
-    /// By month, such as `2026-05`.
+    /// The customer's totals by month, with keys such as `2026-05`.
     pub months: BTreeMap<String, MonthlyTotals>,
 }
 
@@ -186,13 +185,14 @@ pub struct AppliedPromotion {
     pub promotion: PromotionId,
     pub name: String,
     pub phase: PricingPhase,
-    /// The whole discount, over zero; the sum of `per_line`.
+    /// The total discount. Always positive, and equal to the sum of `per_line`.
     pub amount: Money,
-    /// Line number and discount over zero, in the order of the line numbers.
+    /// The (line number, positive discount) pairs, sorted by line number.
     pub per_line: Vec<(u32, Money)>,
-    /// How often it was given: complete sets, or units if it is given per unit.
+    /// How many times the promotion was applied: the number of complete sets, or of units for a per-unit
+    /// promotion.
     pub times: u32,
-    /// Whether a cap, or the floor price of an item, reduced it.
+    /// Whether a cap or an item's floor price reduced the discount.
     pub capped: bool,
 }
 
@@ -200,56 +200,57 @@ pub struct AppliedPromotion {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PricedUnits {
     pub line: u32,
-    /// How many; 1 for a weighed line.
+    /// The number of units. A weighed line counts as 1.
     pub count: u32,
-    /// What one costs before any discount.
+    /// The price of one unit before any discount.
     pub list: Money,
-    /// What one costs.
+    /// The price of one unit after all discounts.
     pub paid: Money,
 }
 
-/// Loyalty points that a promotion gives.
+/// Loyalty points awarded by a promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Points {
     pub promotion: PromotionId,
     pub name: String,
     pub points: i64,
-    /// How often it was given: once, or for each amount spent.
+    /// How many times the points were awarded: once, or once for each multiple of the required spend.
     pub times: u32,
 }
 
-/// A coupon to hand out for next time.
+/// A coupon issued for a future purchase.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NextCoupon {
     pub promotion: PromotionId,
     pub code: String,
     pub count: u32,
-    /// For how many days after the sale it is valid.
+    /// The number of days after the sale for which the coupon is valid.
     pub valid_days: Option<u32>,
-    /// The lines that earned it.
+    /// The lines that earned the coupon.
     pub lines: Vec<u32>,
-    /// For each coupon, how much of those lines can be returned before it is no longer earned, in minor units.
+    /// For each coupon, the value that can be returned from those lines before the coupon is forfeited, in
+    /// minor units.
     pub margins_minor: Vec<i64>,
 }
 
-/// The discounts of a basket, in the order of the promotions' ids, manual discounts last.
+/// The result of pricing a basket. Discounts are sorted by promotion id, with manual discounts last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pricing {
     pub currency: Currency,
     pub applied: Vec<AppliedPromotion>,
-    /// The price of each unit, in the order of the lines, the cheaper units of a line last. Lines that cannot
-    /// be discounted are left out.
+    /// The price of each unit, sorted by line and then by descending price. Lines that cannot be discounted
+    /// are omitted.
     pub units: Vec<PricedUnits>,
-    /// In the order of the promotions' ids.
+    /// Points awarded, sorted by promotion id.
     pub points: Vec<Points>,
-    /// In the order of the promotions' ids.
+    /// Coupons issued, sorted by promotion id.
     pub next_coupons: Vec<NextCoupon>,
-    /// Whether no other choice of promotions gives the customer more.
+    /// Whether the search proved that no other combination of promotions saves the customer more.
     pub proven: bool,
 }
 
 impl Pricing {
-    /// No discount at all.
+    /// Returns a pricing with no discounts.
     pub fn none(currency: Currency) -> Pricing {
         Pricing {
             currency,
@@ -261,7 +262,7 @@ impl Pricing {
         }
     }
 
-    /// What all promotions together take off a line.
+    /// Returns the total discount on a line.
     pub fn line_discount(&self, line: u32) -> Money {
         self.applied
             .iter()
@@ -270,23 +271,23 @@ impl Pricing {
             .fold(Money::zero(self.currency), |sum, (_, part)| sum + *part)
     }
 
-    /// What all promotions together take off the basket.
+    /// Returns the total discount on the basket.
     pub fn total(&self) -> Money {
         self.applied
             .iter()
             .fold(Money::zero(self.currency), |sum, a| sum + a.amount)
     }
 
-    /// How often each promotion was given, as its limits count it: by its discounts, or if it has none, by its
-    /// points and coupons.
-    pub fn times(&self) -> BTreeMap<&PromotionId, u32> {
+    /// Returns how many times each promotion counts against its limits. The count comes from the promotion's
+    /// discounts or, if it has none, from its points and coupons.
+    pub fn redemption_counts(&self) -> BTreeMap<&PromotionId, u32> {
         let coupons = self.next_coupons.iter().map(|c| (&c.promotion, c.count));
         let points = self.points.iter().map(|p| (&p.promotion, p.times));
         let applied = self.applied.iter().map(|a| (&a.promotion, a.times));
         coupons.chain(points).chain(applied).collect()
     }
 
-    /// All loyalty points.
+    /// Returns the total loyalty points awarded.
     pub fn points_total(&self) -> i64 {
         let points = self.points.iter().map(|points| points.points);
         points.fold(0, i64::saturating_add)

@@ -1,5 +1,5 @@
-//! Promotions compiled for pricing: names become numbers, amounts become minor units, and an index finds the
-//! promotions for each line.
+//! Promotions compiled for fast pricing. Names are interned, amounts are converted to minor units, and an
+//! index finds the promotions for each line.
 
 mod compile;
 mod dominated;
@@ -14,121 +14,128 @@ use money::{Currency, Quantity, Rate};
 use crate::solver::{Reward, SetOffer};
 use crate::time::Schedule;
 use crate::{
-    Choose, Exclusive, Instant, Matching, Of, Over, Period, PricingPhase, PromotionId,
-    PromotionLimits, Spread, TaxBasis, Validity, Where, Within,
+    Exclusivity, GroupStacking, Instant, LocationFilter, Matching, Period, PriceBasis,
+    PricingPhase, PromotionId, PromotionLimits, RemainderRule, SelectionPolicy, SpreadOver,
+    TaxBasis, Validity,
 };
 pub(crate) use compile::phase;
-pub(crate) use dominated::goods;
+pub(crate) use dominated::action_selectors;
 use index::Index;
-pub(crate) use select::{LineKeys, Names, Numbers, Select};
+pub(crate) use select::{CompiledSelector, Interner, LineKeys, NameTable};
 
-/// The promotions of a store, compiled.
+/// A store's compiled promotions.
 #[derive(Clone, Debug, Default)]
 pub struct CompiledBook {
     /// The currency of the amounts; `None` for a book without promotions.
     currency: Option<Currency>,
-    /// In the order of their ids.
-    promotions: Vec<Compiled>,
-    /// The few facts that rule most promotions out quickly, in the same order.
-    glances: Vec<Glance>,
-    pub(crate) choose: Choose,
+    /// Sorted by id.
+    promotions: Vec<CompiledPromotion>,
+    /// A compact summary of each promotion, used to rule most of them out quickly. Parallel to `promotions`.
+    summaries: Vec<PromotionSummary>,
+    pub(crate) choose: SelectionPolicy,
     pub(crate) manual_max: BTreeMap<Role, Rate>,
-    pub(crate) names: Names,
-    /// All promotions, and those that no earlier one dominates.
+    pub(crate) names: NameTable,
+    /// An index of all promotions. `undominated` omits those that an earlier promotion dominates.
     all: Index,
-    rivals: Index,
-    /// Promotions by what must be in the basket for them.
-    needing: Index,
-    /// How the layers after the first, each a group that combines, choose within; by layer.
-    pub(crate) layers: Vec<Within>,
-    /// How competing groups choose within; by group.
-    pub(crate) competing: Vec<Within>,
-    /// How the groups choose that give one promotion, and have some off units and some off totals.
-    pub(crate) mixed: Vec<Within>,
-    /// The coupons that promotions ask for, and whether several of one give more than one of it.
+    undominated: Index,
+    /// An index of promotions by the items that they require in the basket.
+    by_requirement: Index,
+    /// The stacking rule of each layer after the first. Each such layer is a group that combines with other
+    /// promotions.
+    pub(crate) layers: Vec<GroupStacking>,
+    /// The stacking rule of each competing group.
+    pub(crate) competing: Vec<GroupStacking>,
+    /// The stacking rule of each mixed group: a group that applies only one promotion and contains both unit
+    /// discounts and total discounts.
+    pub(crate) mixed: Vec<GroupStacking>,
+    /// The coupon codes that promotions require, each with whether presenting several copies increases the
+    /// discount.
     coupons: BTreeMap<String, bool>,
-    looks_at_tenders: bool,
-    is_limited: bool,
-    looks_at_birthdays: bool,
-    looks_at_months: bool,
-    looks_at_history: bool,
-    /// The codes of coupons that are valid only as a register printed them.
+    depends_on_tenders: bool,
+    has_cross_basket_limits: bool,
+    depends_on_birthdays: bool,
+    depends_on_months: bool,
+    depends_on_history: bool,
+    /// The codes of coupons that are valid only if a register printed them.
     printed: BTreeSet<String>,
     gifts: Vec<(PromotionId, ItemId)>,
-    /// When its promotions hold, each only once; one more than `SCHEDULES_MAX` where they are more.
+    /// The distinct schedules of the promotions. Collection stops at `SCHEDULES_MAX + 1`.
     schedules: Vec<Schedule>,
 }
 
-/// The most schedules that are checked for changes. With more, checking a basket's own promotions is faster.
+/// The maximum number of schedules to check for changes. Beyond that, checking a basket's own promotions is
+/// faster.
 pub(crate) const SCHEDULES_MAX: usize = 50;
 
 #[derive(Clone, Debug)]
-pub(crate) struct Compiled {
+pub(crate) struct CompiledPromotion {
     pub id: PromotionId,
     pub name: String,
     pub schedule: Schedule,
-    pub who: Customers,
-    pub place: Where,
+    pub audience: CompiledAudience,
+    pub place: LocationFilter,
     pub coupon: Option<String>,
     pub tender: Option<String>,
     pub priority: i32,
-    /// Its layer: 0 is the pool of all that compete.
+    /// The promotion's layer. Layer 0 is the shared pool in which promotions compete.
     pub layer: usize,
-    /// Its competing group, where it is in one.
+    /// The index of the promotion's competing group, if any.
     pub competing: Option<usize>,
-    /// Its place in `CompiledBook::mixed`, where its group is one of these.
+    /// The index of the promotion's group in `CompiledBook::mixed`, if it is a mixed group.
     pub mixed: Option<usize>,
-    pub exclusive: Option<Exclusive>,
-    pub of: Option<Of>,
+    pub exclusive: Option<Exclusivity>,
+    pub price_basis: Option<PriceBasis>,
     pub limits: PromotionLimits,
     pub cap: Option<i64>,
     pub allowance: Option<(i64, Period)>,
     pub funded_by: Option<String>,
-    pub spread: Spread,
-    pub over: Over,
-    pub needs: Vec<Needed>,
-    pub acts: Vec<Act>,
+    pub remainder_rule: RemainderRule,
+    pub spread_over: SpreadOver,
+    pub needs: Vec<CompiledRequirement>,
+    pub actions: Vec<Action>,
 }
 
-/// Which promotions are looked for.
+/// The subset of promotions that a lookup considers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Among {
-    /// All, to say what became of them.
+pub(crate) enum PromotionScope {
+    /// Every promotion. Used for explanations.
     All,
-    /// Those that can change a price: none that an earlier one dominates.
-    Rivals,
+    /// Only promotions that can affect a price, because no earlier promotion dominates them.
+    Undominated,
 }
 
-/// The facts that are checked first for every promotion of a basket, small enough to stay in the cache.
+/// The properties of a promotion that are checked first when pricing a basket. Small enough to stay in the
+/// CPU cache.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Glance {
-    /// Whether it has conditions: a time, a customer, a place, a coupon, a limit.
+pub(crate) struct PromotionSummary {
+    /// Whether the promotion depends on the time, customer, location, a coupon or a limit.
     pub conditional: bool,
     pub exclusive: bool,
-    /// Whether something must be in the basket for it, or for a part of what it gives.
-    pub needy: bool,
+    /// Whether the promotion or one of its actions requires other items in the basket.
+    pub has_requirements: bool,
     pub capped: bool,
     /// Whether a discount per unit depends on the number of units.
     pub stepped: bool,
     /// Whether the units of a set must match each other.
     pub matched: bool,
-    /// Whether it takes every line that meets it, fees apart, by the one part that it has.
-    pub takes_all_met: bool,
-    /// Whether prices decide on what it is for.
-    pub by_price: bool,
-    /// Whether it gives one thing only.
-    pub one_act: bool,
-    /// Whether all that it gives is one discount per unit, off the price so far, that adds up with no other.
+    /// Whether the promotion has a single selector that matches every non-fee line the index finds for it.
+    pub matches_all_indexed_lines: bool,
+    /// Whether the set of matching units depends on their prices.
+    pub depends_on_price: bool,
+    /// Whether the promotion has exactly one action.
+    pub has_one_action: bool,
+    /// Whether the promotion is just one per-unit discount on the running price that does not stack with any
+    /// other.
     pub is_simple: bool,
-    /// Whether an earlier promotion always gives as much, so that this one changes no price.
+    /// Whether an earlier promotion always gives at least as much, so that this one never affects a price.
     pub dominated: bool,
-    /// See [`Compiled::layer`].
+    /// See [`CompiledPromotion::layer`].
     pub layer: u32,
-    /// The phases that it gives something in.
+    /// The phases in which the promotion has an action.
     phases: Phases,
 }
 
-/// Some phases, a bit each.
+/// A bit set of pricing phases.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Phases(u16);
 
@@ -138,9 +145,9 @@ impl Phases {
     }
 }
 
-/// `Audience` with its amount understood.
+/// An `Audience` with its amount converted to minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Customers {
+pub(crate) struct CompiledAudience {
     pub tiers: Vec<Tier>,
     pub groups: BTreeSet<String>,
     pub customers: BTreeSet<CustomerId>,
@@ -154,180 +161,192 @@ pub(crate) struct Customers {
     pub bought: Option<(u32, BTreeSet<ItemId>)>,
 }
 
-/// One thing that a promotion gives.
+/// One compiled benefit of a promotion.
 #[derive(Clone, Debug)]
-pub(crate) struct Act {
+pub(crate) struct Action {
     pub phase: PricingPhase,
-    pub needs: Vec<Needed>,
-    pub what: What,
+    pub needs: Vec<CompiledRequirement>,
+    pub kind: ActionKind,
     pub matching: Matching,
 }
 
 #[derive(Clone, Debug)]
-pub(crate) enum What {
+pub(crate) enum ActionKind {
     Unit {
-        select: Select,
-        /// Ascending by the number of units from which they hold.
+        select: CompiledSelector,
+        /// The (minimum units, reward) steps, in ascending order.
         steps: Vec<(u32, Reward)>,
     },
     Set {
-        /// Without limits.
+        /// The set offer, without its limits.
         offer: SetOffer,
-        /// What each of its parts takes.
-        parts: Vec<Select>,
-        /// Whether its first part takes the cheapest of all, and the second the others.
-        of_all: bool,
+        /// The selector for each part of the set.
+        parts: Vec<CompiledSelector>,
+        /// Whether the first part takes the cheapest matching units in the whole basket, and the second part
+        /// takes the rest.
+        cheapest_of_all: bool,
     },
     Total {
-        select: Select,
+        select: CompiledSelector,
         steps: Vec<(i64, Reward)>,
         per: Option<i64>,
-        /// What its amounts are counted with.
+        /// Whether the amounts include tax.
         tax: TaxBasis,
     },
-    /// By the item's name.
+    /// Quantity price breaks, keyed by interned item id.
     Prices(BTreeMap<u32, Vec<(u32, i64)>>),
     Points(i64),
     PointsPer {
-        select: Select,
+        select: CompiledSelector,
         points: i64,
-        every: Every,
+        every: CompiledPointsBasis,
     },
-    /// Without goods, it multiplies all points.
+    /// Multiplies the points earned on the selected items, or all points if there is no selector.
     PointsTimes {
         factor: u32,
-        select: Option<Select>,
+        select: Option<CompiledSelector>,
     },
     NextCoupon {
         code: String,
-        select: Select,
+        select: CompiledSelector,
         per: Option<i64>,
         valid_days: Option<u32>,
     },
 }
 
-/// What points are given for: an amount in minor units, or units.
+/// The spend (in minor units) or number of units that earns points.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Every {
+pub(crate) enum CompiledPointsBasis {
     Spend(i64),
     Units(i64),
 }
 
-/// What must be in the basket.
+/// A compiled `Requirement`: items that must be in the basket.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Needed {
-    pub select: Select,
-    pub amount: Amount,
-    /// Alternatives.
-    pub or: Vec<Needed>,
+pub(crate) struct CompiledRequirement {
+    pub select: CompiledSelector,
+    pub amount: CompiledMeasure,
+    /// Alternatives, any one of which also satisfies the requirement.
+    pub or: Vec<CompiledRequirement>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Amount {
+pub(crate) enum CompiledMeasure {
     Units(u32),
     Distinct(u32),
     Weight(Quantity),
     Spend {
         minor: i64,
         over: bool,
-        of: Of,
+        of: PriceBasis,
         tax: TaxBasis,
     },
 }
 
-impl Glance {
-    fn of(promotion: &Compiled, book: &CompiledBook) -> Glance {
+impl PromotionSummary {
+    fn of(promotion: &CompiledPromotion, book: &CompiledBook) -> PromotionSummary {
         let unconditional = promotion.schedule.when == Validity::default()
-            && promotion.who == Customers::default()
-            && promotion.place == Where::default()
+            && promotion.audience == CompiledAudience::default()
+            && promotion.place == LocationFilter::default()
             && promotion.coupon.is_none()
             && promotion.tender.is_none()
             && promotion.limits == PromotionLimits::default();
-        let only = match promotion.acts.as_slice() {
-            [act] => match &act.what {
-                What::Unit { select, .. } => Some(select),
-                What::Set {
+        let only = match promotion.actions.as_slice() {
+            [action] => match &action.kind {
+                ActionKind::Unit { select, .. } => Some(select),
+                ActionKind::Set {
                     parts,
-                    of_all: false,
+                    cheapest_of_all: false,
                     ..
                 } if parts.len() == 1 => parts.first(),
                 _ => None,
             },
             _ => None,
         };
-        let needs = promotion.acts.iter().map(|act| &act.needs);
+        let needs = promotion.actions.iter().map(|action| &action.needs);
         let matched = promotion
-            .acts
+            .actions
             .iter()
-            .any(|act| act.matching != Matching::Any);
-        let stepped = |act: &Act| match &act.what {
-            What::Unit { steps, .. } => steps.iter().any(|(units, _)| *units > 1),
+            .any(|action| action.matching != Matching::Any);
+        let stepped = |action: &Action| match &action.kind {
+            ActionKind::Unit { steps, .. } => steps.iter().any(|(units, _)| *units > 1),
             _ => false,
         };
-        Glance {
+        PromotionSummary {
             matched,
-            stepped: promotion.acts.iter().any(stepped),
+            stepped: promotion.actions.iter().any(stepped),
             conditional: !unconditional,
             exclusive: promotion.exclusive.is_some(),
-            needy: needs
+            has_requirements: needs
                 .chain([&promotion.needs])
                 .any(|needs| !needs.is_empty()),
             capped: promotion.cap.is_some(),
-            takes_all_met: !matched && only.is_some_and(Select::is_plain),
-            by_price: matched
-                || (promotion.acts.iter())
-                    .any(|act| goods(&act.what).any(Select::is_by_price) || is_of_all(&act.what)),
-            one_act: promotion.acts.len() == 1,
+            matches_all_indexed_lines: !matched && only.is_some_and(CompiledSelector::is_plain),
+            depends_on_price: matched
+                || (promotion.actions.iter()).any(|action| {
+                    action_selectors(&action.kind).any(CompiledSelector::depends_on_price)
+                        || rewards_cheapest_of_all(&action.kind)
+                }),
+            has_one_action: promotion.actions.len() == 1,
             is_simple: matches!(
-                promotion.acts[..],
-                [Act {
-                    what: What::Unit { .. },
+                promotion.actions[..],
+                [Action {
+                    kind: ActionKind::Unit { .. },
                     ..
                 }]
-            ) && promotion.of != Some(Of::List)
-                && book.combined_in(promotion).is_none(),
+            ) && promotion.price_basis != Some(PriceBasis::List)
+                && book.stacking_group(promotion).is_none(),
             dominated: false,
             layer: promotion.layer as u32,
-            phases: Phases::of(promotion.acts.iter().map(|act| act.phase)),
+            phases: Phases::of(promotion.actions.iter().map(|action| action.phase)),
         }
     }
 
-    /// Whether it gives something in one of these phases.
-    pub fn gives_in(self, phases: Phases) -> bool {
+    /// Whether the promotion has an action in any of these phases.
+    pub fn has_action_in(self, phases: Phases) -> bool {
         self.phases.0 & phases.0 != 0
     }
 }
 
-/// Whether it rewards the cheapest of all that it is for.
-pub(crate) fn is_of_all(what: &What) -> bool {
-    matches!(what, What::Set { of_all: true, .. })
+/// Whether the action rewards the cheapest matching units in the whole basket.
+pub(crate) fn rewards_cheapest_of_all(kind: &ActionKind) -> bool {
+    matches!(
+        kind,
+        ActionKind::Set {
+            cheapest_of_all: true,
+            ..
+        }
+    )
 }
 
-impl Compiled {
-    /// Whether this is so of any goods that it is for, or that it needs.
-    pub fn any_goods(&self, is_so: impl Fn(&Select) -> bool) -> bool {
-        fn any_needed(needs: &[Needed], is_so: &impl Fn(&Select) -> bool) -> bool {
+impl CompiledPromotion {
+    /// Whether the predicate holds for any selector in the promotion's actions or requirements.
+    pub fn any_selector(&self, predicate: impl Fn(&CompiledSelector) -> bool) -> bool {
+        fn any_requirement(
+            needs: &[CompiledRequirement],
+            predicate: &impl Fn(&CompiledSelector) -> bool,
+        ) -> bool {
             let mut needs = needs.iter();
-            needs.any(|need| is_so(&need.select) || any_needed(&need.or, is_so))
+            needs.any(|need| predicate(&need.select) || any_requirement(&need.or, predicate))
         }
-        let mut acts = self.acts.iter();
-        any_needed(&self.needs, &is_so)
-            || acts.any(|act| {
-                // Price lists are met by their own items alone.
-                matches!(act.what, What::Prices(_))
-                    || goods(&act.what).any(&is_so)
-                    || any_needed(&act.needs, &is_so)
+        let mut actions = self.actions.iter();
+        any_requirement(&self.needs, &predicate)
+            || actions.any(|action| {
+                // The index only finds a price list through its own items, so it always matches.
+                matches!(action.kind, ActionKind::Prices(_))
+                    || action_selectors(&action.kind).any(&predicate)
+                    || any_requirement(&action.needs, &predicate)
             })
     }
 }
 
 impl CompiledBook {
-    /// A book without promotions.
+    /// Returns a book with no promotions.
     pub fn empty() -> CompiledBook {
         CompiledBook::default()
     }
 
-    /// How many promotions it has.
+    /// Returns the number of promotions.
     pub fn len(&self) -> usize {
         self.promotions.len()
     }
@@ -336,23 +355,23 @@ impl CompiledBook {
         self.promotions.is_empty()
     }
 
-    /// The currency of its amounts; `None` for a book that was never compiled from a file.
+    /// Returns the currency of the book's amounts, or `None` if the book was not compiled from a file.
     pub fn currency(&self) -> Option<Currency> {
         self.currency
     }
 
-    /// Ids and names of its promotions, in the order of the ids.
+    /// Returns the id and name of each promotion, sorted by id.
     pub fn promotions(&self) -> impl Iterator<Item = (&PromotionId, &str)> {
         self.promotions.iter().map(|p| (&p.id, p.name.as_str()))
     }
 
-    /// Whether a promotion asks for this coupon.
-    pub fn takes_coupon(&self, code: &str) -> bool {
+    /// Whether any promotion accepts this coupon.
+    pub fn accepts_coupon(&self, code: &str) -> bool {
         self.coupons.contains_key(code)
     }
 
-    /// The coupon that a typed code means, whatever its capitals.
-    pub fn coupon_called(&self, typed: &str) -> Option<&str> {
+    /// Looks up a typed coupon code, ignoring case.
+    pub fn find_coupon(&self, typed: &str) -> Option<&str> {
         let exact = self.coupons.get_key_value(typed).map(|(code, _)| code);
         // Nearly every scan is all digits.
         let has_letters = typed.bytes().any(|b| b.is_ascii_alphabetic());
@@ -362,129 +381,141 @@ impl CompiledBook {
             .map(String::as_str)
     }
 
-    /// Whether several of this coupon give more than one of it.
-    pub fn counts_coupons(&self, code: &str) -> bool {
+    /// Whether presenting several copies of this coupon increases the discount.
+    pub fn allows_multiple_coupons(&self, code: &str) -> bool {
         self.coupons.get(code).is_some_and(|counted| *counted)
     }
 
     /// Whether this coupon is valid only with a serial number that a register printed.
-    pub fn prints_coupon(&self, code: &str) -> bool {
+    pub fn is_printed_only_coupon(&self, code: &str) -> bool {
         self.printed.contains(code)
     }
 
-    /// How many coupons it takes to give a promotion so many times; `None` if all of them count.
+    /// Returns the number of coupons needed to apply a promotion `times` times, or `None` if every coupon
+    /// presented counts.
     pub fn coupons_needed(&self, promotion: &PromotionId, times: u32) -> Option<u32> {
-        let promotion = self.named(promotion)?;
-        let counted = |act: &Act| matches!(act.what, What::Unit { .. } | What::Set { .. });
+        let promotion = self.find_promotion(promotion)?;
+        let counted = |action: &Action| {
+            matches!(
+                action.kind,
+                ActionKind::Unit { .. } | ActionKind::Set { .. }
+            )
+        };
         let each = promotion.limits.basket?;
         promotion
-            .acts
+            .actions
             .iter()
             .all(counted)
             .then(|| times.div_ceil(each))
     }
 
-    /// Who repays a promotion's discount to the store.
+    /// Returns the party that reimburses the store for a promotion's discount.
     pub fn funded_by(&self, promotion: &PromotionId) -> Option<&str> {
-        self.named(promotion)?.funded_by.as_deref()
+        self.find_promotion(promotion)?.funded_by.as_deref()
     }
 
-    /// The gifts that a register adds by itself.
+    /// Returns the free gifts that a register adds automatically.
     pub fn gifts(&self) -> &[(PromotionId, ItemId)] {
         &self.gifts
     }
 
-    /// Whether a promotion depends on what a customer bought before.
-    pub fn looks_at_history(&self) -> bool {
-        self.looks_at_history
+    /// Whether any promotion depends on the customer's purchase history.
+    pub fn depends_on_history(&self) -> bool {
+        self.depends_on_history
     }
 
-    /// Whether a promotion depends on [`crate::Shopper::months`].
-    pub fn looks_at_months(&self) -> bool {
-        self.looks_at_months
+    /// Whether any promotion depends on [`crate::Shopper::months`].
+    pub fn depends_on_months(&self) -> bool {
+        self.depends_on_months
     }
 
-    /// The coupon that a promotion asks for.
+    /// Returns the coupon code that a promotion requires.
     pub fn coupon_of(&self, promotion: &PromotionId) -> Option<&str> {
-        self.named(promotion)?.coupon.as_deref()
+        self.find_promotion(promotion)?.coupon.as_deref()
     }
 
-    /// How often a promotion is given at most; `None` where there is no such promotion.
+    /// Returns a promotion's limits, or `None` if there is no such promotion.
     pub fn limits_of(&self, promotion: &PromotionId) -> Option<&PromotionLimits> {
-        Some(&self.named(promotion)?.limits)
+        Some(&self.find_promotion(promotion)?.limits)
     }
 
-    fn named(&self, promotion: &PromotionId) -> Option<&Compiled> {
+    fn find_promotion(&self, promotion: &PromotionId) -> Option<&CompiledPromotion> {
         let found = self.promotions.binary_search_by(|p| p.id.cmp(promotion));
         Some(&self.promotions[found.ok()?])
     }
 
-    /// The items of which a promotion asks how many a customer bought before.
-    pub fn asks_bought(&self) -> BTreeSet<ItemId> {
-        let asking = self.promotions.iter().filter_map(|p| p.who.bought.as_ref());
+    /// Returns the items for which some promotion needs to know how many the customer bought before.
+    pub fn purchase_history_items(&self) -> BTreeSet<ItemId> {
+        let asking = self
+            .promotions
+            .iter()
+            .filter_map(|p| p.audience.bought.as_ref());
         asking
             .flat_map(|(_, items)| items.iter().cloned())
             .collect()
     }
 
-    /// Whether a promotion depends on how a sale is paid.
-    pub fn looks_at_tenders(&self) -> bool {
-        self.looks_at_tenders
+    /// Whether any promotion depends on how the sale is paid.
+    pub fn depends_on_tenders(&self) -> bool {
+        self.depends_on_tenders
     }
 
-    /// Whether a promotion is given only so often beyond one basket.
-    pub fn is_limited(&self) -> bool {
-        self.is_limited
+    /// Whether any promotion has a limit that spans several baskets.
+    pub fn has_cross_basket_limits(&self) -> bool {
+        self.has_cross_basket_limits
     }
 
-    /// Whether any of its promotions may hold at one of these moments and not at the other. A quick look,
-    /// before `changes_between` looks at a basket.
+    /// Whether any promotion might be active at one of these times but not the other. This is a cheap check
+    /// to run before `changes_between`.
     pub fn may_change_between(&self, then: Instant, now: Instant) -> bool {
-        let changes = |schedule: &Schedule| schedule.holds(then) != schedule.holds(now);
+        let changes = |schedule: &Schedule| schedule.is_active(then) != schedule.is_active(now);
         then != now
-            && (self.looks_at_birthdays
-                || self.looks_at_months
+            && (self.depends_on_birthdays
+                || self.depends_on_months
                 || self.schedules.len() > SCHEDULES_MAX
                 || self.schedules.iter().any(changes))
     }
 
-    pub(crate) fn promotion(&self, index: usize) -> &Compiled {
+    pub(crate) fn promotion(&self, index: usize) -> &CompiledPromotion {
         &self.promotions[index]
     }
 
-    /// The group in which a promotion's discounts add up; `None` if a unit only gets the best one.
-    pub(crate) fn combined_in(&self, promotion: &Compiled) -> Option<usize> {
+    /// Returns the group within which a promotion's discounts stack, or `None` if a unit gets only the best
+    /// discount.
+    pub(crate) fn stacking_group(&self, promotion: &CompiledPromotion) -> Option<usize> {
         match (promotion.competing, promotion.layer) {
-            (Some(group), _) if self.competing[group] != Within::Best => Some(group),
-            (_, layer) if layer > 0 && self.layers[layer - 1] == Within::Add => {
+            (Some(group), _) if self.competing[group] != GroupStacking::Best => Some(group),
+            (_, layer) if layer > 0 && self.layers[layer - 1] == GroupStacking::Add => {
                 Some(layer + self.competing.len())
             }
             _ => None,
         }
     }
 
-    pub(crate) fn glance(&self, index: usize) -> Glance {
-        self.glances[index]
+    pub(crate) fn summary(&self, index: usize) -> PromotionSummary {
+        self.summaries[index]
     }
 
-    /// The promotions that may be for a line, ascending.
-    pub(crate) fn met_by(&self, line: &LineKeys, among: Among) -> Vec<u32> {
-        self.index(among).met_by(line)
+    /// Returns the indexes of the promotions that may apply to a line, in ascending order.
+    pub(crate) fn candidates_for_line(&self, line: &LineKeys, scope: PromotionScope) -> Vec<u32> {
+        self.index(scope).candidates_for_line(line)
     }
 
-    /// The promotions for which such a line may have to be in the basket, ascending.
-    pub(crate) fn needing(&self, line: &LineKeys) -> Vec<u32> {
-        self.needing.met_by(line)
+    /// Returns the indexes of the promotions whose requirements this line may help to meet, in ascending
+    /// order.
+    pub(crate) fn by_requirement(&self, line: &LineKeys) -> Vec<u32> {
+        self.by_requirement.candidates_for_line(line)
     }
 
-    /// Those that are met by lines, and those that need no line; ascending.
-    pub(crate) fn met_by_any<'m>(
+    /// Merges the promotions found for individual lines with those that need no line. The result is sorted
+    /// and has no duplicates.
+    pub(crate) fn merge_candidates<'m>(
         &'m self,
         by_lines: impl Iterator<Item = &'m u32>,
-        among: Among,
+        scope: PromotionScope,
     ) -> Vec<usize> {
         let mut met = vec![0_u64; self.promotions.len().div_ceil(64)];
-        let anywhere = self.index(among).anywhere();
+        let anywhere = self.index(scope).anywhere();
         for &place in by_lines.chain(anywhere) {
             met[place as usize / 64] |= 1 << (place % 64);
         }
@@ -498,10 +529,10 @@ impl CompiledBook {
         places
     }
 
-    fn index(&self, among: Among) -> &Index {
-        match among {
-            Among::All => &self.all,
-            Among::Rivals => &self.rivals,
+    fn index(&self, scope: PromotionScope) -> &Index {
+        match scope {
+            PromotionScope::All => &self.all,
+            PromotionScope::Undominated => &self.undominated,
         }
     }
 }

@@ -1,12 +1,12 @@
-//! Checks promotions before they go live: finds those that can never be given, that another always beats, and
-//! that give goods away or sell them below cost.
+//! Checks promotions before they go live. Finds promotions that can never apply, that another promotion
+//! always beats, or that give items away or sell them below cost.
 //!
 //! All findings are warnings: they do not stop a file from being imported.
 
+mod bundles;
+mod mistakes;
 mod names;
 mod shadow;
-mod slips;
-mod together;
 
 use std::fmt;
 
@@ -15,10 +15,10 @@ use money::{Currency, Money, Rate};
 use serde::{Deserialize, Serialize};
 
 use crate::solver::{Reward, percent_of};
-use crate::{FileAmount, FileReward, Gives, Promotion, PromotionFile, PromotionId, Selector};
+use crate::{BenefitKind, FileAmount, FileReward, Promotion, PromotionFile, PromotionId, Selector};
+pub use mistakes::likely_mistakes;
 pub use names::UnknownNames;
 use shadow::Rivals;
-pub use slips::slips;
 
 /// The facts about an item that the checks need.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,19 +26,19 @@ pub struct CheckItem {
     pub item: ItemId,
     pub department: DepartmentId,
     pub brand: Option<String>,
-    /// Its regular price.
+    /// The regular price.
     pub price: Money,
-    /// What the store pays for one, if known.
+    /// The store's unit cost, if known.
     pub cost: Option<Money>,
-    /// The least that it may be sold for, where that is set.
+    /// The minimum selling price, if any.
     pub floor: Option<Money>,
     pub attributes: Attributes,
     pub fee: bool,
 }
 
 impl CheckItem {
-    /// An item of a catalog, and what the store pays for one.
-    pub fn of(item: Item, cost: Option<Money>) -> CheckItem {
+    /// Creates a `CheckItem` from a catalog item and its unit cost.
+    pub fn from_item(item: Item, cost: Option<Money>) -> CheckItem {
         CheckItem {
             item: item.id,
             department: item.department,
@@ -52,7 +52,7 @@ impl CheckItem {
     }
 }
 
-/// Something a merchandiser should look at.
+/// A warning about a promotion that a merchandiser should review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
     /// The line of the file on which the promotion begins.
@@ -65,14 +65,14 @@ pub struct Finding {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum FindingKind {
-    /// It can never be given.
+    /// The promotion can never apply.
     Impossible,
     /// Another promotion is always at least as good.
     Shadowed,
-    /// It gives goods away, or nearly, or for less than the store pays for them.
+    /// The promotion makes items free or nearly free, or sells them below cost.
     LossMaking,
-    /// It is probably not what its author meant.
-    Doubtful,
+    /// The promotion is probably not what its author intended.
+    Suspicious,
 }
 
 impl Finding {
@@ -96,26 +96,26 @@ impl fmt::Display for Finding {
     }
 }
 
-/// A discount of this percentage or more counts as giving goods away.
-const GIVEN_AWAY: u32 = 90;
+/// A discount of at least this percentage counts as giving items away.
+const GIVEAWAY_PERCENT: u32 = 90;
 
-/// Checks the promotions of a file, in its order. `items` are what the store sells; without them, some checks
-/// are skipped.
+/// Checks the promotions in a file and returns the findings in file order. `items` is the store's catalog. If
+/// it is empty, the checks that need it are skipped.
 pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> Vec<Finding> {
-    let mut findings = slips(file, currency);
+    let mut findings = likely_mistakes(file, currency);
     if !items.is_empty() {
-        let mut names = UnknownNames::of(file);
-        items.iter().for_each(|item| names.cross_off(item));
+        let mut names = UnknownNames::new(file);
+        items.iter().for_each(|item| names.mark_known(item));
         findings.extend(names.findings());
     }
     let rivals = Rivals::of(file, currency);
     for promotion in &file.promotions {
         let mut found = |kind, message| findings.push(Finding::of(promotion, kind, message));
-        for give in &promotion.gives {
+        for benefit in &promotion.benefits {
             if !items.is_empty() {
-                check_goods(&give.what, currency, items, &mut found);
+                check_against_catalog(&benefit.kind, currency, items, &mut found);
             }
-            let words = |paid: i64, bound: i64| {
+            let format_amounts = |paid: i64, bound: i64| {
                 [paid, bound].map(|minor| Money::from_minor(minor, currency).to_string())
             };
             // No item is sold below its floor.
@@ -123,43 +123,47 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 let paid = item.floor.map_or(paid, |floor| paid.max(floor.minor()));
                 Some((paid, item.cost?.minor()))
             };
-            if let Some((item, paid, cost)) = worst(&give.what, currency, items, &cost) {
-                let [paid, cost] = words(paid, cost);
-                let message = format!("'{item}' is then sold for {paid}, and costs {cost}");
+            if let Some((item, paid, cost)) = worst_loss(&benefit.kind, currency, items, &cost) {
+                let [paid, cost] = format_amounts(paid, cost);
+                let message = format!("'{item}' would sell for {paid}, below its cost of {cost}");
                 found(FindingKind::LossMaking, message);
             }
-            if let Some(set) = together::worst_set(&give.what, currency, items) {
-                let [paid, cost] = words(set.paid, set.cost);
-                let message = format!("a set of {set} is then sold for {paid}, and costs {cost}");
+            if let Some(set) = bundles::worst_set(&benefit.kind, currency, items) {
+                let [paid, cost] = format_amounts(set.paid, set.cost);
+                let message =
+                    format!("a set of {set} would sell for {paid}, below its cost of {cost}");
                 found(FindingKind::LossMaking, message);
             }
-            let needs = promotion.needs.iter().chain(&give.needs);
-            if let Some(share) = together::most_off(&give.what, needs, currency) {
-                let left = |price: i64| price - share.of(price);
-                let worst = worst_of(share.selector, items, &cost, &left);
+            let needs = promotion.needs.iter().chain(&benefit.needs);
+            if let Some(share) = bundles::max_discount_ratio(&benefit.kind, needs, currency) {
+                let left = |price: i64| price - share.discount_on(price);
+                let worst = worst_loss_among(share.selector, items, &cost, &left);
                 if let Some((item, paid, cost)) = worst {
-                    let [paid, cost] = words(paid, cost);
+                    let [paid, cost] = format_amounts(paid, cost);
                     let message = format!(
-                        "'{item}' is then sold for {paid} as a part of the total, and costs {cost}"
+                        "'{item}' would sell for {paid} after its share of the total \
+                         discount, below its cost of {cost}"
                     );
                     found(FindingKind::LossMaking, message);
                 }
             }
             let floor = |item: &CheckItem, paid: i64| Some((paid, item.floor?.minor()));
-            if let Some((item, paid, floor)) = worst(&give.what, currency, items, &floor) {
-                let [paid, floor] = words(paid, floor);
+            if let Some((item, paid, floor)) = worst_loss(&benefit.kind, currency, items, &floor) {
+                let [paid, floor] = format_amounts(paid, floor);
                 let message = format!(
-                    "it would take '{item}' to {paid}, below its floor of {floor}: less is taken off"
+                    "it would take '{item}' to {paid}, below its floor of {floor}, so the \
+                     discount is reduced"
                 );
                 found(FindingKind::LossMaking, message);
             }
-            if gives_away(promotion, &give.what) {
-                let message = format!("it takes {GIVEN_AWAY}% or more off, without any limit");
+            if gives_away(promotion, &benefit.kind) {
+                let message =
+                    format!("it takes {GIVEAWAY_PERCENT}% or more off, without any limit");
                 found(FindingKind::LossMaking, message);
             }
         }
-        if let Some(other) = rivals.shadow(promotion, items) {
-            let message = format!("{} is always at least as good for the same goods", other.id);
+        if let Some(other) = rivals.find_shadowing(promotion, items) {
+            let message = format!("{} is always at least as good for the same items", other.id);
             found(FindingKind::Shadowed, message);
         }
     }
@@ -168,64 +172,64 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
     findings
 }
 
-/// Finds what can never be given or gives goods away, by what the goods cost.
-fn check_goods(
-    gives: &Gives,
+/// Uses catalog prices to find benefits that can never apply or that make items free.
+fn check_against_catalog(
+    gives: &BenefitKind,
     currency: Currency,
     items: &[CheckItem],
     found: &mut impl FnMut(FindingKind, String),
 ) {
     for selector in selectors(gives) {
         if prices(selector, items).is_empty() && !selector.everything {
-            let message = "nothing in the catalog is what it is for".to_owned();
+            let message = "it matches no item in the catalog".to_owned();
             found(FindingKind::Impossible, message);
             return;
         }
     }
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
-    let dearest = |selector| prices(selector, items).into_iter().max().unwrap_or(0);
+    let most_expensive = |selector| prices(selector, items).into_iter().max().unwrap_or(0);
     let mut price_for = |price: &FileAmount, goods: i64, message: &str| {
         if minor(price).is_ok_and(|price| price >= goods) {
             found(FindingKind::Impossible, message.to_owned());
         }
     };
     match gives {
-        Gives::NFor {
+        BenefitKind::NFor {
             selector,
             units,
             price,
         } => {
-            let goods = dearest(selector).saturating_mul(i64::from(*units));
-            price_for(price, goods, NEVER_LESS);
+            let goods = most_expensive(selector).saturating_mul(i64::from(*units));
+            price_for(price, goods, SET_NEVER_CHEAPER);
         }
-        Gives::OfEvery {
+        BenefitKind::OfEvery {
             selector,
             reward: FileReward::Price(price),
             ..
-        } => price_for(price, dearest(selector), NO_MORE_ALREADY),
-        Gives::Set {
+        } => price_for(price, most_expensive(selector), ALREADY_AS_CHEAP),
+        BenefitKind::Set {
             parts,
             reward: Some(FileReward::Price(price)),
         } => {
             let goods = parts.iter();
-            let goods =
-                goods.map(|part| dearest(&part.selector).saturating_mul(i64::from(part.units)));
-            price_for(price, goods.fold(0, i64::saturating_add), NEVER_LESS);
+            let goods = goods
+                .map(|part| most_expensive(&part.selector).saturating_mul(i64::from(part.units)));
+            price_for(price, goods.fold(0, i64::saturating_add), SET_NEVER_CHEAPER);
         }
-        Gives::Unit { selector, steps } => {
+        BenefitKind::Unit { selector, steps } => {
             check_steps(steps, &prices(selector, items), currency, found);
         }
-        Gives::Different { selector, tiers } => {
+        BenefitKind::Different { selector, tiers } => {
             check_tiers(tiers, prices(selector, items), currency, found);
         }
         _ => {}
     }
 }
 
-const NEVER_LESS: &str = "the set never costs less than its units";
-const NO_MORE_ALREADY: &str = "all of its goods cost no more already";
+const SET_NEVER_CHEAPER: &str = "the set price is never lower than the regular price of its units";
+const ALREADY_AS_CHEAP: &str = "all of its items already cost that price or less";
 
-/// Checks what is taken off single units against what these cost.
+/// Checks per-unit discounts against the items' prices.
 fn check_steps(
     steps: &[(u32, FileReward)],
     prices: &[i64],
@@ -237,18 +241,18 @@ fn check_steps(
     for (_, reward) in steps {
         match reward {
             FileReward::Amount(off) if minor(off).is_ok_and(|off| least <= Some(&off)) => {
-                let message = "it makes the cheapest of its goods free".to_owned();
+                let message = "it makes the cheapest of its items free".to_owned();
                 found(FindingKind::LossMaking, message);
             }
             FileReward::Price(price) if minor(price).is_ok_and(|price| most <= Some(&price)) => {
-                found(FindingKind::Impossible, NO_MORE_ALREADY.to_owned());
+                found(FindingKind::Impossible, ALREADY_AS_CHEAP.to_owned());
             }
             _ => {}
         }
     }
 }
 
-/// Checks sets of different goods against how many there are and what these cost.
+/// Checks the tiers of a distinct-item set against the number of matching items and their prices.
 fn check_tiers(
     tiers: &[(u32, FileReward)],
     mut prices: Vec<i64>,
@@ -258,49 +262,48 @@ fn check_tiers(
     prices.sort_unstable_by_key(|price| std::cmp::Reverse(*price));
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
     for (titles, reward) in tiers {
-        let dearest = prices.iter().take(*titles as usize);
+        let most_expensive = prices.iter().take(*titles as usize);
         if prices.len() < *titles as usize {
-            let message = format!("there are no {titles} different goods that it is for");
+            let message = format!("it matches fewer than {titles} different items");
             found(FindingKind::Impossible, message);
         } else if let FileReward::Price(price) = reward
-            && minor(price).is_ok_and(|price| price >= dearest.sum::<i64>())
+            && minor(price).is_ok_and(|price| price >= most_expensive.sum::<i64>())
         {
-            found(FindingKind::Impossible, NEVER_LESS.to_owned());
+            found(FindingKind::Impossible, SET_NEVER_CHEAPER.to_owned());
         }
     }
 }
 
-fn selectors(gives: &Gives) -> Vec<&Selector> {
+fn selectors(gives: &BenefitKind) -> Vec<&Selector> {
     match gives {
-        Gives::Unit { selector, .. }
-        | Gives::NFor { selector, .. }
-        | Gives::OfEvery { selector, .. }
-        | Gives::Different { selector, .. }
-        | Gives::Total { selector, .. }
-        | Gives::PointsPer { selector, .. }
-        | Gives::PointsTimes { selector, .. }
-        | Gives::NextCoupon { selector, .. } => vec![selector],
-        Gives::Set { parts, .. } => parts.iter().map(|part| &part.selector).collect(),
-        Gives::Prices(_) | Gives::Points(_) => Vec::new(),
+        BenefitKind::Unit { selector, .. }
+        | BenefitKind::NFor { selector, .. }
+        | BenefitKind::OfEvery { selector, .. }
+        | BenefitKind::Different { selector, .. }
+        | BenefitKind::Total { selector, .. }
+        | BenefitKind::PointsPer { selector, .. }
+        | BenefitKind::PointsTimes { selector, .. }
+        | BenefitKind::NextCoupon { selector, .. } => vec![selector],
+        BenefitKind::Set { parts, .. } => parts.iter().map(|part| &part.selector).collect(),
+        BenefitKind::Prices(_) | BenefitKind::Points(_) => Vec::new(),
     }
 }
 
-/// The prices of what a selector takes, in minor units.
+/// Returns the prices of the items that a selector matches, in minor units.
 fn prices(selector: &Selector, items: &[CheckItem]) -> Vec<i64> {
-    taken(selector, items)
+    matching_items(selector, items)
         .map(|item| item.price.minor())
         .collect()
 }
 
-/// What a selector takes.
-fn taken<'i>(
+fn matching_items<'i>(
     selector: &'i Selector,
     items: &'i [CheckItem],
 ) -> impl Iterator<Item = &'i CheckItem> + use<'i> {
-    items.iter().filter(|item| takes(selector, item))
+    items.iter().filter(|item| matches_item(selector, item))
 }
 
-/// Whether a name, as a file writes it, means this department.
+/// Whether a department name, as written in a file, refers to the department `id`.
 fn is_department(name: &DepartmentId, id: &DepartmentId) -> bool {
     // Most names are ruled out by their first letter.
     let initial = |id: &DepartmentId| {
@@ -311,8 +314,8 @@ fn is_department(name: &DepartmentId, id: &DepartmentId) -> bool {
     name == id || initial(name) == initial(id) && DepartmentId::from_name(&name.0) == *id
 }
 
-/// Whether a selector takes an item at its regular price.
-fn takes(selector: &Selector, item: &CheckItem) -> bool {
+/// Whether a selector matches an item at its regular price.
+fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
     let price = |bound: &FileAmount| Money::parse(&bound.text, item.price.currency()).ok();
     let from = selector.price_from.as_ref().and_then(price);
     let to = selector.price_to.as_ref().and_then(price);
@@ -346,63 +349,64 @@ fn takes(selector: &Selector, item: &CheckItem) -> bool {
         true => named.iter().all(|(empty, has)| *empty || *has),
         false => named.iter().any(|(_, has)| *has),
     };
-    let mut asked = selector.attributes.iter();
-    let known = asked.all(|(name, values)| {
+    let mut required = selector.attributes.iter();
+    let known = required.all(|(name, values)| {
         let value = item.attributes.get(name);
         value.is_some_and(|value| values.contains(value))
     });
     let excepted = selector.except.as_ref();
     (unnamed || selector.everything || named)
         && known
-        && !excepted.is_some_and(|except| takes(except, item))
+        && !excepted.is_some_and(|except| matches_item(except, item))
 }
 
-/// What an item is sold for, in minor units, and below what it should not be; `None` where nothing is
-/// known of that.
-type Bound<'b> = dyn Fn(&CheckItem, i64) -> Option<(i64, i64)> + 'b;
+/// Given an item and its discounted price, returns the effective selling price and the minimum that it should
+/// not fall below, in minor units. Returns `None` if the minimum is unknown.
+type MinimumPrice<'b> = dyn Fn(&CheckItem, i64) -> Option<(i64, i64)> + 'b;
 
 fn minor(amount: &FileAmount, currency: Currency) -> i64 {
     Money::parse(&amount.text, currency).map_or(0, Money::minor)
 }
 
-/// What a reward takes off a price, in minor units.
+/// Returns the discount that a reward gives on `price`, in minor units.
 fn off(reward: &FileReward, price: i64, currency: Currency) -> i64 {
     let reward = match reward {
         FileReward::Percent(rate) => Reward::Percent(*rate),
         FileReward::Amount(off) => Reward::Amount(minor(off, currency)),
         FileReward::Price(fixed) => Reward::Price(minor(fixed, currency)),
     };
-    reward.off(price)
+    reward.discount_on(price)
 }
 
-/// Of the goods that are then sold for less than they should, those that are furthest below: the item,
-/// what one is sold for and the bound. A set is looked at as made of one item alone; what depends
-/// on the rest of the basket is not looked at.
-fn worst(
-    gives: &Gives,
+/// Finds the item that a benefit pushes furthest below its minimum, and returns the item, its selling price
+/// and the minimum. Each set is assumed to consist of a single item, and discounts that depend on the rest of
+/// the basket are ignored.
+fn worst_loss(
+    gives: &BenefitKind,
     currency: Currency,
     items: &[CheckItem],
-    bound: &Bound<'_>,
+    bound: &MinimumPrice<'_>,
 ) -> Option<(ItemId, i64, i64)> {
     let after = |reward: &FileReward, price: i64| price - off(reward, price, currency);
-    let worst =
-        |selector: &Selector, paid: &dyn Fn(i64) -> i64| worst_of(selector, items, bound, paid);
+    let worst = |selector: &Selector, paid: &dyn Fn(i64) -> i64| {
+        worst_loss_among(selector, items, bound, paid)
+    };
     match gives {
-        Gives::Unit { selector, steps } => {
+        BenefitKind::Unit { selector, steps } => {
             let paid = |price| {
                 let after = steps.iter().map(|(_, reward)| after(reward, price));
                 after.min().unwrap_or(price)
             };
             worst(selector, &paid)
         }
-        Gives::NFor {
+        BenefitKind::NFor {
             selector,
             units,
             price,
         } => worst(selector, &|each| {
             (minor(price, currency) / i64::from(*units)).min(each)
         }),
-        Gives::OfEvery {
+        BenefitKind::OfEvery {
             selector,
             of,
             units,
@@ -412,10 +416,10 @@ fn worst(
             let off = (price - after(reward, price)) * i64::from(*units);
             (price * i64::from(*of) - off) / i64::from(*of)
         }),
-        Gives::Different { selector, tiers } => {
+        BenefitKind::Different { selector, tiers } => {
             let paid = |price: i64| {
                 let paid = tiers.iter().map(|(_, reward)| match reward {
-                    // That is for a set of them, see `worst_set`.
+                    // A fixed price applies to the whole set, so `worst_set` checks it.
                     FileReward::Price(_) => price,
                     reward => after(reward, price),
                 });
@@ -423,7 +427,7 @@ fn worst(
             };
             worst(selector, &paid)
         }
-        Gives::Set {
+        BenefitKind::Set {
             parts,
             reward: Some(FileReward::Percent(rate)),
         } => {
@@ -432,7 +436,7 @@ fn worst(
                 parts.filter_map(|part| worst(&part.selector, &|p| p - percent_of(p, *rate)));
             worst.max_by_key(|(_, paid, least)| least - paid)
         }
-        Gives::Prices(prices) => {
+        BenefitKind::Prices(prices) => {
             let known = items.iter().filter_map(|item| {
                 let least = prices
                     .get(&item.item)?
@@ -446,45 +450,46 @@ fn worst(
     }
 }
 
-/// Of what a selector takes, what is furthest below its bound where `paid` is left of its price.
-fn worst_of(
+/// Finds the matching item that falls furthest below its minimum when `paid` maps its regular price to its
+/// discounted price.
+fn worst_loss_among(
     selector: &Selector,
     items: &[CheckItem],
-    bound: &Bound<'_>,
+    bound: &MinimumPrice<'_>,
     paid: &dyn Fn(i64) -> i64,
 ) -> Option<(ItemId, i64, i64)> {
-    taken(selector, items)
+    matching_items(selector, items)
         .filter_map(|item| loss(item, paid(item.price.minor()), bound))
         .max_by_key(|(item, paid, least)| (least - paid, std::cmp::Reverse(item.clone())))
 }
 
-fn loss(item: &CheckItem, paid: i64, bound: &Bound<'_>) -> Option<(ItemId, i64, i64)> {
+fn loss(item: &CheckItem, paid: i64, bound: &MinimumPrice<'_>) -> Option<(ItemId, i64, i64)> {
     let (paid, least) = bound(item, paid)?;
     (paid < least).then(|| (item.item.clone(), paid, least))
 }
 
-/// Whether it takes most of the price off any number of units of anybody's basket.
-fn gives_away(promotion: &Promotion, gives: &Gives) -> bool {
+/// Whether the benefit takes most of the price off, with no coupon, cap or limit to restrict it.
+fn gives_away(promotion: &Promotion, gives: &BenefitKind) -> bool {
     let much = |reward: &FileReward| match reward {
-        FileReward::Percent(rate) => *rate >= Rate::from_percent(GIVEN_AWAY),
+        FileReward::Percent(rate) => *rate >= Rate::from_percent(GIVEAWAY_PERCENT),
         _ => false,
     };
     let limits = &promotion.limits;
-    let limited = limits.basket.is_some() || limits.beyond_basket();
+    let limited = limits.basket.is_some() || limits.spans_baskets();
     let bound = promotion.coupon.is_some() || promotion.cap.is_some() || limited;
     match gives {
-        Gives::Unit { steps, selector } => {
+        BenefitKind::Unit { steps, selector } => {
             !selector.fees && !bound && steps.iter().any(|(_, reward)| much(reward))
         }
-        Gives::Total { steps, .. } => !bound && steps.iter().any(|(_, reward)| much(reward)),
-        Gives::OfEvery {
+        BenefitKind::Total { steps, .. } => !bound && steps.iter().any(|(_, reward)| much(reward)),
+        BenefitKind::OfEvery {
             of,
             units,
             reward: FileReward::Percent(rate),
             ..
         } => {
             let share = percent_of(i64::from(*units) * 10_000, *rate) / i64::from(*of);
-            !bound && share >= i64::from(GIVEN_AWAY) * 100
+            !bound && share >= i64::from(GIVEAWAY_PERCENT) * 100
         }
         _ => false,
     }

@@ -1,72 +1,78 @@
-//! Whether a promotion applies to this customer, here and now, and what is missing.
+//! Checks a promotion's conditions (time, customer, location, coupon, tender and limits) and its basket
+//! requirements.
 
 use money::Unit;
 
-use crate::book::{Amount, Compiled, Customers, Needed};
+use crate::book::{CompiledAudience, CompiledMeasure, CompiledPromotion, CompiledRequirement};
 use crate::state::State;
-use crate::{Basket, Instant, Shopper, Where};
+use crate::{Basket, Instant, LocationFilter, Shopper};
 
-/// Why a promotion is not given at all.
+/// The reason that a promotion does not apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Barrier {
-    NotNow,
+pub(crate) enum UnmetCondition {
+    Inactive,
     NotForCustomer,
-    NotHere,
+    WrongLocation,
     NoCoupon,
-    /// A coupon was handed over, but the purchases that it requires are missing.
-    CouponShort(Short),
+    /// The coupon was presented, but its purchase requirements are not met.
+    CouponRequirementUnmet(Deficit),
     OtherTender,
     LimitReached,
 }
 
-/// What is missing in the basket; units count as closer than amounts.
+/// The amount by which a basket misses a requirement. In the sort order, missing units count as closer than
+/// missing spend.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Short {
+pub(crate) enum Deficit {
     Units(i64),
     Distinct(i64),
     Grams(i64),
-    /// In thousandths.
+    /// Thousandths of a pound.
     Pounds(i64),
     /// In minor units.
     Spend(i64),
 }
 
-/// `None` if nothing is in the way.
-pub(crate) fn barrier(
-    promotion: &Compiled,
+/// Returns the first condition that prevents a promotion from applying, or `None` if all are met.
+pub(crate) fn unmet_condition(
+    promotion: &CompiledPromotion,
     basket: &Basket,
     customer: &Shopper,
     at: Instant,
-) -> Option<Barrier> {
+) -> Option<UnmetCondition> {
     let coupon = promotion.coupon.as_ref();
     let no_coupon = |code| basket.coupons.get(code).is_none_or(|count| *count == 0);
     let tender = promotion.tender.as_ref();
     // Checked one after the other, because most promotions have none of these conditions.
-    if !promotion.schedule.holds(at) {
-        Some(Barrier::NotNow)
-    } else if !is_for(&promotion.who, customer, at)
+    if !promotion.schedule.is_active(at) {
+        Some(UnmetCondition::Inactive)
+    } else if !matches_audience(&promotion.audience, customer, at)
         || promotion.allowance.is_some() && customer.id.is_none()
     {
-        Some(Barrier::NotForCustomer)
-    } else if !holds_at(&promotion.place, basket) {
-        Some(Barrier::NotHere)
+        Some(UnmetCondition::NotForCustomer)
+    } else if !matches_location(&promotion.place, basket) {
+        Some(UnmetCondition::WrongLocation)
     } else if coupon.is_some_and(no_coupon) {
-        Some(Barrier::NoCoupon)
-    } else if let Some(short) = coupon.and_then(|code| basket.coupon_wanting(code)) {
-        Some(Barrier::CouponShort(short))
+        Some(UnmetCondition::NoCoupon)
+    } else if let Some(deficit) = coupon.and_then(|code| basket.coupon_deficit(code)) {
+        Some(UnmetCondition::CouponRequirementUnmet(deficit))
     } else if tender.is_some_and(|tender| !basket.tenders.contains(tender)) {
-        Some(Barrier::OtherTender)
+        Some(UnmetCondition::OtherTender)
     } else if times_max(promotion, basket, customer) == Some(0)
         || promotion.allowance_left(customer, at) == 0
     {
-        Some(Barrier::LimitReached)
+        Some(UnmetCondition::LimitReached)
     } else {
         None
     }
 }
 
-/// How often it may be given at most; `None` for any number.
-pub(crate) fn times_max(promotion: &Compiled, basket: &Basket, customer: &Shopper) -> Option<u32> {
+/// Returns how many times the promotion may be applied, or `None` if it is unlimited.
+pub(crate) fn times_max(
+    promotion: &CompiledPromotion,
+    basket: &Basket,
+    customer: &Shopper,
+) -> Option<u32> {
     let limits = &promotion.limits;
     if *limits == crate::PromotionLimits::default() {
         return None;
@@ -75,50 +81,57 @@ pub(crate) fn times_max(promotion: &Compiled, basket: &Basket, customer: &Shoppe
         .coupon
         .as_ref()
         .filter(|code| basket.coupons.contains_key(*code))
-        .map(|code| basket.coupons_good(code));
-    // With several coupons, a limit per basket is a limit per coupon.
+        .map(|code| basket.valid_coupon_count(code));
+    // With several coupons, the per-basket limit applies to each coupon.
     let of_basket = limits
         .basket
         .map(|max| max.saturating_mul(coupons.unwrap_or(1)));
-    let given = customer.given.get(&promotion.id).copied().unwrap_or(0);
-    let of_customer = limits.customer.map(|max| max.saturating_sub(given));
-    let held = basket.rights.get(&promotion.id).copied();
-    let by_right = held.or(limits.by_right().then_some(0));
-    [of_basket, of_customer, by_right]
+    let redeemed = customer
+        .redemptions
+        .get(&promotion.id)
+        .copied()
+        .unwrap_or(0);
+    let of_customer = limits.customer.map(|max| max.saturating_sub(redeemed));
+    let held = basket.reservations.get(&promotion.id).copied();
+    let reserved = held.or(limits.needs_reservation().then_some(0));
+    [of_basket, of_customer, reserved]
         .into_iter()
         .flatten()
         .min()
 }
 
-fn is_for(who: &Customers, customer: &Shopper, at: Instant) -> bool {
+fn matches_audience(audience: &CompiledAudience, customer: &Shopper, at: Instant) -> bool {
     let one_of = |wanted: &std::collections::BTreeSet<String>,
                   has: &std::collections::BTreeSet<String>| {
         wanted.is_empty() || !wanted.is_disjoint(has)
     };
-    let tier = customer.tier.is_some_and(|tier| who.tiers.contains(&tier));
+    let tier = customer
+        .tier
+        .is_some_and(|tier| audience.tiers.contains(&tier));
     let id = customer.id.as_ref();
-    let bought = who.bought.as_ref().is_none_or(|(units, items)| {
+    let bought = audience.bought.as_ref().is_none_or(|(units, items)| {
         let pieces = items.iter().filter_map(|item| customer.bought.get(item));
         pieces.fold(0_u32, |sum, pieces| sum.saturating_add(*pieces)) >= *units
     });
-    (who.tiers.is_empty() || tier)
-        && one_of(&who.groups, &customer.groups)
-        && (who.customers.is_empty() || id.is_some_and(|id| who.customers.contains(id)))
-        && (!who.employees || customer.employee)
-        && one_of(&who.contracts, &customer.contracts)
-        && (!who.first_purchase || customer.purchases == Some(0))
-        && (who.every_purchases).is_none_or(|every| {
+    (audience.tiers.is_empty() || tier)
+        && one_of(&audience.groups, &customer.groups)
+        && (audience.customers.is_empty() || id.is_some_and(|id| audience.customers.contains(id)))
+        && (!audience.employees || customer.employee)
+        && one_of(&audience.contracts, &customer.contracts)
+        && (!audience.first_purchase || customer.purchases == Some(0))
+        && (audience.every_purchases).is_none_or(|every| {
             let before = customer.purchases;
             before.is_some_and(|before| (before + 1).is_multiple_of(u64::from(every)))
         })
-        && (who.birthday_days).is_none_or(|days| is_birthday(customer, days, at))
-        && who
+        && (audience.birthday_days).is_none_or(|days| is_birthday(customer, days, at))
+        && audience
             .spent
-            .is_none_or(|spent| customer.spent_in(who.spent_in, at) >= spent)
+            .is_none_or(|spent| customer.spent_in(audience.spent_in, at) >= spent)
         && bought
 }
 
-/// Whether the birthday is at most this many days away. A leap-day birthday is on 28 February in other years.
+/// Whether the customer's birthday is at most `days` days away. In non-leap years, a February 29 birthday
+/// falls on February 28.
 fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
     let Some((month, day)) = customer.birthday else {
         return false;
@@ -135,7 +148,7 @@ fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
         .any(|distance| distance <= i64::from(days))
 }
 
-fn holds_at(place: &Where, basket: &Basket) -> bool {
+fn matches_location(place: &LocationFilter, basket: &Basket) -> bool {
     let at = &basket.place;
     let named = |wanted: &std::collections::BTreeSet<String>, has: &Option<String>| {
         wanted.is_empty() || has.as_ref().is_some_and(|has| wanted.contains(has))
@@ -152,42 +165,47 @@ fn holds_at(place: &Where, basket: &Basket) -> bool {
         && (!place.self_checkout || at.self_checkout)
 }
 
-/// What is missing for the first requirement that is not met.
-pub(crate) fn short(needs: &[Needed], state: &State<'_>) -> Option<Short> {
-    needs.iter().find_map(|need| short_of_any(need, state))
+/// Returns the deficit of the first unmet requirement.
+pub(crate) fn first_deficit(needs: &[CompiledRequirement], state: &State<'_>) -> Option<Deficit> {
+    needs.iter().find_map(|need| smallest_deficit(need, state))
 }
 
-/// What is missing for the closest of several alternatives.
-fn short_of_any(need: &Needed, state: &State<'_>) -> Option<Short> {
-    let mut nearest = short_of(need, state)?;
+/// Returns the smallest deficit among a requirement and its alternatives, or `None` if any of them is met.
+fn smallest_deficit(need: &CompiledRequirement, state: &State<'_>) -> Option<Deficit> {
+    let mut nearest = requirement_deficit(need, state)?;
     for other in &need.or {
-        nearest = nearest.min(short_of_any(other, state)?);
+        nearest = nearest.min(smallest_deficit(other, state)?);
     }
     Some(nearest)
 }
 
-pub(crate) fn short_of(need: &Needed, state: &State<'_>) -> Option<Short> {
+pub(crate) fn requirement_deficit(
+    need: &CompiledRequirement,
+    state: &State<'_>,
+) -> Option<Deficit> {
     let select = &need.select;
-    let (there, wanted, short): (i64, i64, fn(i64) -> Short) = match need.amount {
-        Amount::Units(units) => (state.units(select), i64::from(units), Short::Units),
-        Amount::Distinct(items) => (state.distinct(select), i64::from(items), Short::Distinct),
-        Amount::Weight(weight) => {
-            let short = match weight.unit() {
-                Unit::Pound => Short::Pounds,
-                _ => Short::Grams,
-            };
-            let there = state.weight(select, weight.unit());
-            (there, weight.milli(), short)
+    let (actual, wanted, deficit): (i64, i64, fn(i64) -> Deficit) = match need.amount {
+        CompiledMeasure::Units(units) => (state.units(select), i64::from(units), Deficit::Units),
+        CompiledMeasure::Distinct(items) => {
+            (state.distinct(select), i64::from(items), Deficit::Distinct)
         }
-        Amount::Spend {
+        CompiledMeasure::Weight(weight) => {
+            let deficit = match weight.unit() {
+                Unit::Pound => Deficit::Pounds,
+                _ => Deficit::Grams,
+            };
+            let actual = state.weight(select, weight.unit());
+            (actual, weight.milli(), deficit)
+        }
+        CompiledMeasure::Spend {
             minor,
             over,
             of,
             tax,
         } => {
             let wanted = minor + i64::from(over);
-            (state.spend(select, of, tax), wanted, Short::Spend)
+            (state.spend(select, of, tax), wanted, Deficit::Spend)
         }
     };
-    (there < wanted).then(|| short(wanted - there))
+    (actual < wanted).then(|| deficit(wanted - actual))
 }

@@ -1,33 +1,35 @@
-//! Pricing a basket, phase by phase.
+//! Prices a basket, phase by phase.
 //!
-//! Base prices first (contracts, tiers, employees), then line promotions and multi-buys, which
-//! compete for units (`pool`) before what comes off totals (`totals`), then the same for the
-//! threshold phase and for coupons, then what the cashier takes off by hand, then points. Each
-//! phase reads what the phases before it left, unless a promotion says that it reads the list.
+//! Base prices (contract, tier and employee prices) come first. Line promotions and multi-buys follow: first
+//! the discounts that compete for units (`pool`), then the discounts on totals (`totals`). The threshold and
+//! coupon phases work the same way. Manual discounts come next, and points last. Each phase sees the prices
+//! left by earlier phases, unless a promotion specifies the list price.
 //!
-//! Within a phase the result is the best for the customer if it says `proven`. Phases are not weighed against
-//! each other: an earlier discount is given even if it makes a later one smaller. A basket with an exclusive
-//! promotion is priced with that one alone.
+//! If `Pricing::proven` is set, the result of each phase is optimal for the customer. Phases are not
+//! optimized jointly: an earlier discount is applied even if it reduces a later one. If an exclusive
+//! promotion applies, it is the only promotion on the basket.
 
 use std::collections::BTreeMap;
 
 use money::Money;
 
-use crate::book::{Among, Compiled, CompiledBook, Phases, What, goods};
-use crate::conditions::{barrier, short, times_max};
-use crate::manual_discounts::{self, RefusedByHand};
+use crate::book::{
+    ActionKind, CompiledBook, CompiledPromotion, Phases, PromotionScope, action_selectors,
+};
+use crate::conditions::{first_deficit, times_max, unmet_condition};
+use crate::manual_discounts::{self, RefusedManualDiscount};
 use crate::mixed_groups::{self, GroupChoice};
 use crate::pool::{self, Entrant, Variant};
 use crate::rewards::rewards;
-use crate::solver::{Search, WORK_MAX};
-use crate::state::{Cell, Class, State};
+use crate::solver::{SearchStrategy, WORK_MAX};
+use crate::state::{Cell, LineClass, State};
 use crate::totals;
 use crate::{
-    AppliedPromotion, Basket, Choose, Exclusive, GivenTo, Instant, NextCoupon, Points, PricedUnits,
-    Pricing, PricingPhase, PromotionId, Shopper, Within,
+    AppliedPromotion, Basket, DiscountedLine, Exclusivity, GroupStacking, Instant, NextCoupon,
+    Points, PricedUnits, Pricing, PricingPhase, PromotionId, SelectionPolicy, Shopper,
 };
 
-/// Phases that are decided together, in their order.
+/// The pricing stages, in order. The phases within a stage are optimized together.
 const STAGES: [&[PricingPhase]; 4] = [
     &[PricingPhase::Base],
     &[PricingPhase::Line, PricingPhase::MultiBuy],
@@ -35,83 +37,84 @@ const STAGES: [&[PricingPhase]; 4] = [
     &[PricingPhase::Coupon],
 ];
 
-/// Whether a phase takes something off what base prices have left.
+/// Whether a phase applies promotional discounts on top of base prices.
 pub(crate) fn is_discount(phase: PricingPhase) -> bool {
     (PricingPhase::Line..=PricingPhase::Coupon).contains(&phase)
 }
 
-/// The place of the stage that a phase is decided in.
+/// Returns the index of the stage that contains a phase.
 pub(crate) fn stage_of(phase: PricingPhase) -> usize {
     let stage = STAGES.iter().position(|stage| stage.contains(&phase));
     stage.unwrap_or(STAGES.len())
 }
 
-/// The most work that one evaluation may count for its search: the budget, and as much again for a step that
-/// started within it.
+/// The maximum search work of one evaluation: twice the budget, because a step that starts within the budget
+/// runs to completion.
 pub const EVALUATION_WORK_MAX: u64 = 2 * WORK_MAX;
-/// The most exclusive promotions that are tried against all others together.
+/// The maximum number of exclusive promotions to compare with the combination of all others.
 const EXCLUSIVES_MAX: usize = 64;
 
-/// The discounts for a basket, the best for the customer where the answer says `proven`.
+/// Computes the discounts for a basket. The result is optimal for the customer if `Pricing::proven` is set.
 ///
-/// Lines that cost nothing, and baskets in another currency than the book's, get none.
+/// Free lines get no discount, and neither does a basket whose currency differs from the book's.
 pub fn evaluate(book: &CompiledBook, basket: &Basket, customer: &Shopper, at: Instant) -> Pricing {
-    counted(book, (basket, customer, at), Search::Best).0
+    run_evaluation(book, (basket, customer, at), SearchStrategy::Best).0
 }
 
-/// `evaluate`, and the work that its search counted: about 10 ns per unit on current hardware, and never more
-/// than `EVALUATION_WORK_MAX`.
-pub fn evaluate_counted(
+/// Like `evaluate`, but also returns the work done by the search. A unit of work takes about 10 ns on current
+/// hardware, and the total never exceeds `EVALUATION_WORK_MAX`.
+pub fn evaluate_with_work(
     book: &CompiledBook,
     basket: &Basket,
     customer: &Shopper,
     at: Instant,
 ) -> (Pricing, u64) {
-    counted(book, (basket, customer, at), Search::Best)
+    run_evaluation(book, (basket, customer, at), SearchStrategy::Best)
 }
 
-/// The baseline for `evaluate`: competing promotions are given one after the other, the largest discount on
-/// what is left first. Never better than `evaluate`, and not `proven` where there are sets.
+/// A greedy baseline for `evaluate`, which repeatedly applies the promotion with the largest discount on the
+/// remaining units. The result is never better than that of `evaluate`, and is not `proven` if sets are
+/// involved.
 pub fn evaluate_greedily(
     book: &CompiledBook,
     basket: &Basket,
     customer: &Shopper,
     at: Instant,
 ) -> Pricing {
-    counted(book, (basket, customer, at), Search::Greedy).0
+    run_evaluation(book, (basket, customer, at), SearchStrategy::Greedy).0
 }
 
-fn counted(
+fn run_evaluation(
     book: &CompiledBook,
     (basket, customer, at): (&Basket, &Shopper, Instant),
-    search: Search,
+    search: SearchStrategy,
 ) -> (Pricing, u64) {
     if book.currency() != Some(basket.currency) {
         return (Pricing::none(basket.currency), 0);
     }
-    let mut state = State::new(book, basket, Among::Rivals);
+    let mut state = State::new(book, basket, PromotionScope::Undominated);
     state.search = search;
-    let met = book.met_by_any(state.met(), Among::Rivals);
-    let candidates = unhindered(book, met, (basket, customer, at));
-    let outcome = priced_from(state, book, (basket, customer, at), &candidates);
+    let met = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
+    let candidates = filter_by_conditions(book, met, (basket, customer, at));
+    let outcome = price_from_state(state, book, (basket, customer, at), &candidates);
     let work = outcome.state.work.spent();
     (outcome.pricing(), work)
 }
 
-/// The candidates whose conditions are met.
-pub(crate) fn unhindered(
+/// Keeps only the candidates whose conditions are met.
+pub(crate) fn filter_by_conditions(
     book: &CompiledBook,
     mut met: Vec<usize>,
     (basket, customer, at): (&Basket, &Shopper, Instant),
 ) -> Vec<usize> {
     met.retain(|index| {
-        !book.glance(*index).conditional
-            || barrier(book.promotion(*index), basket, customer, at).is_none()
+        !book.summary(*index).conditional
+            || unmet_condition(book.promotion(*index), basket, customer, at).is_none()
     });
     met
 }
 
-/// Whether different promotions apply to a basket at two moments.
+/// Whether the set of promotions that apply to a basket differs between two times.
 pub fn changes_between(
     book: &CompiledBook,
     (basket, customer): (&Basket, &Shopper),
@@ -120,11 +123,11 @@ pub fn changes_between(
     if then == now || book.currency() != Some(basket.currency) {
         return false;
     }
-    let state = State::new(book, basket, Among::Rivals);
-    let met = book.met_by_any(state.met(), Among::Rivals);
-    let mut conditional = met.iter().filter(|met| book.glance(**met).conditional);
+    let state = State::new(book, basket, PromotionScope::Undominated);
+    let met = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
+    let mut conditional = met.iter().filter(|met| book.summary(**met).conditional);
     conditional.any(|met| {
-        let holds = |at| barrier(book.promotion(*met), basket, customer, at).is_none();
+        let holds = |at| unmet_condition(book.promotion(*met), basket, customer, at).is_none();
         holds(then) != holds(now)
     })
 }
@@ -136,27 +139,27 @@ pub(crate) struct Outcome<'b> {
     basket: &'b Basket,
     points: Vec<Points>,
     next_coupons: Vec<NextCoupon>,
-    /// The manual discounts that the role may not give.
-    pub refused: Vec<RefusedByHand>,
-    /// The exclusive promotion that kept all others out.
+    /// The manual discounts that exceed the role's limit.
+    pub refused: Vec<RefusedManualDiscount>,
+    /// The exclusive promotion that displaced all others, if any.
     pub exclusive: Option<usize>,
 }
 
-/// Prices a basket with some promotions of the book, whether others dominate them or not.
-pub(crate) fn priced<'b>(
+/// Prices a basket with the given promotions, including any that are dominated.
+pub(crate) fn price_with<'b>(
     book: &'b CompiledBook,
     (basket, customer, at): (&'b Basket, &Shopper, Instant),
     candidates: &[usize],
 ) -> Outcome<'b> {
-    priced_from(
-        State::new(book, basket, Among::All),
+    price_from_state(
+        State::new(book, basket, PromotionScope::All),
         book,
         (basket, customer, at),
         candidates,
     )
 }
 
-fn priced_from<'b>(
+fn price_from_state<'b>(
     start: State<'b>,
     book: &'b CompiledBook,
     (basket, customer, at): (&'b Basket, &Shopper, Instant),
@@ -170,20 +173,20 @@ fn priced_from<'b>(
             run_stage(book, &mut state, (basket, customer, at), candidates, stage);
             if stage == [PricingPhase::Base] {
                 state.cells.iter_mut().for_each(|cell| cell.list = cell.now);
-                choice.begin(book, &mut state);
+                choice.apply(book, &mut state);
             }
         }
         work = state.work;
         state
     };
-    let is_exclusive = |index: &usize| book.glance(*index).exclusive;
+    let is_exclusive = |index: &usize| book.summary(*index).exclusive;
     let (alone, together): (Vec<usize>, Vec<usize>) =
         candidates.iter().copied().partition(is_exclusive);
-    // Most baskets meet no exclusive promotion, and need no second start.
+    // Most baskets have no exclusive promotion, so avoid cloning the initial state for them.
     let again = (!alone.is_empty()).then(|| start.clone());
-    let mut state = match mixed_groups::mixed(book, &together) {
+    let mut state = match mixed_groups::find(book, &together) {
         groups if groups.is_empty() => pass(start, &together, &GroupChoice::default()),
-        groups => mixed_groups::decided(book, &groups, |choice| {
+        groups => mixed_groups::choose_best(book, &groups, |choice| {
             pass(start.clone(), &together, choice)
         }),
     };
@@ -191,12 +194,12 @@ fn priced_from<'b>(
     if let Some(start) = again {
         let mut always: Vec<usize> = Vec::new();
         for index in alone.into_iter().take(EXCLUSIVES_MAX) {
-            if book.promotion(index).exclusive == Some(Exclusive::Always) {
+            if book.promotion(index).exclusive == Some(Exclusivity::Always) {
                 always.push(index);
                 continue;
             }
             let tried = pass(start.clone(), &[index], &GroupChoice::default());
-            if tried.total_off() > state.total_off() {
+            if tried.total_discount() > state.total_discount() {
                 state = tried;
                 winner = Some(index);
             }
@@ -204,7 +207,7 @@ fn priced_from<'b>(
         always.sort_by_key(|index| (-book.promotion(*index).priority, *index));
         for index in always {
             let tried = pass(start.clone(), &[index], &GroupChoice::default());
-            if tried.total_off() > 0 {
+            if tried.total_discount() > 0 {
                 state = tried;
                 winner = Some(index);
                 break;
@@ -212,8 +215,8 @@ fn priced_from<'b>(
         }
     }
     state.work = work;
-    state.begin();
-    let refused = manual_discounts::take_off(book, &mut state, basket);
+    state.begin_round();
+    let refused = manual_discounts::apply(book, &mut state, basket);
     let given = (winner.as_ref()).map_or(together.as_slice(), std::slice::from_ref);
     let (points, next_coupons) = rewards(book, &state, basket, customer, given);
     Outcome {
@@ -235,7 +238,7 @@ fn run_stage(
     stage: &[PricingPhase],
 ) {
     let phases = Phases::of(stage.iter().copied());
-    let giving = |promotion: &&usize| book.glance(**promotion).gives_in(phases);
+    let giving = |promotion: &&usize| book.summary(**promotion).has_action_in(phases);
     let most = candidates.iter().filter(giving).count();
     if most == 0 {
         return;
@@ -243,9 +246,9 @@ fn run_stage(
     let mut totals: Vec<Entrant<'_>> = Vec::new();
     let mut units: Vec<Entrant<'_>> = Vec::with_capacity(most);
     for &promotion in candidates.iter().filter(giving) {
-        let glance = book.glance(promotion);
+        let summary = book.summary(promotion);
         let compiled = book.promotion(promotion);
-        let ((times_max, coupons), allowance) = match glance.conditional {
+        let ((times_max, coupons), allowance) = match summary.conditional {
             true => (
                 times(compiled, state, basket, customer),
                 compiled.allowance_left(customer, at),
@@ -255,18 +258,18 @@ fn run_stage(
         if times_max == Some(0) {
             continue;
         }
-        let acts = compiled.acts.iter();
-        for act in acts.filter(|act| stage.contains(&act.phase)) {
-            let of_kind = match act.what {
-                What::Total { .. } if state.left_out.contains(&promotion) => continue,
-                What::Total { .. } => &mut totals,
+        let acts = compiled.actions.iter();
+        for action in acts.filter(|action| stage.contains(&action.phase)) {
+            let of_kind = match action.kind {
+                ActionKind::Total { .. } if state.excluded_totals.contains(&promotion) => continue,
+                ActionKind::Total { .. } => &mut totals,
                 _ => &mut units,
             };
             of_kind.push(Entrant {
                 promotion,
-                glance,
+                summary,
                 compiled,
-                act,
+                action,
                 times_max,
                 coupons,
                 allowance,
@@ -276,7 +279,7 @@ fn run_stage(
     }
     for layer in 0..=book.layers.len() {
         // Usually there is only one layer.
-        let is_of_layer = |entrant: &Entrant<'_>| entrant.glance.layer as usize == layer;
+        let is_of_layer = |entrant: &Entrant<'_>| entrant.summary.layer as usize == layer;
         let of_layer = match units.iter().all(is_of_layer) {
             true => std::mem::take(&mut units),
             false => units
@@ -293,17 +296,17 @@ fn run_stage(
 }
 
 fn times(
-    compiled: &Compiled,
+    compiled: &CompiledPromotion,
     state: &State<'_>,
     basket: &Basket,
     customer: &Shopper,
 ) -> (Option<u32>, i64) {
-    let handed = compiled
+    let presented = compiled
         .coupon
         .as_ref()
         .filter(|code| basket.coupons.contains_key(*code))
-        .map(|code| basket.coupons_good(code));
-    let coupons = match (handed, compiled.limits.basket) {
+        .map(|code| basket.valid_coupon_count(code));
+    let coupons = match (presented, compiled.limits.basket) {
         (Some(count), Some(_)) => i64::from(count),
         _ => 1,
     };
@@ -319,23 +322,24 @@ fn times(
     )
 }
 
-/// Gives the per-unit promotions of a layer: the first is the shared pool, the others are groups that combine.
+/// Applies the per-unit promotions of a layer. Layer 0 is the shared pool, and each later layer is a group
+/// that combines with it.
 fn run_layer(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entrant<'_>>, layer: usize) {
-    state.begin();
+    state.begin_round();
     match layer {
-        0 => run_everyone(book, state, entrants),
+        0 => run_shared_pool(book, state, entrants),
         layer => run_group(book, state, entrants, book.layers[layer - 1]),
     }
 }
 
-/// Gives the promotions of the shared pool: all together, or the highest priority first.
-fn run_everyone(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entrant<'_>>) {
-    if let Some(group) = beside_limited(book, &entrants) {
-        return run_beside_limited(book, state, entrants, group);
+/// Applies the promotions of the shared pool, either all at once or in order of priority.
+fn run_shared_pool(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entrant<'_>>) {
+    if let Some(group) = group_with_limited_member(book, &entrants) {
+        return run_group_with_limited_member(book, state, entrants, group);
     }
     match book.choose {
-        Choose::Best => run_level(book, state, entrants),
-        Choose::Priority => {
+        SelectionPolicy::Best => run_level(book, state, entrants),
+        SelectionPolicy::Priority => {
             let mut levels: BTreeMap<i32, Vec<Entrant<'_>>> = BTreeMap::new();
             for entrant in entrants {
                 let level = levels.entry(-entrant.compiled.priority).or_default();
@@ -346,28 +350,29 @@ fn run_everyone(book: &CompiledBook, state: &mut State<'_>, entrants: Vec<Entran
     }
 }
 
-/// Gives a group's promotions by the unit, in the way that the group chooses.
+/// Applies a group's per-unit promotions according to its stacking rule.
 fn run_group(
     book: &CompiledBook,
     state: &mut State<'_>,
     mut entrants: Vec<Entrant<'_>>,
-    within: Within,
+    within: GroupStacking,
 ) {
     match within {
-        Within::Best => run_level(book, state, entrants),
-        Within::Add => {
+        GroupStacking::Best => run_level(book, state, entrants),
+        GroupStacking::Add => {
             let limited = entrants.extract_if(.., |entrant| entrant.is_limited());
             let mut limited: Vec<Entrant<'_>> = limited.collect();
-            keep_met(state, &mut limited);
+            retain_eligible(state, &mut limited);
             run_level(book, state, entrants);
             let mut all = true;
             for entrant in &limited {
-                all &= pool::give_beside(state, entrant);
+                all &= pool::apply_on_top(state, entrant);
             }
-            // What one leaves of a unit decides which units are best for the next.
+            // With several limited promotions, the units that one takes can change which are best for the
+            // next.
             state.proven &= all || limited.len() == 1;
         }
-        Within::Chain | Within::First => {
+        GroupStacking::Chain | GroupStacking::First => {
             // Each promotion is a level of its own.
             let mut levels: BTreeMap<(i32, usize), Vec<Entrant<'_>>> = BTreeMap::new();
             for entrant in entrants {
@@ -376,7 +381,7 @@ fn run_group(
             }
             for level in levels.into_values() {
                 run_level(book, state, level);
-                if within == Within::Chain {
+                if within == GroupStacking::Chain {
                     state.cells.iter_mut().for_each(|cell| cell.closed = false);
                 }
             }
@@ -385,16 +390,17 @@ fn run_group(
 }
 
 fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entrant<'_>>) {
-    keep_met(state, &mut entrants);
-    if entrants.iter().any(|entrant| entrant.glance.matched) {
+    retain_eligible(state, &mut entrants);
+    if entrants.iter().any(|entrant| entrant.summary.matched) {
         entrants = entrants
             .into_iter()
             .flat_map(|entrant| entrant.variants(state))
             .collect();
     }
-    // Offers on full-priced goods get what the others leave.
+    // Offers on full-priced items get only the units that the other offers leave.
     let waits = |entrant: &mut Entrant<'_>| {
-        entrant.glance.by_price && goods(&entrant.act.what).any(|select| select.full_price)
+        entrant.summary.depends_on_price
+            && action_selectors(&entrant.action.kind).any(|select| select.full_price)
     };
     let full_price: Vec<Entrant<'_>> = entrants.extract_if(.., waits).collect();
     pool::run(book, state, &entrants);
@@ -403,10 +409,14 @@ fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entra
     }
 }
 
-/// A competing group that gives several promotions together, of which one is limited: which units get
-/// that one is then chosen beside what the others give them.
-fn beside_limited(book: &CompiledBook, entrants: &[Entrant<'_>]) -> Option<usize> {
-    if book.competing.iter().all(|within| *within == Within::Best) {
+/// Finds a competing group that stacks several promotions, one of which is limited. The units for the limited
+/// promotion must then be chosen given the discounts from the rest of the group.
+fn group_with_limited_member(book: &CompiledBook, entrants: &[Entrant<'_>]) -> Option<usize> {
+    if book
+        .competing
+        .iter()
+        .all(|within| *within == GroupStacking::Best)
+    {
         return None;
     }
     let limited = entrants.iter().filter(|entrant| entrant.is_limited());
@@ -415,20 +425,21 @@ fn beside_limited(book: &CompiledBook, entrants: &[Entrant<'_>]) -> Option<usize
         let is_other = |other: &Entrant<'_>| {
             other.compiled.competing == Some(group) && other.promotion != limited.promotion
         };
-        let combines = book.competing[group] != Within::Best;
+        let combines = book.competing[group] != GroupStacking::Best;
         (combines && entrants.iter().any(is_other)).then_some(group)
     });
-    // Where priority decides, it does so before any group chooses.
+    // If promotions are selected by priority, that takes precedence over any group's rule.
     let decides = |group: &usize| {
         let is_own = |entrant: &Entrant<'_>| entrant.compiled.competing == Some(*group);
-        book.choose == Choose::Best || entrants.iter().all(is_own)
+        book.choose == SelectionPolicy::Best || entrants.iter().all(is_own)
     };
     groups.find(decides)
 }
 
-/// Gives such a group apart where nothing else wants its goods. Otherwise it is given before everything else,
-/// or competes with it for each unit, whatever is better; something else may be better still.
-fn run_beside_limited(
+/// Applies a group found by `group_with_limited_member`. If no other promotion matches its items, the group
+/// is applied separately. Otherwise this takes the better of applying the group first and letting it compete
+/// for each unit, which may not be optimal.
+fn run_group_with_limited_member(
     book: &CompiledBook,
     state: &mut State<'_>,
     mut entrants: Vec<Entrant<'_>>,
@@ -437,10 +448,10 @@ fn run_beside_limited(
     let all = entrants.clone();
     let of_group = |entrant: &mut Entrant<'_>| entrant.compiled.competing == Some(group);
     let own: Vec<Entrant<'_>> = entrants.extract_if(.., of_group).collect();
-    let is_shared = |class: &Class| {
+    let is_shared = |class: &LineClass| {
         let meets = |some: &[Entrant<'_>]| {
             let mut promotions = some.iter().map(|entrant| entrant.promotion as u32);
-            promotions.any(|promotion| class.met.binary_search(&promotion).is_ok())
+            promotions.any(|promotion| class.candidates.binary_search(&promotion).is_ok())
         };
         meets(&own) && meets(&entrants)
     };
@@ -448,7 +459,7 @@ fn run_beside_limited(
     let mut competing = shared.then(|| state.clone());
     run_group(book, state, own, book.competing[group]);
     let Some(competing) = &mut competing else {
-        return run_everyone(book, state, entrants);
+        return run_shared_pool(book, state, entrants);
     };
     let close = |cell: &mut Cell| cell.closed = cell.now < cell.start;
     state.cells.iter_mut().for_each(close);
@@ -456,26 +467,26 @@ fn run_beside_limited(
     competing.work = state.work;
     run_level(book, competing, all);
     let work = competing.work;
-    if competing.total_off() > state.total_off() {
+    if competing.total_discount() > state.total_discount() {
         std::mem::swap(state, competing);
     }
     state.work = work;
     state.proven = false;
 }
 
-/// Leaves out what needs something that is not in the basket, and what took off all that it may.
-fn keep_met(state: &State<'_>, entrants: &mut Vec<Entrant<'_>>) {
+/// Removes entrants whose requirements are unmet or whose cap is used up.
+fn retain_eligible(state: &State<'_>, entrants: &mut Vec<Entrant<'_>>) {
     entrants.retain(|entrant| {
-        let met = !entrant.glance.needy
-            || short(&entrant.compiled.needs, state)
-                .or(short(&entrant.act.needs, state))
+        let met = !entrant.summary.has_requirements
+            || first_deficit(&entrant.compiled.needs, state)
+                .or(first_deficit(&entrant.action.needs, state))
                 .is_none();
         met && entrant.cap_left(state) != Some(0)
     });
 }
 
 impl Outcome<'_> {
-    /// The points that a promotion gives; 0 where it gives a coupon instead.
+    /// Returns the points that a promotion awards, or 0 if it issues a coupon instead.
     pub fn points_of(&self, promotion: &PromotionId) -> Option<i64> {
         let points = self
             .points
@@ -488,13 +499,12 @@ impl Outcome<'_> {
         points.map(|points| points.points).or(coupon.then_some(0))
     }
 
-    /// Promotion by its place in the book, line by its number, and what the one took off the other;
-    /// ascending.
-    fn offs(&self) -> Vec<(usize, u32, i64)> {
+    /// Returns every (promotion index, line number, discount), in ascending order.
+    fn line_discounts(&self) -> Vec<(usize, u32, i64)> {
         let mut offs: Vec<(usize, u32, i64)> = Vec::with_capacity(2 * self.state.cells.len());
         for cell in &self.state.cells {
             let line = self.state.line(cell).line;
-            let of_cell = cell.offs.iter();
+            let of_cell = cell.discounts.iter();
             offs.extend(of_cell.map(|(promotion, off)| (*promotion, line, off * cell.count)));
         }
         offs.sort_unstable();
@@ -508,36 +518,38 @@ impl Outcome<'_> {
         offs
     }
 
-    /// The lines that a promotion took something off: how many of their units, and what.
-    pub fn given_to(&self, promotion: usize) -> Vec<GivenTo> {
+    /// Returns the lines that a promotion discounted, each with its number of units and discount.
+    pub fn discounted_lines(&self, promotion: usize) -> Vec<DiscountedLine> {
         let mut lines: BTreeMap<u32, (i64, i64)> = BTreeMap::new();
         for cell in &self.state.cells {
-            let off = cell.offs.iter().find(|(known, _)| *known == promotion);
+            let off = cell.discounts.iter().find(|(known, _)| *known == promotion);
             if let Some((_, off)) = off {
                 let sums = lines.entry(self.state.line(cell).line).or_default();
                 sums.0 += cell.count;
                 sums.1 += off * cell.count;
             }
         }
-        let given = lines.into_iter().map(|(line, (units, off))| GivenTo {
-            line,
-            units,
-            off: Money::from_minor(off, self.basket.currency),
-        });
+        let given = lines
+            .into_iter()
+            .map(|(line, (units, off))| DiscountedLine {
+                line,
+                units,
+                off: Money::from_minor(off, self.basket.currency),
+            });
         given.collect()
     }
 
-    /// What each promotion took off, by its place in the book and by line number.
+    /// Returns the discounts, keyed by promotion index and then by line number.
     pub fn by_promotion(&self) -> BTreeMap<usize, BTreeMap<u32, i64>> {
         let mut sums: BTreeMap<usize, BTreeMap<u32, i64>> = BTreeMap::new();
-        for (promotion, line, off) in self.offs() {
+        for (promotion, line, off) in self.line_discounts() {
             sums.entry(promotion).or_default().insert(line, off);
         }
         sums
     }
 
     pub fn pricing(self) -> Pricing {
-        let offs = self.offs();
+        let offs = self.line_discounts();
         let applied = offs.chunk_by(|a, b| a.0 == b.0);
         Pricing {
             currency: self.basket.currency,
@@ -549,20 +561,20 @@ impl Outcome<'_> {
         }
     }
 
-    /// What one promotion took off these lines.
+    /// Builds the result for one promotion from its line discounts.
     fn applied(&self, lines: &[(usize, u32, i64)]) -> AppliedPromotion {
         let index = lines[0].0;
         let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
-        let note = self.state.notes.get(&index).copied().unwrap_or_default();
+        let note = self.state.usage.get(&index).copied().unwrap_or_default();
         let (promotion, name, phase) = match index.checked_sub(self.book.len()) {
             None => {
                 let compiled = self.book.promotion(index);
-                let phase = compiled.acts.iter().map(|act| act.phase).min();
+                let phase = compiled.actions.iter().map(|action| action.phase).min();
                 let phase = phase.unwrap_or(PricingPhase::Line);
                 (compiled.id.clone(), compiled.name.clone(), phase)
             }
             Some(number) => {
-                let id = PromotionId(format!("by-hand-{}", number + 1));
+                let id = PromotionId(format!("manual-{}", number + 1));
                 (
                     id,
                     self.basket.manual[number].reason.clone(),
@@ -586,7 +598,7 @@ impl Outcome<'_> {
 
     fn units(&self) -> Vec<PricedUnits> {
         let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
-        let key = |cell: &Cell| (cell.at, std::cmp::Reverse(cell.now), cell.listed);
+        let key = |cell: &Cell| (cell.at, std::cmp::Reverse(cell.now), cell.original);
         let cells = self.state.cells.iter();
         let mut merged: Vec<_> = cells.map(|cell| (key(cell), cell.count)).collect();
         merged.sort_unstable();

@@ -1,8 +1,8 @@
-//! Why each promotion was given or not, with numbers.
+//! Explains why each promotion was or was not applied.
 //!
-//! `explain` prices the basket as `evaluate` does, and then says for every promotion in play whether it was
-//! given and why: the cashier's "why?" and the customer's "add 1 more to get…". It runs on request, not with
-//! every scan.
+//! `explain` prices the basket as `evaluate` does, and then gives a verdict for every relevant promotion.
+//! `hints` produces prompts such as "add 1 more to get…" for the customer. Explanations are computed on
+//! request, not after every scan.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,98 +10,99 @@ use money::{Money, Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::book::{Among, CompiledBook, Select, What};
-use crate::conditions::{Barrier, Short, barrier, short};
-use crate::evaluate::{Outcome, priced, unhindered};
-use crate::manual_discounts::RefusedByHand;
+use crate::book::{ActionKind, CompiledBook, CompiledSelector, PromotionScope};
+use crate::conditions::{Deficit, UnmetCondition, first_deficit, unmet_condition};
+use crate::evaluate::{Outcome, filter_by_conditions, price_with};
+use crate::manual_discounts::RefusedManualDiscount;
 use crate::solver::{SetOffer, Shape};
 use crate::state::State;
 use crate::{Basket, Instant, Pricing, PromotionId, Shopper};
 
-/// The most promotions that are priced alone to show by how much they lost.
-const BEATEN_MAX: usize = 1_000;
-/// The most lines that an explanation names.
-const NAMED_MAX: usize = 3;
+/// The maximum number of losing promotions to price individually in order to show by how much they lost.
+const REPRICED_MAX: usize = 1_000;
+/// The maximum number of lines that an explanation lists.
+const LISTED_LINES_MAX: usize = 3;
 
-/// The most hints of a basket.
+/// The maximum number of hints for a basket.
 const HINTS_MAX: usize = 3;
-/// The most units that are worth a hint.
+/// A hint is shown only if at most this many units are missing.
 const HINT_UNITS_MAX: i64 = 3;
 
-/// What a customer could still get for a little more.
+/// A promotion that the customer would get by buying a little more.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Hint {
     pub promotion: PromotionId,
     pub name: String,
-    pub lacks: Lacks,
+    pub shortfall: Shortfall,
 }
 
-/// What is missing.
+/// The additional purchase needed to qualify for a promotion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "lacks", rename_all = "kebab-case")]
-pub enum Lacks {
+#[serde(tag = "missing", rename_all = "kebab-case")]
+pub enum Shortfall {
     Units { units: i64 },
     Different { items: i64 },
     Amount { amount: Money },
 }
 
 impl std::fmt::Display for Hint {
-    /// `Add 1 more: 3 yogurts for 2.50`.
+    /// Formats the hint like `Add 1 more: 3 yogurts for 2.50`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.lacks {
-            Lacks::Units { units } => write!(f, "Add {units} more: {}", self.name),
-            Lacks::Different { items } => write!(f, "Add {items} different: {}", self.name),
-            Lacks::Amount { amount } => write!(f, "Spend {amount} more: {}", self.name),
+        match self.shortfall {
+            Shortfall::Units { units } => write!(f, "Add {units} more: {}", self.name),
+            Shortfall::Different { items } => write!(f, "Add {items} different: {}", self.name),
+            Shortfall::Amount { amount } => write!(f, "Spend {amount} more: {}", self.name),
         }
     }
 }
 
-/// The promotions that the basket almost gets, at most three: first those that need the fewest more units, then
-/// the smallest amount. `given` is what it already gets.
+/// Returns up to three promotions that the basket almost qualifies for. Those missing the fewest units come
+/// first, followed by those missing the smallest spend. `is_applied` identifies the promotions that the
+/// basket already gets.
 pub fn hints(
     book: &CompiledBook,
     basket: &Basket,
     customer: &Shopper,
     at: Instant,
-    given: &dyn Fn(&PromotionId) -> bool,
+    is_applied: &dyn Fn(&PromotionId) -> bool,
 ) -> Vec<Hint> {
     if book.currency() != Some(basket.currency) {
         return Vec::new();
     }
-    let state = State::new(book, basket, Among::All);
+    let state = State::new(book, basket, PromotionScope::All);
     let whole: i64 = state.cells.iter().map(|cell| cell.now * cell.count).sum();
     let mut near: Vec<((i64, i64), Hint)> = Vec::new();
-    // Including promotions that reward other goods than they require.
+    // Include promotions whose required items differ from their rewarded items.
     let needing = state.classes.iter();
     let needing: Vec<u32> = needing
-        .flat_map(|class| book.needing(&class.keys))
+        .flat_map(|class| book.by_requirement(&class.keys))
         .collect();
-    let met = book.met_by_any(state.met().chain(&needing), Among::All);
-    for index in unhindered(book, met, (basket, customer, at)) {
+    let met = book.merge_candidates(state.candidates().chain(&needing), PromotionScope::All);
+    for index in filter_by_conditions(book, met, (basket, customer, at)) {
         let compiled = book.promotion(index);
-        let wanting = wanting(book, index, &state, customer).filter(|_| !given(&compiled.id));
-        let (rank, lacks) = match wanting {
-            Some(Short::Units(units)) if units <= HINT_UNITS_MAX => {
-                ((units, 0), Lacks::Units { units })
+        let wanting = deficit(book, index, &state, customer).filter(|_| !is_applied(&compiled.id));
+        let (rank, shortfall) = match wanting {
+            Some(Deficit::Units(units)) if units <= HINT_UNITS_MAX => {
+                ((units, 0), Shortfall::Units { units })
             }
-            Some(Short::Distinct(items)) if items <= HINT_UNITS_MAX => {
-                ((items, 0), Lacks::Different { items })
+            Some(Deficit::Distinct(items)) if items <= HINT_UNITS_MAX => {
+                ((items, 0), Shortfall::Different { items })
             }
-            // At most as much again as is there.
-            Some(Short::Spend(minor)) if minor <= whole => {
+            // Never suggest more than doubling the basket's value.
+            Some(Deficit::Spend(minor)) if minor <= whole => {
                 let amount = Money::from_minor(minor, basket.currency);
-                ((HINT_UNITS_MAX + 1, minor), Lacks::Amount { amount })
+                ((HINT_UNITS_MAX + 1, minor), Shortfall::Amount { amount })
             }
             _ => continue,
         };
-        // A basket with none of its goods is not close to it.
-        if !compiled.any_goods(|select| state.units(select) > 0) {
+        // A basket with none of the promotion's items is not close to qualifying.
+        if !compiled.any_selector(|select| state.units(select) > 0) {
             continue;
         }
         let hint = Hint {
             promotion: compiled.id.clone(),
             name: compiled.name.clone(),
-            lacks,
+            shortfall,
         };
         near.push((rank, hint));
     }
@@ -110,16 +111,16 @@ pub fn hints(
     near.into_iter().map(|(_, hint)| hint).collect()
 }
 
-/// A pricing, and the result for every promotion in play, in the order of their ids.
+/// A pricing with a verdict for every relevant promotion, sorted by promotion id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Explained {
+pub struct ExplainedPricing {
     pub pricing: Pricing,
     pub verdicts: Vec<PromotionVerdict>,
-    /// The manual discounts that the role may not give.
-    pub refused_by_hand: Vec<RefusedByHand>,
+    /// The manual discounts that exceed the role's limit.
+    pub refused_manual_discounts: Vec<RefusedManualDiscount>,
 }
 
-/// The result for a promotion.
+/// The outcome for one promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PromotionVerdict {
     pub promotion: PromotionId,
@@ -127,50 +128,51 @@ pub struct PromotionVerdict {
     pub why: Explanation,
 }
 
-/// Units of a line that a promotion takes something off.
+/// The units of a line that a promotion discounted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct GivenTo {
+pub struct DiscountedLine {
     pub line: u32,
-    /// How many; 1 for a weighed line.
+    /// The number of units. A weighed line counts as 1.
     pub units: i64,
-    /// What it takes off them together.
+    /// The total discount on these units.
     pub off: Money,
 }
 
-/// Why a promotion is given, or is not.
+/// The reason that a promotion was or was not applied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "verdict", rename_all = "kebab-case")]
 pub enum Explanation {
-    /// It takes this off these units, or gives points or a coupon.
+    /// The promotion discounted these units, awarded points or issued a coupon.
     Applied {
         amount: Money,
         points: i64,
-        to: Vec<GivenTo>,
-        /// The part that a cap or a floor held back.
-        held_back: Option<Money>,
+        to: Vec<DiscountedLine>,
+        /// The part of the discount lost to a cap or a floor price.
+        withheld: Option<Money>,
     },
-    /// It is not valid now; the next time it will be, in store time, within about two years.
+    /// The promotion is not active now. `until` is its next start in store time, if that is within about two
+    /// years.
     Inactive {
         until: Option<String>,
     },
     NotForThisCustomer,
-    NotHere,
-    /// This coupon was not handed over.
+    WrongLocation,
+    /// The required coupon was not presented.
     NeedsCoupon {
         coupon: String,
     },
-    /// It must be paid like this.
+    /// The sale must be paid with this tender.
     NeedsTender {
         tender: String,
     },
-    /// Its limit is reached.
+    /// The promotion has reached its limit.
     LimitReached,
     /// This many more units are needed.
     ShortOfUnits {
         units: i64,
     },
     /// This many more different items are needed.
-    ShortOfDifferent {
+    ShortOfDistinctItems {
         items: i64,
     },
     ShortOfGrams {
@@ -179,34 +181,33 @@ pub enum Explanation {
     ShortOfPounds {
         thousandths: i64,
     },
-    /// This much more must be spent.
+    /// The customer must spend this much more.
     ShortOfAmount {
         amount: Money,
     },
-    /// An exclusive promotion keeps it out, or one that comes first in its group.
+    /// The promotion is blocked by an exclusive promotion, or by one that comes first in its group.
     Blocked {
         by: PromotionId,
     },
-    /// Its units save this much more with other promotions.
+    /// Other promotions save `gain` more on the same units.
     Beaten {
         by: Vec<PromotionId>,
         gain: Money,
     },
-    /// It would take nothing off.
+    /// The promotion would give no discount.
     NothingToGain,
-    /// It was not chosen, and there were too many like it to find out what it would have given.
+    /// The promotion was not chosen, and too many others lost for its discount to be computed.
     NotChosen,
 }
 
 impl PromotionVerdict {
-    /// Whether it gives something.
     pub fn is_applied(&self) -> bool {
         matches!(self.why, Explanation::Applied { .. })
     }
 }
 
 impl std::fmt::Display for PromotionVerdict {
-    /// `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
+    /// Formats the verdict like `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{} ({}): {}", self.name, self.promotion, self.why)
     }
@@ -219,13 +220,13 @@ impl std::fmt::Display for Explanation {
                 amount,
                 points,
                 to,
-                held_back,
+                withheld,
             } => {
                 write!(f, "applied, {amount} off")?;
                 match to.len() {
                     0 => {}
-                    1..=NAMED_MAX => {
-                        let one = |to: &GivenTo| format!("{} of line {}", to.units, to.line);
+                    1..=LISTED_LINES_MAX => {
+                        let one = |to: &DiscountedLine| format!("{} of line {}", to.units, to.line);
                         let all: Vec<String> = to.iter().map(one).collect();
                         write!(f, " {}", all.join(", "))?;
                     }
@@ -234,20 +235,20 @@ impl std::fmt::Display for Explanation {
                 if *points > 0 {
                     write!(f, ", {points} points")?;
                 }
-                match held_back {
-                    Some(more) => write!(f, ", {more} more held back by a cap or a floor"),
+                match withheld {
+                    Some(more) => write!(f, ", {more} more withheld by a cap or a floor price"),
                     None => Ok(()),
                 }
             }
             Explanation::Inactive { until: Some(until) } => write!(f, "not active until {until}"),
             Explanation::Inactive { until: None } => f.write_str("over"),
             Explanation::NotForThisCustomer => f.write_str("not for this customer"),
-            Explanation::NotHere => f.write_str("not here"),
+            Explanation::WrongLocation => f.write_str("not valid at this location"),
             Explanation::NeedsCoupon { coupon } => write!(f, "needs the coupon {coupon}"),
             Explanation::NeedsTender { tender } => write!(f, "must be paid with {tender}"),
-            Explanation::LimitReached => f.write_str("given as often as it may be"),
+            Explanation::LimitReached => f.write_str("limit reached"),
             Explanation::ShortOfUnits { units } => write!(f, "add {units} more to get it"),
-            Explanation::ShortOfDifferent { items } => {
+            Explanation::ShortOfDistinctItems { items } => {
                 write!(f, "add {items} more different items to get it")
             }
             Explanation::ShortOfGrams { grams } => write!(f, "add {grams} g more to get it"),
@@ -256,44 +257,49 @@ impl std::fmt::Display for Explanation {
                 write!(f, "add {weight} more to get it")
             }
             Explanation::ShortOfAmount { amount } => write!(f, "spend {amount} more to get it"),
-            Explanation::Blocked { by } => write!(f, "kept out by {by}"),
+            Explanation::Blocked { by } => write!(f, "blocked by {by}"),
             Explanation::Beaten { by, gain } => {
                 let by: Vec<String> = by.iter().map(ToString::to_string).collect();
                 write!(f, "{} is better by {gain}", by.join(", "))
             }
-            Explanation::NothingToGain => f.write_str("would take nothing off"),
-            Explanation::NotChosen => f.write_str("others were chosen"),
+            Explanation::NothingToGain => f.write_str("would give no discount"),
+            Explanation::NotChosen => f.write_str("other promotions were chosen"),
         }
     }
 }
 
-/// Prices a basket and explains every promotion that its lines meet. See `evaluate`.
-pub fn explain(book: &CompiledBook, basket: &Basket, customer: &Shopper, at: Instant) -> Explained {
+/// Prices a basket like `evaluate`, and explains every promotion that may apply to its lines.
+pub fn explain(
+    book: &CompiledBook,
+    basket: &Basket,
+    customer: &Shopper,
+    at: Instant,
+) -> ExplainedPricing {
     if book.currency() != Some(basket.currency) {
-        return Explained {
+        return ExplainedPricing {
             pricing: Pricing::none(basket.currency),
             verdicts: Vec::new(),
-            refused_by_hand: Vec::new(),
+            refused_manual_discounts: Vec::new(),
         };
     }
-    let state = State::new(book, basket, Among::All);
-    let met = book.met_by_any(state.met(), Among::All);
-    let barriers: BTreeMap<usize, Option<Barrier>> = met
+    let state = State::new(book, basket, PromotionScope::All);
+    let met = book.merge_candidates(state.candidates(), PromotionScope::All);
+    let barriers: BTreeMap<usize, Option<UnmetCondition>> = met
         .iter()
         .map(|index| {
             (
                 *index,
-                barrier(book.promotion(*index), basket, customer, at),
+                unmet_condition(book.promotion(*index), basket, customer, at),
             )
         })
         .collect();
     let candidates: Vec<usize> = barriers
         .iter()
-        .filter(|(index, barrier)| barrier.is_none() && !book.glance(**index).dominated)
+        .filter(|(index, barrier)| barrier.is_none() && !book.summary(**index).dominated)
         .map(|(index, _)| *index)
         .collect();
-    let outcome = priced(book, (basket, customer, at), &candidates);
-    let asker = Asker {
+    let outcome = price_with(book, (basket, customer, at), &candidates);
+    let explainer = Explainer {
         book,
         basket,
         customer,
@@ -307,8 +313,8 @@ pub fn explain(book: &CompiledBook, basket: &Basket, customer: &Shopper, at: Ins
     let mut verdicts = Vec::with_capacity(met.len());
     for (index, barrier) in &barriers {
         let why = match barrier {
-            Some(barrier) => asker.hindered(*index, barrier),
-            None => asker.why(*index, &outcome, &mut tries),
+            Some(barrier) => explainer.explain_unmet_condition(*index, barrier),
+            None => explainer.explain_candidate(*index, &outcome, &mut tries),
         };
         let compiled = book.promotion(*index);
         verdicts.push(PromotionVerdict {
@@ -317,120 +323,129 @@ pub fn explain(book: &CompiledBook, basket: &Basket, customer: &Shopper, at: Ins
             why,
         });
     }
-    Explained {
+    ExplainedPricing {
         verdicts,
-        refused_by_hand: outcome.refused.clone(),
+        refused_manual_discounts: outcome.refused.clone(),
         pricing: outcome.pricing(),
     }
 }
 
-/// The manual discounts that the role may not give.
-pub fn refused_by_hand(
+/// Returns the basket's manual discounts that exceed the role's limit.
+pub fn refused_manual_discounts(
     book: &CompiledBook,
     basket: &Basket,
     customer: &Shopper,
     at: Instant,
-) -> Vec<RefusedByHand> {
+) -> Vec<RefusedManualDiscount> {
     if book.currency() != Some(basket.currency) {
         let left = Money::zero(basket.currency);
         let all = 0..basket.manual.len();
         return all
-            .map(|discount| RefusedByHand { discount, left })
+            .map(|discount| RefusedManualDiscount { discount, left })
             .collect();
     }
-    let met = book.met_by_any(State::new(book, basket, Among::Rivals).met(), Among::Rivals);
-    let candidates = unhindered(book, met, (basket, customer, at));
-    priced(book, (basket, customer, at), &candidates).refused
+    let met = book.merge_candidates(
+        State::new(book, basket, PromotionScope::Undominated).candidates(),
+        PromotionScope::Undominated,
+    );
+    let candidates = filter_by_conditions(book, met, (basket, customer, at));
+    price_with(book, (basket, customer, at), &candidates).refused
 }
 
-struct Asker<'a> {
+struct Explainer<'a> {
     book: &'a CompiledBook,
     basket: &'a Basket,
     customer: &'a Shopper,
     at: Instant,
-    /// The basket before anything was given.
+    /// The basket before any discount.
     state: &'a State<'a>,
-    /// What was weighed.
+    /// The promotions that pricing considered.
     candidates: &'a [usize],
     by_promotion: BTreeMap<usize, BTreeMap<u32, i64>>,
     exclusive: Option<usize>,
 }
 
-impl Asker<'_> {
+impl Explainer<'_> {
     fn money(&self, minor: i64) -> Money {
         Money::from_minor(minor, self.basket.currency)
     }
 
-    fn hindered(&self, index: usize, barrier: &Barrier) -> Explanation {
+    fn explain_unmet_condition(&self, index: usize, barrier: &UnmetCondition) -> Explanation {
         let compiled = self.book.promotion(index);
         match barrier {
-            Barrier::NotNow => Explanation::Inactive {
+            UnmetCondition::Inactive => Explanation::Inactive {
                 until: compiled.schedule.next_start(self.at).map(|m| m.to_string()),
             },
-            Barrier::NotForCustomer => Explanation::NotForThisCustomer,
-            Barrier::NotHere => Explanation::NotHere,
-            Barrier::NoCoupon => Explanation::NeedsCoupon {
+            UnmetCondition::NotForCustomer => Explanation::NotForThisCustomer,
+            UnmetCondition::WrongLocation => Explanation::WrongLocation,
+            UnmetCondition::NoCoupon => Explanation::NeedsCoupon {
                 coupon: compiled.coupon.clone().unwrap_or_default(),
             },
-            Barrier::CouponShort(short) => self.short_words(*short),
-            Barrier::OtherTender => Explanation::NeedsTender {
+            UnmetCondition::CouponRequirementUnmet(short) => self.explain_deficit(*short),
+            UnmetCondition::OtherTender => Explanation::NeedsTender {
                 tender: compiled.tender.clone().unwrap_or_default(),
             },
-            Barrier::LimitReached => Explanation::LimitReached,
+            UnmetCondition::LimitReached => Explanation::LimitReached,
         }
     }
 
-    fn why(&self, index: usize, outcome: &Outcome<'_>, tries: &mut usize) -> Explanation {
+    fn explain_candidate(
+        &self,
+        index: usize,
+        outcome: &Outcome<'_>,
+        tries: &mut usize,
+    ) -> Explanation {
         let amount: i64 = self
             .by_promotion
             .get(&index)
             .map_or(0, |lines| lines.values().sum());
         let points = outcome.points_of(&self.book.promotion(index).id);
         if amount > 0 || points.is_some() {
-            let note = outcome.state.notes.get(&index);
-            let held_back = note.map(|note| note.held_back).filter(|minor| *minor > 0);
+            let note = outcome.state.usage.get(&index);
+            let withheld = note.map(|note| note.withheld).filter(|minor| *minor > 0);
             return Explanation::Applied {
                 amount: self.money(amount),
                 points: points.unwrap_or(0),
-                to: outcome.given_to(index),
-                held_back: held_back.map(|minor| self.money(minor)),
+                to: outcome.discounted_lines(index),
+                withheld: withheld.map(|minor| self.money(minor)),
             };
         }
         if let Some(by) = self.exclusive.filter(|by| *by != index) {
             let by = self.book.promotion(by).id.clone();
             return Explanation::Blocked { by };
         }
-        if let Some(short) = wanting(self.book, index, &outcome.state, self.customer) {
-            return self.short_words(short);
+        if let Some(short) = deficit(self.book, index, &outcome.state, self.customer) {
+            return self.explain_deficit(short);
         }
         *tries += 1;
-        match *tries <= BEATEN_MAX {
-            true => self.beaten(index),
+        match *tries <= REPRICED_MAX {
+            true => self.explain_loss(index),
             false => Explanation::NotChosen,
         }
     }
 
-    fn short_words(&self, short: Short) -> Explanation {
+    fn explain_deficit(&self, short: Deficit) -> Explanation {
         match short {
-            Short::Units(units) => Explanation::ShortOfUnits { units },
-            Short::Distinct(items) => Explanation::ShortOfDifferent { items },
-            Short::Grams(grams) => Explanation::ShortOfGrams { grams },
-            Short::Pounds(thousandths) => Explanation::ShortOfPounds { thousandths },
-            Short::Spend(minor) => Explanation::ShortOfAmount {
+            Deficit::Units(units) => Explanation::ShortOfUnits { units },
+            Deficit::Distinct(items) => Explanation::ShortOfDistinctItems { items },
+            Deficit::Grams(grams) => Explanation::ShortOfGrams { grams },
+            Deficit::Pounds(thousandths) => Explanation::ShortOfPounds { thousandths },
+            Deficit::Spend(minor) => Explanation::ShortOfAmount {
                 amount: self.money(minor),
             },
         }
     }
 
-    /// Compares what it would give alone with what its lines got.
-    fn beaten(&self, index: usize) -> Explanation {
-        let alone = priced(self.book, (self.basket, self.customer, self.at), &[index]);
+    /// Compares the discount that the promotion would give by itself with the discounts that its lines
+    /// actually got.
+    fn explain_loss(&self, index: usize) -> Explanation {
+        let alone = price_with(self.book, (self.basket, self.customer, self.at), &[index]);
         let lines = alone.by_promotion().remove(&index).unwrap_or_default();
         let worth: i64 = lines.values().sum();
         if worth == 0 {
             return Explanation::NothingToGain;
         }
-        if let Some(why) = self.beaten_in_group(index, &lines) {
+        if let Some(why) = self.explain_loss_in_group(index, &lines) {
             return why;
         }
         let mut by = BTreeSet::new();
@@ -454,9 +469,13 @@ impl Asker<'_> {
         }
     }
 
-    /// What was given in place of a promotion whose group gives one of them, off units or off a total, and
-    /// what all together would have given with it instead. `lines` are those that it is for.
-    fn beaten_in_group(&self, index: usize, lines: &BTreeMap<u32, i64>) -> Option<Explanation> {
+    /// Explains a promotion that lost within a mixed group: finds the promotions applied instead, and
+    /// reprices the basket with this one in their place. `lines` holds the lines that it would discount.
+    fn explain_loss_in_group(
+        &self,
+        index: usize,
+        lines: &BTreeMap<u32, i64>,
+    ) -> Option<Explanation> {
         let group = self.book.promotion(index).mixed?;
         let is_other =
             |other: usize| other != index && self.book.promotion(other).mixed == Some(group);
@@ -472,7 +491,7 @@ impl Asker<'_> {
         let cells = self.state.cells.iter();
         let cells = cells.filter(|cell| lines.contains_key(&self.state.line(cell).line));
         let met: BTreeSet<usize> = cells
-            .flat_map(|cell| &self.state.classes[self.state.class_of(cell)].met)
+            .flat_map(|cell| &self.state.classes[self.state.class_of(cell)].candidates)
             .map(|met| *met as usize)
             .collect();
         let mut instead = self.candidates.to_vec();
@@ -480,14 +499,14 @@ impl Asker<'_> {
         if let Err(place) = instead.binary_search(&index) {
             instead.insert(place, index);
         }
-        let instead = priced(self.book, (self.basket, self.customer, self.at), &instead);
+        let instead = price_with(self.book, (self.basket, self.customer, self.at), &instead);
         let off = |lines: &BTreeMap<usize, BTreeMap<u32, i64>>| -> i64 {
             let of_book = lines.range(..self.book.len());
             of_book.flat_map(|(_, lines)| lines.values()).sum()
         };
         let gain = off(&self.by_promotion) - off(&instead.by_promotion());
         Some(match gain < 0 {
-            // It would be better, but is not the first.
+            // This promotion would save more, but another comes first in the group.
             true => Explanation::Blocked { by: first },
             false => Explanation::Beaten {
                 by,
@@ -497,38 +516,37 @@ impl Asker<'_> {
     }
 }
 
-/// What is missing of a requirement, of the first step, or of the units of a set.
-fn wanting(
+/// Returns the amount by which the basket misses a promotion's requirement, first step or set size.
+fn deficit(
     book: &CompiledBook,
     index: usize,
     state: &State<'_>,
     customer: &Shopper,
-) -> Option<Short> {
+) -> Option<Deficit> {
     let compiled = book.promotion(index);
-    let of_needs = short(&compiled.needs, state);
+    let of_needs = first_deficit(&compiled.needs, state);
     let of_acts = || {
-        compiled
-            .acts
-            .iter()
-            .find_map(|act| short(&act.needs, state).or_else(|| short_of_act(&act.what, state)))
+        compiled.actions.iter().find_map(|action| {
+            first_deficit(&action.needs, state).or_else(|| action_deficit(&action.kind, state))
+        })
     };
     let stamps = compiled
         .stamps(state, customer)
         .filter(|(stamps, full)| stamps < full);
     of_needs
-        .or(stamps.map(|(stamps, full)| Short::Units(full - stamps)))
+        .or(stamps.map(|(stamps, full)| Deficit::Units(full - stamps)))
         .or_else(of_acts)
 }
 
-fn short_of_act(what: &What, state: &State<'_>) -> Option<Short> {
-    match what {
-        What::Unit { select, steps } => {
+fn action_deficit(kind: &ActionKind, state: &State<'_>) -> Option<Deficit> {
+    match kind {
+        ActionKind::Unit { select, steps } => {
             let first = steps.first().map_or(1, |(units, _)| *units);
-            let wanting = i64::from(first) - state.units(select);
-            (wanting > 0).then_some(Short::Units(wanting))
+            let deficit = i64::from(first) - state.units(select);
+            (deficit > 0).then_some(Deficit::Units(deficit))
         }
-        What::Set { offer, parts, .. } => short_of_set(offer, parts, state),
-        What::Total {
+        ActionKind::Set { offer, parts, .. } => set_deficit(offer, parts, state),
+        ActionKind::Total {
             select,
             steps,
             per,
@@ -536,19 +554,19 @@ fn short_of_act(what: &What, state: &State<'_>) -> Option<Short> {
         } => {
             let first = steps.first().map_or(0, |(from, _)| *from);
             let first = first.max(per.unwrap_or(0));
-            let spend = state.spend(select, crate::Of::List, *tax);
-            (spend < first).then_some(Short::Spend(first - spend))
+            let spend = state.spend(select, crate::PriceBasis::List, *tax);
+            (spend < first).then_some(Deficit::Spend(first - spend))
         }
         _ => None,
     }
 }
 
-fn short_of_set(offer: &SetOffer, parts: &[Select], state: &State<'_>) -> Option<Short> {
+fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) -> Option<Deficit> {
     match &*offer.shape {
         Shape::Parts { parts: sizes, .. } => {
-            // Parts for the same goods need them all together. Where only some of them are the same, that is
-            // left to the search.
-            let mut needed: Vec<(&Select, i64)> = Vec::with_capacity(parts.len());
+            // Parts with the same selector need the sum of their units. Parts whose selectors only overlap
+            // are left to the search.
+            let mut needed: Vec<(&CompiledSelector, i64)> = Vec::with_capacity(parts.len());
             for (part, select) in sizes.iter().zip(parts) {
                 let units = i64::from(part.units);
                 match needed.iter_mut().find(|(known, _)| *known == select) {
@@ -557,18 +575,18 @@ fn short_of_set(offer: &SetOffer, parts: &[Select], state: &State<'_>) -> Option
                 }
             }
             let needed = needed.into_iter();
-            let wanting = needed.map(|(select, units)| (units - state.units(select)).max(0));
-            let wanting: i64 = wanting.sum();
-            (wanting > 0).then_some(Short::Units(wanting))
+            let deficit = needed.map(|(select, units)| (units - state.units(select)).max(0));
+            let deficit: i64 = deficit.sum();
+            (deficit > 0).then_some(Deficit::Units(deficit))
         }
         Shape::Cheapest { of, .. } => {
-            let wanting = i64::from(*of) - state.units(&parts[0]);
-            (wanting > 0).then_some(Short::Units(wanting))
+            let deficit = i64::from(*of) - state.units(&parts[0]);
+            (deficit > 0).then_some(Deficit::Units(deficit))
         }
         Shape::Different { tiers } => {
             let first = tiers.first().map_or(0, |(titles, _)| i64::from(*titles));
-            let wanting = first - state.distinct(&parts[0]);
-            (wanting > 0).then_some(Short::Distinct(wanting))
+            let deficit = first - state.distinct(&parts[0]);
+            (deficit > 0).then_some(Deficit::Distinct(deficit))
         }
     }
 }

@@ -1,16 +1,16 @@
-//! Promotion files: TOML or JSON that a merchandiser reads and writes.
+//! Parses promotion files, which merchandisers write in TOML or JSON.
 //!
-//! The format is shown by example in the crate's README and described by `promotions.schema.json`.
+//! The crate's README shows the format by example, and `promotions.schema.json` describes it.
 //!
-//! The reader is strict: it reports everything that it does not understand, all mistakes at once, each with its
-//! line and what to do. A condition that is left out does not limit anything.
+//! The parser is strict. It reports all errors at once, each with its line number and a suggested fix. An
+//! omitted condition imposes no restriction.
 
+mod benefits;
 mod conditions;
-mod gives;
-mod goods;
 mod matching;
 mod promotion;
 mod reader;
+mod selectors;
 
 use std::fmt;
 
@@ -18,21 +18,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::PromotionFile;
 use crate::tree::{self, Node};
-pub(crate) use reader::distance;
+pub(crate) use reader::edit_distance;
 use reader::{Keys, Reader};
 
-/// The schema that is understood, as `schema` states it.
+/// The supported value of the `schema` key.
 const SCHEMA: &str = "1";
-/// The most promotions of a file.
+/// The maximum number of promotions in a file.
 const PROMOTIONS_MAX: usize = 20_000;
 
 /// The JSON Schema of the format, for editors.
 pub const JSON_SCHEMA: &str = include_str!("../promotions.schema.json");
 
-/// What is wrong with a promotion file, and what to do.
+/// An error in a promotion file, with a hint for fixing it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PromotionFileProblem {
-    /// The line of the file, from 1.
+    /// The 1-based line number.
     pub line: u32,
     pub message: String,
     pub hint: String,
@@ -47,15 +47,15 @@ impl fmt::Display for PromotionFileProblem {
 impl std::error::Error for PromotionFileProblem {}
 
 impl PromotionFile {
-    /// Reads a promotion file, or returns all mistakes in the order of the file.
+    /// Parses a promotion file. On failure, returns all errors in file order.
     pub fn parse(text: &str) -> Result<PromotionFile, Vec<PromotionFileProblem>> {
         let mut reader = Reader::new(text);
         let file = match tree::read(text) {
             Ok(root) => document(&mut reader, &root),
             Err(problems) => {
                 let hint = match text.trim_start().starts_with('{') {
-                    true => "the file is not JSON at this place",
-                    false => "the file is not TOML at this place",
+                    true => "this is not valid JSON",
+                    false => "this is not valid TOML",
                 };
                 let mut quoted = None;
                 for (at, message) in problems {
@@ -84,7 +84,7 @@ fn document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
         return file;
     };
     check_schema(reader, &mut keys);
-    let hint = "write each promotion under a line [[promotion]]";
+    let hint = "start each promotion with a [[promotion]] line";
     if let Some(node) = keys.take("promotion") {
         let entries = reader.array(node, hint).unwrap_or_default();
         if entries.len() > PROMOTIONS_MAX {
@@ -97,18 +97,18 @@ fn document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
                 None => reader.problem(entry.at, "this is not a promotion", hint),
             }
         }
-        reader.no_id_twice(entries);
+        reader.check_unique_ids(entries);
     }
-    reader.book(&mut keys, &mut file);
+    reader.file_settings(&mut keys, &mut file);
     keys.finish(reader);
     file
 }
 
 fn check_schema(reader: &mut Reader<'_>, keys: &mut Keys<'_>) {
     match keys.take("schema") {
-        None => reader.problem(0, "the schema is not stated", "begin with schema = 1"),
+        None => reader.problem(0, "the schema version is missing", "begin with schema = 1"),
         Some(node) if reader::number_text(node) != Some(SCHEMA) => {
-            reader.problem(node.at, "this schema is not known", "write schema = 1");
+            reader.problem(node.at, "unknown schema version", "write schema = 1");
         }
         Some(_) => {}
     }

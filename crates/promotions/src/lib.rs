@@ -1,12 +1,12 @@
-//! Promotions: files become a compiled book, and `evaluate` prices a basket with it.
+//! The promotion engine: compiles promotion files into a book and prices baskets with it.
 //!
-//! `PromotionFile::parse` reads what a merchandiser writes and says what is wrong in it, line by
-//! line; `CompiledBook::compile` makes it ready once; `evaluate` runs after every scan.
+//! `PromotionFile::parse` reads a merchandiser's file and reports errors by line. `CompiledBook::compile`
+//! prepares the file once, and `evaluate` runs after every scan.
 //!
-//! Pure: no I/O, no clock, no randomness, and no order of a hash map. The same book, basket, customer
-//! and instant give the same pricing, to the byte, on every lane. A unit of the basket takes part in
-//! at most one of the promotions that compete for it, and the customer gets the best choice of them;
-//! `Pricing::proven` says whether the search for it came to its end.
+//! The engine is pure: it does no I/O and does not depend on a clock, randomness or hash map order. The same
+//! book, basket, customer and time produce byte-identical pricing on every lane. When promotions compete for
+//! a unit, the unit takes part in at most one of them, and the customer gets the best combination.
+//! `Pricing::proven` reports whether the search proved that combination optimal.
 
 mod apportion;
 mod basket;
@@ -34,25 +34,27 @@ mod tree;
 pub mod workload;
 
 pub use basket::{
-    AppliedPromotion, Basket, BasketLine, Instant, ManualDiscount, ManualOff, NextCoupon, Place,
-    Points, PricedUnits, Pricing, PromotionId, Shopper,
+    AppliedPromotion, Basket, BasketLine, Instant, ManualDiscount, ManualDiscountValue, NextCoupon,
+    Points, PricedUnits, Pricing, PromotionId, SaleLocation, Shopper,
 };
 pub use book::CompiledBook;
-pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check, slips};
+pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check, likely_mistakes};
 pub use evaluate::{
-    EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_counted, evaluate_greedily,
+    EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_greedily, evaluate_with_work,
 };
 pub use explain::{
-    Explained, Explanation, GivenTo, Hint, Lacks, PromotionVerdict, explain, hints, refused_by_hand,
+    DiscountedLine, ExplainedPricing, Explanation, Hint, PromotionVerdict, Shortfall, explain,
+    hints, refused_manual_discounts,
 };
 pub use file::{JSON_SCHEMA, PromotionFileProblem};
-pub use limits::{GivenBefore, limited, used_up};
-pub use loyalty::{MonthlyTotals, Period, TrackedPromotions, month_of, tracked};
-pub use manual_discounts::RefusedByHand;
+pub use limits::{PriorRedemptions, exhausted_promotions, limited_promotions};
+pub use loyalty::{MonthlyTotals, Period, TrackedPromotions, month_of, tracked_promotions};
+pub use manual_discounts::RefusedManualDiscount;
 pub use model::{
-    Across, Audience, Choose, Every, Exclusive, FileAmount, FileReward, Give, Gives, Group,
-    MANUFACTURER, Matching, Measure, Of, Over, PricingPhase, Promotion, PromotionFile,
-    PromotionLimits, Requirement, Rewarded, Selector, SetPart, Spread, TaxBasis, Where, Within,
+    Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, FileReward, Group,
+    GroupStacking, LocationFilter, MANUFACTURER, Matching, Measure, PointsBasis, PriceBasis,
+    PricingPhase, Promotion, PromotionFile, PromotionLimits, RemainderRule, Requirement,
+    RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
 pub use refund::{ReturnPolicy, reprice};
 pub use time::{DailyHours, Day, Validity, WallTime, Weekday, Window};

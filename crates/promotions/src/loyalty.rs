@@ -5,22 +5,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::book::{Among, Compiled, goods};
-use crate::conditions::{Barrier, barrier};
+use crate::book::{CompiledPromotion, PromotionScope, action_selectors};
+use crate::conditions::{UnmetCondition, unmet_condition};
 use crate::state::{Cell, State};
 use crate::{Basket, CompiledBook, Instant, Shopper};
 
-/// A month, quarter or year of the calendar.
+/// A calendar month, quarter or year.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Period {
     months: i64,
-    /// 0 for the current one, 1 for the one before.
+    /// 0 for the current period, 1 for the previous one.
     ago: i64,
 }
 
 impl Period {
-    /// The current periods come first.
-    pub(crate) const WORDS: [(&str, Period); 6] = [
+    /// The keywords for periods in a promotion file. The current periods come first.
+    pub(crate) const KEYWORDS: [(&str, Period); 6] = [
         ("month", Period { months: 1, ago: 0 }),
         ("quarter", Period { months: 3, ago: 0 }),
         ("year", Period { months: 12, ago: 0 }),
@@ -47,7 +47,8 @@ pub struct MonthlyTotals {
     pub saved_minor: BTreeMap<String, i64>,
 }
 
-/// What a sale counts towards, so that it can be booked without the promotion file.
+/// The stamp cards and allowances that a sale counts toward. Recorded so that the sale can be applied to the
+/// ledger without the promotion file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TrackedPromotions {
@@ -57,31 +58,33 @@ pub struct TrackedPromotions {
     pub allowances: BTreeSet<String>,
 }
 
-/// The stamp cards and allowances that a basket counts towards.
-pub fn tracked(
+/// Returns the stamp cards and allowances that a basket counts toward.
+pub fn tracked_promotions(
     book: &CompiledBook,
     basket: &Basket,
     customer: &Shopper,
     at: Instant,
 ) -> TrackedPromotions {
     let mut tracked = TrackedPromotions::default();
-    if !book.is_limited() || customer.id.is_none() {
+    if !book.has_cross_basket_limits() || customer.id.is_none() {
         return tracked;
     }
-    let state = State::new(book, basket, Among::Rivals);
-    for index in book.met_by_any(state.met(), Among::Rivals) {
+    let state = State::new(book, basket, PromotionScope::Undominated);
+    for index in book.merge_candidates(state.candidates(), PromotionScope::Undominated) {
         let promotion = book.promotion(index);
         let applies = || {
             matches!(
-                barrier(promotion, basket, customer, at),
-                None | Some(Barrier::LimitReached)
+                unmet_condition(promotion, basket, customer, at),
+                None | Some(UnmetCondition::LimitReached)
             )
         };
         if promotion.allowance.is_some() && applies() {
             tracked.allowances.insert(promotion.id.0.clone());
         }
         if promotion.limits.stamp_card.is_some() && applies() {
-            let lines = promotion.stamped(&state).map(|cell| state.line(cell).line);
+            let lines = promotion
+                .stamp_earning_cells(&state)
+                .map(|cell| state.line(cell).line);
             tracked
                 .stamps
                 .insert(promotion.id.0.clone(), lines.collect());
@@ -90,7 +93,7 @@ pub fn tracked(
     tracked
 }
 
-/// The month on the store's calendar, such as `2026-05`.
+/// Returns the month in store time, such as `2026-05`.
 pub fn month_of(at: Instant) -> String {
     month_name(month_number(at))
 }
@@ -112,8 +115,9 @@ impl Shopper {
     }
 }
 
-impl Compiled {
-    /// In minor units; unlimited if it has no allowance.
+impl CompiledPromotion {
+    /// Returns the customer's remaining allowance in minor units, or `i64::MAX` if the promotion has no
+    /// allowance.
     pub fn allowance_left(&self, customer: &Shopper, at: Instant) -> i64 {
         let Some((amount, period)) = self.allowance else {
             return i64::MAX;
@@ -122,17 +126,18 @@ impl Compiled {
         (amount - period.sum(customer, at, saved)).max(0)
     }
 
-    /// For a stamp card: the unredeemed stamps, with those of this basket, and how many fill a card.
+    /// For a stamp card, returns the number of unredeemed stamps (including this basket's) and the number
+    /// that completes a card.
     pub fn stamps(&self, state: &State<'_>, customer: &Shopper) -> Option<(i64, i64)> {
         let full = i64::from(self.limits.stamp_card?);
         let before = customer.stamps.get(&self.id.0).copied().unwrap_or(0);
-        let redeemed = i64::from(customer.given.get(&self.id).copied().unwrap_or(0)) * full;
-        let now: i64 = self.stamped(state).map(|cell| cell.count).sum();
+        let redeemed = i64::from(customer.redemptions.get(&self.id).copied().unwrap_or(0)) * full;
+        let now: i64 = self.stamp_earning_cells(state).map(|cell| cell.count).sum();
         Some((before.saturating_add(now - redeemed), full))
     }
 
-    fn stamped<'s>(&'s self, state: &'s State<'_>) -> impl Iterator<Item = &'s Cell> {
-        let selects = goods(&self.acts[0].what);
+    fn stamp_earning_cells<'s>(&'s self, state: &'s State<'_>) -> impl Iterator<Item = &'s Cell> {
+        let selects = action_selectors(&self.actions[0].kind);
         selects.flat_map(|select| state.selected(select))
     }
 }

@@ -1,48 +1,51 @@
-//! Manual discounts, within the limit of the role. Earlier manual discounts on the same goods count towards it.
+//! Applies manual discounts, up to the limit for the employee's role. Earlier manual discounts on the same
+//! items count toward the limit.
 //!
-//! The limit applies to everything that a discount covers, and to each of its lines, so several discounts
-//! together cannot exceed what one may be.
+//! The limit applies both to the total that a discount covers and to each of its lines, so several discounts
+//! together cannot exceed the limit for one.
 
 use money::{Money, Rate, Rounding};
 use serde::{Deserialize, Serialize};
 
 use crate::state::State;
-use crate::{Basket, CompiledBook, ManualOff, Spread, totals};
+use crate::{Basket, CompiledBook, ManualDiscountValue, RemainderRule, totals};
 
-/// Parts of a discount are counted in thousandths of minor units.
+/// Shares of a discount are tracked in thousandths of a minor unit.
 const MILLI: i128 = 1000;
-/// By how much a line may be beyond its limit because the whole discount was rounded, in thousandths.
-const ROUNDED_MILLI: i128 = MILLI / 2;
+/// How far a line may exceed its limit because the total discount was rounded, in thousandths of a minor
+/// unit.
+const ROUNDING_TOLERANCE_MILLI: i128 = MILLI / 2;
 
-/// A manual discount that is not given, because it exceeds the role's limit.
+/// A manual discount that was refused because it exceeds the role's limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RefusedByHand {
-    /// Its place among the manual discounts of the basket, from 0.
+pub struct RefusedManualDiscount {
+    /// The discount's index in `Basket::manual`.
     pub discount: usize,
-    /// What the role may still take off there, zero or more.
+    /// The largest discount that the role may still give on those lines. Never negative.
     pub left: Money,
 }
 
-/// The price of a line before manual discounts, and its part of those, in thousandths of minor units. In
-/// proportion, and not as it was spread: that may give one line the rest of another.
+/// A line's price before manual discounts and its share of them, in thousandths of a minor unit. The share is
+/// exactly proportional. It does not follow the actual allocation, which may move one line's remainder to
+/// another.
 #[derive(Clone, Copy, Default)]
 struct Line {
     before: i128,
-    given: i128,
+    discounted: i128,
 }
 
 impl Line {
     fn now(&self) -> i128 {
-        self.before - self.given
+        self.before - self.discounted
     }
 }
 
-/// Gives the manual discounts, and returns those that exceed the role's limit.
-pub(crate) fn take_off(
+/// Applies the manual discounts and returns those that exceed the role's limit.
+pub(crate) fn apply(
     book: &CompiledBook,
     state: &mut State<'_>,
     basket: &Basket,
-) -> Vec<RefusedByHand> {
+) -> Vec<RefusedManualDiscount> {
     if basket.manual.is_empty() {
         return Vec::new();
     }
@@ -52,64 +55,81 @@ pub(crate) fn take_off(
     }
     let mut refused = Vec::new();
     for (number, manual) in basket.manual.iter().enumerate() {
-        let is_for = state.lines.iter().map(|line| match manual.line {
+        let is_selected = state.lines.iter().map(|line| match manual.line {
             Some(wanted) => line.line == wanted,
             None => !line.fee,
         });
-        let is_for: Vec<bool> = is_for.collect();
-        let now = cost(state, &is_for);
+        let is_selected: Vec<bool> = is_selected.collect();
+        let now = cost(state, &is_selected);
         let off = match manual.off {
-            ManualOff::Percent(rate) => {
+            ManualDiscountValue::Percent(rate) => {
                 let now = Money::from_minor(now, basket.currency);
                 now.share(rate, Rounding::HalfUp).minor()
             }
-            ManualOff::Amount(amount) => amount.minor(),
+            ManualDiscountValue::Amount(amount) => amount.minor(),
         };
         let rate = book.manual_max.get(&manual.role);
         let rate = rate.copied().unwrap_or(Rate::ZERO);
-        let chosen = lines.iter().zip(&is_for).filter(|(_, is_for)| **is_for);
+        let chosen = lines
+            .iter()
+            .zip(&is_selected)
+            .filter(|(_, is_selected)| **is_selected);
         let chosen: Vec<Line> = chosen.map(|(line, _)| *line).collect();
-        if off < 0 || off > left(&chosen, rate, ROUNDED_MILLI) {
-            refused.push(RefusedByHand {
+        if off < 0 || off > left(&chosen, rate, ROUNDING_TOLERANCE_MILLI) {
+            refused.push(RefusedManualDiscount {
                 discount: number,
                 left: Money::from_minor(left(&chosen, rate, 0), basket.currency),
             });
             continue;
         }
         let promotion = book.len() + number;
-        let selected: Vec<bool> = state.cells.iter().map(|cell| is_for[cell.at]).collect();
-        totals::apportion_over(state, &selected, promotion, off, Spread::LargestRemainder);
-        state.note(promotion, 1);
-        // A floor may have held some of it back.
-        let taken = MILLI * i128::from(now - cost(state, &is_for));
+        let selected: Vec<bool> = state
+            .cells
+            .iter()
+            .map(|cell| is_selected[cell.at])
+            .collect();
+        totals::apportion_over(
+            state,
+            &selected,
+            promotion,
+            off,
+            RemainderRule::LargestRemainder,
+        );
+        state.record_applied(promotion, 1);
+        // A floor price may have reduced the discount.
+        let taken = MILLI * i128::from(now - cost(state, &is_selected));
         let whole: i128 = chosen.iter().map(Line::now).sum();
-        for (line, _) in lines.iter_mut().zip(&is_for).filter(|(_, is_for)| **is_for) {
-            line.given += taken.saturating_mul(line.now()) / whole.max(1);
+        for (line, _) in lines
+            .iter_mut()
+            .zip(&is_selected)
+            .filter(|(_, is_selected)| **is_selected)
+        {
+            line.discounted += taken.saturating_mul(line.now()) / whole.max(1);
         }
     }
     refused
 }
 
-/// What these lines cost now, in minor units.
-fn cost(state: &State<'_>, is_for: &[bool]) -> i64 {
-    let cells = state.cells.iter().filter(|cell| is_for[cell.at]);
+/// Returns the current total of the selected lines, in minor units.
+fn cost(state: &State<'_>, is_selected: &[bool]) -> i64 {
+    let cells = state.cells.iter().filter(|cell| is_selected[cell.at]);
     cells.map(|cell| cell.now * cell.count).sum()
 }
 
-/// The most that may still be taken off these lines together, in minor units, where a role may take this
-/// rate off. `beyond` is what that may bring each line over its own limit, in thousandths.
-fn left(lines: &[Line], rate: Rate, beyond: i128) -> i64 {
+/// Returns the largest further discount allowed on these lines for a role limited to `rate`, in minor units.
+/// Each line may exceed its own limit by `tolerance` thousandths of a minor unit.
+fn left(lines: &[Line], rate: Rate, tolerance: i128) -> i64 {
     let most = |before: i128| before * i128::from(rate.millionths()) / i128::from(Rate::WHOLE);
     let sum = |part: fn(&Line) -> i128| -> i128 { lines.iter().map(part).sum() };
     let (before, now) = (sum(|line| line.before), sum(Line::now));
-    // Rounded as a discount of that rate is.
-    let whole = (most(before) + MILLI / 2) / MILLI * MILLI - sum(|line| line.given);
+    // Round the same way as a percentage discount at this rate.
+    let whole = (most(before) + MILLI / 2) / MILLI * MILLI - sum(|line| line.discounted);
     let of_line = |line: &Line| {
-        let room = most(line.before) + beyond - line.given;
-        // Beyond all amounts of a store it may be less than it is.
+        let room = most(line.before) + tolerance - line.discounted;
+        // Saturation can only understate the result, and only for unrealistically large amounts.
         room.max(0).saturating_mul(now) / line.now()
     };
-    // One line alone is the whole.
+    // For a single line, the limit on the total is sufficient.
     let several = lines
         .iter()
         .filter(|line| lines.len() > 1 && line.now() > 0);

@@ -1,65 +1,68 @@
-//! Groups that give only one of their promotions, some of which apply to totals and others to units.
+//! Mixed groups: groups that apply only one of their promotions and contain both total discounts and unit
+//! discounts.
 //!
-//! A discount on a total covers all of its goods, so no other promotion of the group is given on them. The
-//! choice affects all phases, so each one is priced completely. `best` keeps what takes the most off then;
-//! `first` gives the highest priority that gives anything.
+//! A total discount covers all of its items, so no other promotion in the group applies to them. The choice
+//! affects every phase, so the basket is fully priced for each option. A `best` group keeps the option with
+//! the largest discount. A `first` group keeps the highest-priority promotion that gives any discount.
 
-use crate::Within;
-use crate::book::{Act, Compiled, CompiledBook, What};
+use crate::GroupStacking;
+use crate::book::{Action, ActionKind, CompiledBook, CompiledPromotion};
 use crate::evaluate::is_discount;
 use crate::state::{Cell, State};
 
-/// The most choices that are priced. Where there are more, the answer is not proven.
+/// The maximum number of options to price. If there are more, the result is not proven optimal.
 const TRIES_MAX: usize = 64;
 
-/// The promotions that are chosen in these groups.
+/// One combination of choices for the mixed groups.
 #[derive(Debug, Default)]
 pub(crate) struct GroupChoice {
-    /// The chosen promotions on totals.
+    /// The chosen total discounts.
     picked: Vec<usize>,
-    /// The others of their groups, whose totals are left alone.
-    left_out: Vec<usize>,
+    /// The other total discounts in the same groups, which are skipped.
+    excluded: Vec<usize>,
 }
 
-/// A group with a choice between units and totals.
+/// A group that must choose between unit discounts and total discounts.
 pub(crate) struct MixedGroup {
-    within: Within,
-    /// Its promotions off totals, the first first.
+    within: GroupStacking,
+    /// The group's total discounts, in priority order.
     totals: Vec<usize>,
 }
 
-fn is_off_total(act: &Act) -> bool {
-    matches!(act.what, What::Total { .. })
+fn is_total_discount(action: &Action) -> bool {
+    matches!(action.kind, ActionKind::Total { .. })
 }
 
-/// The order in which the promotions of a group are asked.
-fn turn(book: &CompiledBook, promotion: usize) -> (i32, usize) {
+/// Returns the sort key that orders a group's promotions by priority.
+fn priority_key(book: &CompiledBook, promotion: usize) -> (i32, usize) {
     (-book.promotion(promotion).priority, promotion)
 }
 
-/// Whether a promotion loses the goods of the one that was chosen in its group.
-fn is_beaten(book: &CompiledBook, picked: usize, other: usize) -> bool {
+/// Whether `other` is barred from the items of `picked`, the promotion chosen in its group.
+fn is_displaced(book: &CompiledBook, picked: usize, other: usize) -> bool {
     let group = book.promotion(picked).mixed;
     let is_of_group = other != picked && book.promotion(other).mixed == group;
-    let is_best = || group.is_some_and(|group| book.mixed[group] == Within::Best);
-    is_of_group && (is_best() || turn(book, other) > turn(book, picked))
+    let is_best = || group.is_some_and(|group| book.mixed[group] == GroupStacking::Best);
+    is_of_group && (is_best() || priority_key(book, other) > priority_key(book, picked))
 }
 
-/// The groups for which these candidates leave a choice between units and totals.
-pub(crate) fn mixed(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup> {
-    let of_group = |(group, within): (usize, &Within)| {
+/// Returns the groups in which the candidates include both unit discounts and total discounts.
+pub(crate) fn find(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup> {
+    let of_group = |(group, within): (usize, &GroupStacking)| {
         let members = candidates.iter().copied();
         let members: Vec<usize> = members
             .filter(|at| book.promotion(*at).mixed == Some(group))
             .collect();
-        let gives = |at: &usize, is: fn(&Act) -> bool| {
-            let mut acts = book.promotion(*at).acts.iter();
-            acts.any(|act| is_discount(act.phase) && is(act))
+        let gives = |at: &usize, is: fn(&Action) -> bool| {
+            let mut acts = book.promotion(*at).actions.iter();
+            acts.any(|action| is_discount(action.phase) && is(action))
         };
-        let off_units = members.iter().any(|at| gives(at, |act| !is_off_total(act)));
+        let off_units = members
+            .iter()
+            .any(|at| gives(at, |action| !is_total_discount(action)));
         let mut totals = members.clone();
-        totals.retain(|at| gives(at, is_off_total));
-        totals.sort_by_key(|at| turn(book, *at));
+        totals.retain(|at| gives(at, is_total_discount));
+        totals.sort_by_key(|at| priority_key(book, *at));
         (members.len() > 1 && off_units && !totals.is_empty()).then_some(MixedGroup {
             within: *within,
             totals,
@@ -70,13 +73,13 @@ pub(crate) fn mixed(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup
         .collect()
 }
 
-/// Prices the basket with every choice, and returns the result that the groups ask for.
-pub(crate) fn decided<'b>(
+/// Prices the basket with every option and returns the result that the groups' rules select.
+pub(crate) fn choose_best<'b>(
     book: &CompiledBook,
     groups: &[MixedGroup],
     mut price: impl FnMut(&GroupChoice) -> State<'b>,
 ) -> State<'b> {
-    let mut tries = Tries {
+    let mut tries = OptionSearch {
         book,
         price: &mut price,
         left: TRIES_MAX,
@@ -87,15 +90,15 @@ pub(crate) fn decided<'b>(
     state
 }
 
-struct Tries<'t, 'b> {
+struct OptionSearch<'t, 'b> {
     book: &'t CompiledBook,
     price: &'t mut dyn FnMut(&GroupChoice) -> State<'b>,
     left: usize,
-    /// Whether every choice was priced, and each is the best that there is with it.
+    /// Whether every option was priced, and each pricing was proven optimal.
     proven: bool,
 }
 
-impl<'b> Tries<'_, 'b> {
+impl<'b> OptionSearch<'_, 'b> {
     fn decide(&mut self, groups: &[MixedGroup], choice: &mut GroupChoice) -> State<'b> {
         let Some((group, others)) = groups.split_first() else {
             self.left = self.left.saturating_sub(1);
@@ -109,86 +112,91 @@ impl<'b> Tries<'_, 'b> {
                 self.proven = false;
                 break;
             }
-            let tried = self.with(group, Some(total), others, choice);
-            if !is_given(self.book, &tried, total) {
+            let tried = self.try_option(group, Some(total), others, choice);
+            if !was_applied(self.book, &tried, total) {
                 continue;
             }
-            if group.within == Within::First {
+            if group.within == GroupStacking::First {
                 return tried;
             }
-            if (best.as_ref()).is_none_or(|best| tried.total_off() > best.total_off()) {
+            if (best.as_ref()).is_none_or(|best| tried.total_discount() > best.total_discount()) {
                 best = Some(tried);
             }
         }
-        // Of equals, what is off single units.
-        let without = self.with(group, None, others, choice);
-        let better = best.filter(|best| best.total_off() > without.total_off());
+        // On a tie, prefer the unit discounts.
+        let without = self.try_option(group, None, others, choice);
+        let better = best.filter(|best| best.total_discount() > without.total_discount());
         better.unwrap_or(without)
     }
 
-    /// The best with this one of the group's promotions off totals, or with none.
-    fn with(
+    /// Returns the best result with the given total discount from this group, or with none.
+    fn try_option(
         &mut self,
         group: &MixedGroup,
         total: Option<usize>,
         others: &[MixedGroup],
         choice: &mut GroupChoice,
     ) -> State<'b> {
-        let before = (choice.picked.len(), choice.left_out.len());
+        let before = (choice.picked.len(), choice.excluded.len());
         choice.picked.extend(total);
-        let left_out = group.totals.iter().filter(|other| Some(**other) != total);
-        choice.left_out.extend(left_out);
+        let excluded = group.totals.iter().filter(|other| Some(**other) != total);
+        choice.excluded.extend(excluded);
         let state = self.decide(others, choice);
         choice.picked.truncate(before.0);
-        choice.left_out.truncate(before.1);
+        choice.excluded.truncate(before.1);
         state
     }
 }
 
 impl GroupChoice {
-    /// Keeps the promotions apart that are not given beside each other, once prices are known.
-    pub fn begin(&self, book: &CompiledBook, state: &mut State<'_>) {
-        if self.left_out.is_empty() && self.picked.is_empty() {
+    /// Removes the promotions that this choice excludes. Must be called after base prices are applied.
+    pub fn apply(&self, book: &CompiledBook, state: &mut State<'_>) {
+        if self.excluded.is_empty() && self.picked.is_empty() {
             return;
         }
-        state.left_out.clone_from(&self.left_out);
-        state.awaited.clone_from(&self.picked);
+        state.excluded_totals.clone_from(&self.excluded);
+        state.pending_totals.clone_from(&self.picked);
         for &picked in &self.picked {
-            let goods = goods(state, book.promotion(picked));
-            state.keep_apart(|line, other| !goods[line] || !is_beaten(book, picked, other));
+            let goods = covered_lines(state, book.promotion(picked));
+            state.retain_candidates(|line, other| {
+                !goods[line] || !is_displaced(book, picked, other)
+            });
         }
     }
 }
 
-/// Whether a promotion that was picked took something off its total, and none before it in its group off
-/// the same goods.
-fn is_given(book: &CompiledBook, state: &State<'_>, picked: usize) -> bool {
-    if state.awaited.contains(&picked) {
+/// Whether the chosen total discount was applied, and no earlier promotion in its group discounted the same
+/// items.
+fn was_applied(book: &CompiledBook, state: &State<'_>, picked: usize) -> bool {
+    if state.pending_totals.contains(&picked) {
         return false;
     }
     let compiled = book.promotion(picked);
-    let goods = goods(state, compiled);
+    let goods = covered_lines(state, compiled);
     let is_earlier = |(other, _): &(usize, i64)| {
         let other = (*other != picked).then(|| book.promotion(*other));
         other.is_some_and(|other| {
-            let gives = other.acts.iter().any(|act| is_discount(act.phase));
+            let gives = other.actions.iter().any(|action| is_discount(action.phase));
             other.mixed == compiled.mixed && gives
         })
     };
     let mut cells = state.cells.iter().filter(|cell| goods[cell.at]);
-    !cells.any(|cell| cell.offs.iter().any(is_earlier))
+    !cells.any(|cell| cell.discounts.iter().any(is_earlier))
 }
 
-/// Whether each line is, in part at least, what a promotion's totals are for.
-fn goods(state: &State<'_>, compiled: &Compiled) -> Vec<bool> {
-    let totals = compiled.acts.iter().filter_map(|act| match &act.what {
-        What::Total { select, .. } => Some(select),
-        _ => None,
-    });
+/// Returns, for each line, whether the promotion's total discounts cover any of its units.
+fn covered_lines(state: &State<'_>, compiled: &CompiledPromotion) -> Vec<bool> {
+    let totals = compiled
+        .actions
+        .iter()
+        .filter_map(|action| match &action.kind {
+            ActionKind::Total { select, .. } => Some(select),
+            _ => None,
+        });
     let totals: Vec<_> = totals.collect();
-    let mut goods = vec![false; state.lines.len()];
-    let is_for = |cell: &&Cell| totals.iter().any(|select| state.takes(select, cell));
+    let mut covered_lines = vec![false; state.lines.len()];
+    let is_for = |cell: &&Cell| totals.iter().any(|select| state.matches(select, cell));
     let cells = state.cells.iter().filter(is_for);
-    cells.for_each(|cell| goods[cell.at] = true);
-    goods
+    cells.for_each(|cell| covered_lines[cell.at] = true);
+    covered_lines
 }

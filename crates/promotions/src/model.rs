@@ -11,60 +11,60 @@ use crate::{Period, PromotionId, Validity};
 /// The value of `funded_by` for a manufacturer's coupon.
 pub const MANUFACTURER: &str = "manufacturer";
 
-/// A promotion file that was read.
+/// A parsed promotion file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PromotionFile {
-    /// In the order of the file; their ids differ.
+    /// The promotions in file order. Their ids are unique.
     pub promotions: Vec<Promotion>,
-    /// In the order of the file; their ids differ.
+    /// The groups in file order. Their ids are unique.
     pub groups: Vec<Group>,
-    /// How promotions that want the same unit are chosen.
-    pub choose: Choose,
-    /// The most that each role may give as a manual discount; a role that is not listed may give none.
+    /// The policy for choosing between promotions that compete for the same unit.
+    pub choose: SelectionPolicy,
+    /// The largest manual discount that each role may give. A role that is not listed may not give any.
     pub manual_max: BTreeMap<Role, Rate>,
 }
 
-/// One promotion.
+/// A promotion, as written in a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Promotion {
     pub id: PromotionId,
-    /// Its name on receipts.
+    /// The name printed on receipts.
     pub name: String,
-    /// The line of the file on which it begins.
+    /// The line of the file on which the promotion starts.
     pub line: u32,
-    /// What it gives; at least one thing.
-    pub gives: Vec<Give>,
-    /// What else must be in the basket, without being used up.
+    /// The discounts and rewards. Never empty.
+    pub benefits: Vec<Benefit>,
+    /// Other items that must be in the basket. The promotion does not consume them.
     pub needs: Vec<Requirement>,
     pub when: Validity,
-    pub who: Audience,
-    pub place: Where,
-    /// The code of the coupon that must be handed over.
+    pub audience: Audience,
+    pub place: LocationFilter,
+    /// The code of the coupon that must be presented.
     pub coupon: Option<String>,
-    /// The tender it must be paid with.
+    /// The tender that the sale must be paid with.
     pub tender: Option<String>,
     pub phase: Option<PricingPhase>,
-    /// The higher comes first.
+    /// Higher priorities are applied first.
     pub priority: i32,
     pub group: Option<String>,
-    pub exclusive: Option<Exclusive>,
-    /// The price that percentages are taken of (running by default), and that counts towards the steps of a
-    /// total (list by default).
-    pub of: Option<Of>,
+    pub exclusive: Option<Exclusivity>,
+    /// The price that percentages are computed from (running price by default), and that counts toward a
+    /// total's thresholds (list price by default).
+    pub price_basis: Option<PriceBasis>,
     pub limits: PromotionLimits,
-    /// The most it takes off a basket.
+    /// The maximum discount per basket.
     pub cap: Option<FileAmount>,
-    pub spread: Spread,
-    pub over: Over,
-    /// Who repays the discount to the store; `None` if the store bears it.
+    pub remainder_rule: RemainderRule,
+    pub spread_over: SpreadOver,
+    /// The party that reimburses the store for the discount, or `None` if the store funds it.
     pub funded_by: Option<String>,
-    /// Whether its coupon must be one that a register printed.
+    /// Whether the coupon must have been printed by a register.
     pub printed_only: bool,
-    /// The item that the register adds to a sale that earns it.
+    /// The free item that the register adds to a qualifying sale.
     pub gift: Option<ItemId>,
 }
 
-/// The steps in which a basket is priced, in this order. Tax follows, which is not computed here.
+/// The phases of pricing a basket, in order. Tax is computed afterward, outside this crate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum PricingPhase {
@@ -77,73 +77,74 @@ pub enum PricingPhase {
     MultiBuy,
     /// Discounts on the basket.
     Threshold,
-    /// Coupons, on what is left.
+    /// Coupons, applied to the already discounted prices.
     Coupon,
     /// Manual discounts.
     Manual,
-    /// Loyalty points and coupons for next time.
+    /// Loyalty points and coupons for a future purchase.
     Points,
 }
 
-/// How promotions that want the same unit are chosen.
+/// The policy for choosing between promotions that compete for the same unit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Choose {
-    /// What is best for the customer.
+pub enum SelectionPolicy {
+    /// Choose the combination that saves the customer the most.
     #[default]
     Best,
-    /// The highest priority takes its units first; among equals, what is best for the customer.
+    /// Higher priorities take their units first. Within a priority, choose the combination that saves the
+    /// most.
     Priority,
 }
 
-/// How the promotions of a group stack.
+/// A group of promotions and its stacking rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Group {
     pub id: String,
-    pub within: Within,
-    pub across: Across,
+    pub within: GroupStacking,
+    pub across: CrossGroupStacking,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Within {
+pub enum GroupStacking {
     /// The best promotion for each unit, or the best discount on a total for everything that the total covers.
     #[default]
     Best,
-    /// One after the other by priority, each on the price that the one before left.
+    /// Apply the promotions in priority order, each to the price left by the previous one.
     Chain,
-    /// All together, each on the price before the first.
+    /// Apply all promotions, each computed from the same starting price.
     Add,
-    /// The one of the highest priority.
+    /// Apply only the promotion with the highest priority.
     First,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Across {
-    /// After the groups before it, on what they left.
+pub enum CrossGroupStacking {
+    /// Apply the group after the earlier groups, to the prices that they left.
     #[default]
     Combine,
-    /// In place of other promotions, where it is better.
+    /// Apply the group instead of other promotions if it saves more.
     Compete,
 }
 
-/// A promotion that excludes all others.
+/// The condition under which an exclusive promotion replaces all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Exclusive {
-    /// Wherever it can be given.
+pub enum Exclusivity {
+    /// Whenever it applies.
     Always,
-    /// Where it is better than all others together.
+    /// Only if it saves more than all other promotions combined.
     IfBetter,
 }
 
-/// Which price something refers to.
+/// The price that a percentage or threshold is based on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Of {
-    /// Before all promotions, after contract prices.
+pub enum PriceBasis {
+    /// The price after contract prices but before all promotions.
     List,
-    /// What the promotions before have left.
+    /// The price after the promotions applied so far.
     Running,
 }
 
-/// Whether an amount to reach is counted with tax.
+/// Whether a threshold amount includes tax.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TaxBasis {
     #[default]
@@ -152,42 +153,45 @@ pub enum TaxBasis {
     Gross,
 }
 
-/// Where the remainder goes when a discount does not divide evenly.
+/// The rule for allocating the remainder when a discount does not divide evenly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Spread {
-    /// To the largest remainders; among equals, first to rewarded units, then to the first line.
+pub enum RemainderRule {
+    /// The units with the largest remainders get it. Ties go to rewarded units, and then to the first line.
     #[default]
     LargestRemainder,
-    /// Shares are rounded down (so prices up), the last unit gets the rest.
+    /// Shares are rounded down (so prices are rounded up), and the last unit gets the remainder.
     Last,
-    /// Shares are rounded down, the first unit gets the rest.
+    /// Shares are rounded down, and the first unit gets the remainder.
     First,
 }
 
-/// Which units of a set carry its discount, which decides what is refunded when some of them are returned.
+/// The units of a set that its discount is spread over. This determines the refund when only some of them are
+/// returned.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Over {
-    /// Those that earned it and those that received it.
+pub enum SpreadOver {
+    /// Both the qualifying units and the rewarded units.
     #[default]
     Set,
-    /// Those that received it.
+    /// Only the rewarded units.
     Reward,
 }
 
-/// How often a promotion is given: complete sets, or units where it is given unit by unit.
+/// Limits on how many times a promotion is applied, counted in complete sets, or in units for a per-unit
+/// promotion.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PromotionLimits {
     pub basket: Option<u32>,
     pub customer: Option<u32>,
-    /// Per customer and business day. Needs a right, see [`crate::Basket::rights`].
+    /// The limit per customer and business day. Needs a reservation; see [`crate::Basket::reservations`].
     pub customer_day: Option<u32>,
-    /// In the whole store. Each lane gives what it holds rights for.
+    /// The limit for the whole store. Each lane applies the promotion only as often as it holds reservations
+    /// for.
     pub store: Option<u32>,
-    /// In the whole store on a business day, likewise.
+    /// The limit for the whole store per business day. Also needs a reservation.
     pub day: Option<u32>,
-    /// Once for every so many pieces that a customer buys, over all visits.
+    /// The number of pieces that a customer must buy, across all visits, for each redemption.
     pub stamp_card: Option<u32>,
-    /// The most that one customer saves in a period.
+    /// The maximum that one customer may save in a period.
     pub allowance: Option<(FileAmount, Period)>,
 }
 
@@ -200,21 +204,21 @@ pub struct Audience {
     pub employees: bool,
     pub contracts: BTreeSet<String>,
     pub first_purchase: bool,
-    /// Every n-th purchase: 10 for the tenth, the twentieth and so on.
+    /// Matches every nth purchase. For example, 10 matches the tenth, the twentieth and so on.
     pub every_purchases: Option<u32>,
-    /// This many days before and after the birthday.
+    /// Matches within this many days before or after the customer's birthday.
     pub birthday_days: Option<u16>,
-    /// Spent before, at least.
+    /// The minimum past spending.
     pub spent: Option<FileAmount>,
     /// The period that `spent` refers to; all time if left out.
     pub spent_in: Option<Period>,
-    /// Pieces of any of the items bought before, at least.
+    /// The minimum number of pieces previously bought, and the items that count toward it.
     pub bought: Option<(u32, BTreeSet<ItemId>)>,
 }
 
-/// Where a promotion is valid. An empty condition matches everywhere.
+/// The locations at which a promotion is valid. An empty condition matches everywhere.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Where {
+pub struct LocationFilter {
     pub stores: BTreeSet<String>,
     pub store_groups: BTreeSet<String>,
     pub except_stores: BTreeSet<String>,
@@ -231,9 +235,11 @@ pub struct FileAmount {
     pub line: u32,
 }
 
-/// Which units: any of `items`, `departments` and `brands` (all of these with `all`), that have
-/// every one of the `attributes`, cost no less than `price_from` and no more than `price_to`, and
-/// are not in `except`.
+/// Selects the units that a promotion applies to.
+///
+/// A unit matches if it is in any of `items`, `departments` and `brands` (or in all of them, if `all` is
+/// set), has all of the `attributes`, is priced from `price_from` to `price_to` inclusive, and does not match
+/// `except`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selector {
     pub items: BTreeSet<ItemId>,
@@ -244,36 +250,36 @@ pub struct Selector {
     pub price_from: Option<FileAmount>,
     pub price_to: Option<FileAmount>,
     pub everything: bool,
-    /// Fees and deliveries, which no other selector takes.
+    /// Whether to match fees and delivery charges, which other selectors never match.
     pub fees: bool,
-    /// Only units that earlier promotions have not reduced.
+    /// Whether to match only units that earlier promotions have not discounted.
     pub full_price: bool,
     pub except: Option<Box<Selector>>,
 }
 
 impl Selector {
-    /// Whether it names nothing at all.
+    /// Whether the selector has no criteria.
     pub fn is_empty(&self) -> bool {
         *self == Selector::default()
     }
 }
 
-/// What a unit, a set or a basket gets off.
+/// The discount on a unit, a set or a basket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FileReward {
     Percent(Rate),
-    /// Per piece or kilogram.
+    /// An amount off each piece or kilogram.
     Amount(FileAmount),
-    /// It costs this, per piece or kilogram.
+    /// A fixed price per piece or kilogram.
     Price(FileAmount),
 }
 
-/// One thing that a promotion gives.
+/// One discount or reward of a promotion.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Give {
-    pub what: Gives,
+pub struct Benefit {
+    pub kind: BenefitKind,
     pub matching: Matching,
-    /// Needed for this alone.
+    /// Requirements that apply only to this benefit.
     pub needs: Vec<Requirement>,
 }
 
@@ -286,63 +292,64 @@ pub enum Matching {
     EqualOrLesser,
 }
 
-/// What a promotion gives.
+/// The kinds of discount and reward that a promotion can give.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Gives {
-    /// Off each unit. With steps, the reward of the last step that the number of units reaches.
+pub enum BenefitKind {
+    /// A discount on each unit. If there are several steps, the highest step that the number of units reaches
+    /// applies.
     Unit {
         selector: Selector,
         steps: Vec<(u32, FileReward)>,
     },
-    /// Any `units` qualifying pieces for `price`, as often as there are enough.
+    /// Any `units` qualifying pieces for `price`. Repeats while there are enough pieces.
     NFor {
         selector: Selector,
         units: u32,
         price: FileAmount,
     },
-    /// Of every `of` units, `units` get this reward.
+    /// Out of every `of` units, `units` get the reward.
     OfEvery {
         selector: Selector,
         of: u32,
         units: u32,
         reward: FileReward,
-        rewarded: Rewarded,
+        rewarded: RewardedUnits,
     },
-    /// A number of units of each part.
+    /// A bundle that needs a number of units from each part.
     Set {
         parts: Vec<SetPart>,
         reward: Option<FileReward>,
     },
-    /// Units of different items: from a number of them on they get a percentage off, or exactly that many cost
-    /// a price together.
+    /// A set of distinct items. Each tier gives either a percentage off for at least that many items, or a
+    /// fixed price for exactly that many.
     Different {
         selector: Selector,
         tiers: Vec<(u32, FileReward)>,
     },
-    /// Off the basket, or what of it is selected: the reward of the last step that is reached, for
-    /// every `per` spent where that is stated.
+    /// A discount on the total of the selected items. The highest step reached applies. If `per` is set, the
+    /// discount repeats for each multiple of that spend.
     Total {
         selector: Selector,
         steps: Vec<(Option<FileAmount>, FileReward)>,
         per: Option<FileAmount>,
-        /// What its amounts are counted with, and the cap of the promotion.
+        /// Whether the amounts and the promotion's cap include tax.
         tax: TaxBasis,
     },
-    /// Prices by item, by the number of its units.
+    /// A price list with quantity breaks for each item.
     Prices(BTreeMap<ItemId, Vec<(u32, FileAmount)>>),
     Points(i64),
-    /// Points for every amount spent or number of units.
+    /// Points for each multiple of a spend or of a number of units.
     PointsPer {
         selector: Selector,
         points: i64,
-        every: Every,
+        every: PointsBasis,
     },
-    /// All other points, or those earned on some goods, times this.
+    /// Multiplies all other points, or only those earned on the selected items.
     PointsTimes {
         factor: u32,
         selector: Selector,
     },
-    /// One coupon, or one for every `per` spent on the selected goods.
+    /// Issues one coupon, or one for each multiple of `per` spent on the selected items.
     NextCoupon {
         code: String,
         selector: Selector,
@@ -351,22 +358,23 @@ pub enum Gives {
     },
 }
 
-/// Which units of a set get the reward.
+/// The units of a set that get the reward.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rewarded {
-    /// The cheapest of each set. The customer's best sets are the dearest units together.
+pub enum RewardedUnits {
+    /// The cheapest units of each set. The customer saves the most when the most expensive units are grouped
+    /// together.
     Cheapest,
-    /// The cheapest of all.
+    /// The cheapest matching units in the whole basket.
     CheapestOfAll,
-    /// The dearest of each set.
-    Dearest,
+    /// The most expensive units of each set.
+    MostExpensive,
 }
 
-/// What points are given for.
+/// The spend or number of units that earns points.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Every {
+pub enum PointsBasis {
     Spend(FileAmount),
-    /// Pieces; what is weighed counts as one.
+    /// A number of pieces. A weighed line counts as one.
     Units(u32),
 }
 
@@ -378,27 +386,27 @@ pub struct SetPart {
     pub reward: Option<FileReward>,
 }
 
-/// What must be in the basket.
+/// Items that must be in the basket for a promotion to apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Requirement {
     pub selector: Selector,
     pub measure: Measure,
-    /// Alternatives.
+    /// Alternatives, any one of which also satisfies the requirement.
     pub or: Vec<Requirement>,
 }
 
-/// How much must be there.
+/// The minimum quantity or spend of a requirement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Measure {
     Units(u32),
     Distinct(u32),
-    /// In kilograms or pounds.
+    /// A weight in kilograms or pounds.
     Weight(Quantity),
-    /// At least this, or with `over` more than it.
+    /// A spend of at least `amount`, or of strictly more if `over` is set.
     Spend {
         amount: FileAmount,
         over: bool,
-        of: Of,
+        of: PriceBasis,
         tax: TaxBasis,
     },
 }

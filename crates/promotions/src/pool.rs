@@ -19,241 +19,255 @@ use money::{Money, Rate, Rounding};
 use smallvec::smallvec;
 
 use crate::apportion::{Share, apportion};
-use crate::book::{Act, Compiled, CompiledBook, Glance, Numbers, What};
-use crate::cheapest::Cheapest;
+use crate::book::{
+    Action, ActionKind, CompiledBook, CompiledPromotion, Interner, PromotionSummary,
+};
+use crate::cheapest::CheapestUnits;
 use crate::solver::{
-    self, ChosenSet, Discount, Kind, Place, Places, Reward, SetOffer, Shape, Work,
+    self, ChosenSet, Discount, Placement, Placements, Reward, SetOffer, Shape, UnitKind, WorkBudget,
 };
 use crate::state::{Cell, State};
-use crate::{Of, Over, Within};
+use crate::{GroupStacking, PriceBasis, SpreadOver};
 use plan::Plan;
 pub(crate) use variants::Variant;
 use volume::Pool;
 
-/// An act of a promotion that competes, and how often it may still be given.
+/// A promotion's action that competes for units, with its remaining limits.
 #[derive(Clone, Copy)]
 pub(crate) struct Entrant<'k> {
     pub promotion: usize,
-    pub glance: Glance,
-    pub compiled: &'k Compiled,
-    pub act: &'k Act,
+    pub summary: PromotionSummary,
+    pub compiled: &'k CompiledPromotion,
+    pub action: &'k Action,
     pub times_max: Option<u32>,
-    /// How often it is given off a total: once for each coupon, where it is limited by coupon.
+    /// How many times a total discount is applied: once per coupon if it has a per-coupon limit.
     pub coupons: i64,
-    /// What is left of the customer's allowance, in minor units.
+    /// The customer's remaining allowance, in minor units.
     pub allowance: i64,
     pub variant: Variant,
 }
 
 impl Entrant<'_> {
-    /// The most that its promotion may still take off the basket, in minor units; `None` for no limit.
+    /// Returns the remaining discount under the promotion's cap, in minor units, or `None` if it has no cap.
     pub fn cap_left(&self, state: &State<'_>) -> Option<i64> {
-        if !self.glance.capped {
+        if !self.summary.capped {
             return None;
         }
-        let cap = match &self.act.what {
-            What::Total { select, tax, .. } => state.as_priced(self.compiled.cap?, select, *tax),
+        let cap = match &self.action.kind {
+            ActionKind::Total { select, tax, .. } => {
+                state.as_priced(self.compiled.cap?, select, *tax)
+            }
             _ => self.compiled.cap?,
         };
-        // What gives one thing only has given nothing before.
-        let taken = match self.glance.one_act {
+        // A promotion with a single action cannot have given any discount yet.
+        let taken = match self.summary.has_one_action {
             true => 0,
-            false => state.taken_by(self.promotion),
+            false => state.discount_by(self.promotion),
         };
         Some((cap.min(self.allowance) - taken).max(0))
     }
 
-    /// Whether it is given per unit but counted or capped, so that its units must be chosen.
+    /// Whether this is a per-unit discount with a limit or cap, so that the solver must choose its units.
     pub fn is_limited(&self) -> bool {
-        let limited = self.times_max.is_some() || self.glance.capped;
-        limited && matches!(self.act.what, What::Unit { .. })
+        let limited = self.times_max.is_some() || self.summary.capped;
+        limited && matches!(self.action.kind, ActionKind::Unit { .. })
     }
 }
 
-/// The single discount of one unit of a cell, by promotion.
+/// The discount that a unit gets if it is in no set, as (promotion, amount) pairs.
 #[derive(Clone)]
-enum Alone {
+enum StandaloneDiscount {
     Nothing,
     One((usize, i64)),
     Several(Vec<(usize, i64)>),
 }
 
-impl Alone {
-    fn offs(&self) -> &[(usize, i64)] {
+impl StandaloneDiscount {
+    fn discounts(&self) -> &[(usize, i64)] {
         match self {
-            Alone::Nothing => &[],
-            Alone::One(one) => std::slice::from_ref(one),
-            Alone::Several(offs) => offs,
+            StandaloneDiscount::Nothing => &[],
+            StandaloneDiscount::One(one) => std::slice::from_ref(one),
+            StandaloneDiscount::Several(discounts) => discounts,
         }
     }
 
-    fn is_of(&self, promotion: usize) -> bool {
-        self.offs().iter().any(|(given, _)| *given == promotion)
+    fn includes(&self, promotion: usize) -> bool {
+        self.discounts()
+            .iter()
+            .any(|(given, _)| *given == promotion)
     }
 
     fn sum(&self) -> i64 {
-        self.offs().iter().map(|(_, off)| off).sum()
+        self.discounts().iter().map(|(_, off)| off).sum()
     }
 }
 
-/// Gives the entrants to the open cells.
+/// Applies the entrants to the open cells.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
     let split: Vec<Entrant<'_>>;
     let mut entrants = entrants;
-    if entrants.iter().any(|entrant| entrant.is_misjudged(state)) {
+    if entrants
+        .iter()
+        .any(|entrant| entrant.is_mispriced_by_solver(state))
+    {
         split = entrants
             .iter()
-            .flat_map(|entrant| entrant.by_amount(state))
+            .flat_map(|entrant| entrant.split_by_amount(state))
             .collect();
         entrants = &split;
-        state.proven &= !entrants.iter().any(|entrant| entrant.is_misjudged(state));
+        state.proven &= !entrants
+            .iter()
+            .any(|entrant| entrant.is_mispriced_by_solver(state));
     }
-    let cheapest = Cheapest::split(state, entrants);
+    let cheapest = CheapestUnits::split(state, entrants);
     let rewards = entrants.iter().map(|entrant| reward(state, entrant));
-    let mut asked = Asked {
+    let mut input = PoolInput {
         entrants,
         rewards: rewards.collect(),
         cheapest,
     };
     let mut work = state.work;
-    let plan = best_plan(book, state, &mut asked, &mut work);
+    let plan = best_plan(book, state, &mut input, &mut work);
     state.work = work;
     state.proven &= plan.proven;
     let mut taken: Vec<Vec<(usize, i64)>> = vec![Vec::new(); state.cells.len()];
     let mut in_sets = vec![0_i64; state.cells.len()];
     let mut caps: BTreeMap<usize, i64> = BTreeMap::new();
     for set in &plan.sets {
-        let giver = (&entrants[set.entrant], asked.rewards[set.entrant]);
-        give_set(state, giver, &set.units, &mut caps, &mut taken);
+        let giver = (&entrants[set.entrant], input.rewards[set.entrant]);
+        apply_set(state, giver, &set.units, &mut caps, &mut taken);
         set.units.iter().for_each(|(cell, _)| in_sets[*cell] += 1);
     }
-    settle(state, &plan.alone, &in_sets, taken);
+    apply_to_cells(state, &plan.standalone, &in_sets, taken);
 }
 
 fn best_plan(
     book: &CompiledBook,
     state: &State<'_>,
-    asked: &mut Asked<'_>,
-    work: &mut Work,
+    input: &mut PoolInput<'_>,
+    work: &mut WorkBudget,
 ) -> Plan {
-    let (mut offers, owners) = set_offers(state, asked);
-    let choices = Choices::of_all(state, asked, (&offers, &owners));
+    let (mut offers, owners) = set_offers(state, input);
+    let choices = Choices::for_all_cells(state, input, (&offers, &owners));
     let pool = Pool {
         book,
         state,
         choices: &choices,
         owners: &owners,
     };
-    let (volumes, alone) = pool.volumes(asked);
-    // A limited volume discount is an offer, and its step may have changed.
-    if owners.iter().any(|at| asked.entrants[*at].glance.stepped) {
-        offers = set_offers(state, asked).0;
+    let (volumes, standalone) = pool.volumes(input);
+    // A limited volume discount is modeled as an offer, and its step may have changed.
+    if owners.iter().any(|at| input.entrants[*at].summary.stepped) {
+        offers = set_offers(state, input).0;
     }
     let mut plan = Plan {
-        alone,
+        standalone,
         sets: Vec::new(),
         proven: true,
     };
     let before = work.spent();
     if !offers.is_empty() {
-        let (mut kinds, mut members) = kinds(state, &choices, &plan.alone, &offers);
-        add_tokens(asked, &owners, &mut kinds, &mut members);
+        let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
+        add_tokens(input, &owners, &mut kinds, &mut members);
         let chosen = solver::choose(kinds, &offers, (state.search, 0), work);
         plan.proven = chosen.proven;
-        plan.add(asked, &chosen.sets, &owners, members);
+        plan.add(input, &chosen.sets, &owners, members);
     }
     let spent = work.spent() - before;
-    pool.enforce(asked, &mut plan, volumes, (work, spent));
-    plan.share_limits(state, asked);
+    pool.enforce(input, &mut plan, volumes, (work, spent));
+    plan.enforce_shared_limits(state, input);
     plan
 }
 
-/// Entrants, the reward that each gives one unit alone, and which units are the cheapest of all.
-struct Asked<'a> {
+/// The entrants of a pool, with each one's per-unit reward and the cheapest-of-all units.
+struct PoolInput<'a> {
     entrants: &'a [Entrant<'a>],
     rewards: Vec<Reward>,
-    cheapest: Cheapest,
+    cheapest: CheapestUnits,
 }
 
-/// What the units of a cell can get.
+/// The discounts available to the units of a cell.
 #[derive(Clone, Default)]
 struct Choice {
-    /// The entrants that give it something alone, in the order of their promotions.
-    alone: Rc<[usize]>,
-    /// Where it may be in sets, in ascending order.
-    places: Places,
+    /// The entrants that offer a standalone discount, in promotion order.
+    standalone: Rc<[usize]>,
+    /// The set parts that the units can fill, in ascending order.
+    places: Placements,
 }
 
-/// What the units of each cell can get: the same for all that are of one class, unless prices decide.
+/// The discounts available to each cell. Cells of the same class share an entry, unless matching depends on
+/// price.
 #[derive(Clone)]
 struct Choices {
-    /// The first is nothing, for cells that are closed.
-    different: Vec<Choice>,
-    /// By cell, the place of its own.
+    /// The distinct choices. The first is empty and is used for closed cells.
+    distinct: Vec<Choice>,
+    /// For each cell, its index in `distinct`.
     of_cell: Vec<usize>,
 }
 
 impl Choices {
     fn of(&self, cell: usize) -> &Choice {
-        &self.different[self.of_cell[cell]]
+        &self.distinct[self.of_cell[cell]]
     }
 
     fn set(&mut self, cell: usize, choice: Choice) {
-        self.of_cell[cell] = self.different.len();
-        self.different.push(choice);
+        self.of_cell[cell] = self.distinct.len();
+        self.distinct.push(choice);
     }
 
-    /// `owners` says which entrants' units must be chosen among, offer by offer.
-    fn of_all(
+    /// Computes the choices for every cell. `owners` maps each offer to its entrant.
+    fn for_all_cells(
         state: &State<'_>,
-        asked: &Asked<'_>,
+        input: &PoolInput<'_>,
         (offers, owners): (&[SetOffer], &[usize]),
     ) -> Choices {
-        let finder = Finder::new(asked, owners);
-        let by_price =
-            |entrant: &Entrant<'_>| entrant.glance.by_price || entrant.variant != Variant::Whole;
-        let by_price = asked.entrants.iter().any(by_price);
-        let mut different = vec![Choice::default()];
+        let finder = EntrantFinder::new(input, owners);
+        let by_price = |entrant: &Entrant<'_>| {
+            entrant.summary.depends_on_price || entrant.variant != Variant::Whole
+        };
+        let by_price = input.entrants.iter().any(by_price);
+        let mut distinct = vec![Choice::default()];
         let mut of_class = vec![0; state.classes.len()];
-        let (mut alone, mut places) = (Vec::new(), Vec::with_capacity(owners.len()));
+        let (mut standalone, mut places) = (Vec::new(), Vec::with_capacity(owners.len()));
         let of_cell = state.cells.iter().enumerate().map(|(number, cell)| {
-            if cell.closed || cell.room() == 0 {
+            if cell.closed || cell.headroom() == 0 {
                 return 0;
             }
             let known = &mut of_class[state.class_of(cell)];
             if *known == 0 || by_price {
-                *known = different.len();
-                finder.find(state, number, &mut alone, &mut places);
-                leave_dominated_out(asked, &mut alone);
-                different.push(Choice {
-                    alone: alone.as_slice().into(),
+                *known = distinct.len();
+                finder.find(state, number, &mut standalone, &mut places);
+                remove_dominated(input, &mut standalone);
+                distinct.push(Choice {
+                    standalone: standalone.as_slice().into(),
                     places: places.as_slice().into(),
                 });
             }
             *known
         });
         let of_cell = of_cell.collect();
-        // The search does this as well. Where many cells are alike, it is quicker here.
-        if !by_price && 2 * different.len() <= state.cells.len() {
-            let mut lists = Vec::from_iter(different.iter_mut().map(|choice| &mut choice.places));
+        // The solver also drops dominated offers, but doing it here is faster if many cells share a choice.
+        if !by_price && 2 * distinct.len() <= state.cells.len() {
+            let mut lists = Vec::from_iter(distinct.iter_mut().map(|choice| &mut choice.places));
             solver::drop_dominated(&mut lists, offers);
         }
-        Choices { of_cell, different }
+        Choices { of_cell, distinct }
     }
 }
 
-/// Finds the entrants that take a cell.
-struct Finder<'a> {
-    asked: &'a Asked<'a>,
-    /// By promotion, the place of its first entrant, plus one. Entrants are in the order of promotions.
+/// Finds the entrants that match a cell.
+struct EntrantFinder<'a> {
+    input: &'a PoolInput<'a>,
+    /// For each promotion, the index of its first entrant plus one, or 0 if it has none. Entrants are sorted
+    /// by promotion.
     first: Vec<u32>,
-    /// By entrant, its offer.
+    /// For each entrant, the index of its offer.
     offer_of: Vec<Option<usize>>,
 }
 
-impl<'a> Finder<'a> {
-    fn new(asked: &'a Asked<'a>, owners: &[usize]) -> Finder<'a> {
-        let entrants = asked.entrants;
+impl<'a> EntrantFinder<'a> {
+    fn new(input: &'a PoolInput<'a>, owners: &[usize]) -> EntrantFinder<'a> {
+        let entrants = input.entrants;
         let promotions = entrants.last().map_or(0, |entrant| entrant.promotion + 1);
         let mut first = vec![0; promotions];
         for (at, entrant) in entrants.iter().enumerate().rev() {
@@ -263,48 +277,50 @@ impl<'a> Finder<'a> {
         for (offer, owner) in owners.iter().enumerate() {
             offer_of[*owner] = Some(offer);
         }
-        Finder {
-            asked,
+        EntrantFinder {
+            input,
             first,
             offer_of,
         }
     }
 
-    /// Lists what the units of a cell can get, see [`Choice`].
+    /// Collects the discounts available to a cell. See [`Choice`].
     fn find(
         &self,
         state: &State<'_>,
         number: usize,
-        alone: &mut Vec<usize>,
-        places: &mut Vec<Place>,
+        standalone: &mut Vec<usize>,
+        places: &mut Vec<Placement>,
     ) {
-        let (entrants, cell) = (self.asked.entrants, &state.cells[number]);
+        let (entrants, cell) = (self.input.entrants, &state.cells[number]);
         let class = &state.classes[state.class_of(cell)];
-        alone.clear();
+        standalone.clear();
         places.clear();
         let mut add = |at: usize, part: usize| match self.offer_of[at] {
-            Some(offer) => places.push(Place { offer, part }),
-            None => alone.push(at),
+            Some(offer) => places.push(Placement { offer, part }),
+            None => standalone.push(at),
         };
-        for &promotion in &class.met {
+        for &promotion in &class.candidates {
             let promotion = promotion as usize;
             let Some(at) = (self.first.get(promotion)).and_then(|at| at.checked_sub(1)) else {
                 continue;
             };
             let at = at as usize;
             let entrant = &entrants[at];
-            if entrant.glance.takes_all_met && entrant.variant == Variant::Whole && !class.keys.fee
+            if entrant.summary.matches_all_indexed_lines
+                && entrant.variant == Variant::Whole
+                && !class.keys.fee
             {
-                if cell.is_piece || !matches!(entrant.act.what, What::Set { .. }) {
+                if cell.is_piece || !matches!(entrant.action.kind, ActionKind::Set { .. }) {
                     add(at, 0);
                 }
                 continue;
             }
             let of_promotion = entrants[at..].iter().zip(at..);
             for (entrant, at) in of_promotion.take_while(|(e, _)| e.promotion == promotion) {
-                let lets = |part| self.asked.cheapest.lets(at, part, number);
-                parts_for(state, cell, entrant, |part| {
-                    if lets(part) {
+                let allows = |part| self.input.cheapest.allows(at, part, number);
+                for_each_matching_part(state, cell, entrant, |part| {
+                    if allows(part) {
                         add(at, part);
                     }
                 });
@@ -313,8 +329,8 @@ impl<'a> Finder<'a> {
     }
 }
 
-/// Whether something is more than the most so far, which it then becomes.
-fn is_more<T: PartialOrd>(most: &mut T, own: T) -> bool {
+/// Raises `most` to `own` if `own` is greater, and returns whether it did.
+fn raise_to<T: PartialOrd>(most: &mut T, own: T) -> bool {
     let more = own > *most;
     if more {
         *most = own;
@@ -322,82 +338,87 @@ fn is_more<T: PartialOrd>(most: &mut T, own: T) -> bool {
     more
 }
 
-/// Leaves out promotions that never give more than an earlier one. Promotions that add up are all kept.
-fn leave_dominated_out(asked: &Asked<'_>, alone: &mut Vec<usize>) {
+/// Removes promotions that never give more than an earlier one. Promotions that stack are always kept.
+fn remove_dominated(input: &PoolInput<'_>, standalone: &mut Vec<usize>) {
     let (mut rate, mut amount, mut lowest) = (Rate::ZERO, 0, Reverse(i64::MAX));
-    alone.retain(|at| {
-        let glance = asked.entrants[*at].glance;
-        if !glance.is_simple || glance.stepped {
+    standalone.retain(|at| {
+        let summary = input.entrants[*at].summary;
+        if !summary.is_simple || summary.stepped {
             return true;
         }
-        match asked.rewards[*at] {
+        match input.rewards[*at] {
             Reward::Nothing => false,
-            Reward::Percent(own) => is_more(&mut rate, own),
-            Reward::Amount(own) => is_more(&mut amount, own),
-            Reward::Price(own) => is_more(&mut lowest, Reverse(own)),
+            Reward::Percent(own) => raise_to(&mut rate, own),
+            Reward::Amount(own) => raise_to(&mut amount, own),
+            Reward::Price(own) => raise_to(&mut lowest, Reverse(own)),
         }
     });
 }
 
-/// What an entrant that is given by the unit gives each, for as many as there are.
+/// Returns a per-unit entrant's reward for the number of matching units in the basket.
 fn reward(state: &State<'_>, entrant: &Entrant<'_>) -> Reward {
-    match &entrant.act.what {
-        What::Unit { select, steps } => {
+    match &entrant.action.kind {
+        ActionKind::Unit { select, steps } => {
             let units = match steps.as_slice() {
                 [(1, _)] => 1,
                 _ => state.units(select),
             };
-            reached(steps, units)
+            reached_step(steps, units)
         }
         _ => Reward::Nothing,
     }
 }
 
-/// Tells the parts of an entrant's act that take a cell.
-fn parts_for(state: &State<'_>, cell: &Cell, entrant: &Entrant<'_>, mut tell: impl FnMut(usize)) {
-    match &entrant.act.what {
-        What::Unit { select, .. } if entrant.takes(state, (select, 0), cell) => tell(0),
-        What::Prices(prices) => {
+/// Calls `visit` for each part of an entrant's action that matches the cell.
+fn for_each_matching_part(
+    state: &State<'_>,
+    cell: &Cell,
+    entrant: &Entrant<'_>,
+    mut visit: impl FnMut(usize),
+) {
+    match &entrant.action.kind {
+        ActionKind::Unit { select, .. } if entrant.matches(state, (select, 0), cell) => visit(0),
+        ActionKind::Prices(prices) => {
             let item = state.keys(cell).item;
             if item.is_some_and(|item| prices.contains_key(&item)) {
-                tell(0);
+                visit(0);
             }
         }
-        What::Set { parts, .. } if cell.is_piece => {
-            let takes = |&(part, select): &(usize, &_)| entrant.takes(state, (select, part), cell);
+        ActionKind::Set { parts, .. } if cell.is_piece => {
+            let takes =
+                |&(part, select): &(usize, &_)| entrant.matches(state, (select, part), cell);
             let parts = parts.iter().enumerate().filter(takes);
-            parts.for_each(|(part, _)| tell(part));
+            parts.for_each(|(part, _)| visit(part));
         }
         _ => {}
     }
 }
 
-/// What a promotion's act, which gives this `reward` by the unit, takes off one unit of a cell that
-/// costs `price`, alone.
+/// Returns the standalone discount that an entrant with this `reward` gives on one unit of a cell at `price`.
 #[inline]
-fn unit_off(
+fn unit_discount(
     state: &State<'_>,
     (entrant, reward): (&Entrant<'_>, Reward),
     cell: &Cell,
     price: i64,
 ) -> i64 {
-    if entrant.glance.is_simple && cell.is_piece {
-        return reward.off(price).min(price - cell.floor).max(0);
+    if entrant.summary.is_simple && cell.is_piece {
+        return reward.discount_on(price).min(price - cell.floor).max(0);
     }
-    any_unit_off(state, (entrant, reward), cell, price)
+    unit_discount_slow(state, (entrant, reward), cell, price)
 }
 
-fn any_unit_off(
+fn unit_discount_slow(
     state: &State<'_>,
     (entrant, reward): (&Entrant<'_>, Reward),
     cell: &Cell,
     price: i64,
 ) -> i64 {
     let line = state.line(cell);
-    let reward = match &entrant.act.what {
-        What::Unit { .. } if reward == Reward::Nothing => return 0,
-        What::Unit { .. } => reward,
-        What::Prices(prices) => {
+    let reward = match &entrant.action.kind {
+        ActionKind::Unit { .. } if reward == Reward::Nothing => return 0,
+        ActionKind::Unit { .. } => reward,
+        ActionKind::Prices(prices) => {
             let breaks = state.keys(cell).item.and_then(|item| prices.get(&item));
             let same = |other: &&Cell| state.keys(other).item == state.keys(cell).item;
             let units = state.cells.iter().filter(same).map(|cell| cell.count).sum();
@@ -412,26 +433,28 @@ fn any_unit_off(
     };
     let weighed = !cell.is_piece;
     let of_line = |per_kilogram: i64| {
-        // At most the price of a kilogram, so that the product cannot overflow.
+        // Clamp to the price per kilogram, so that the product cannot overflow.
         let per_kilogram = per_kilogram.min(line.unit_price.minor());
         Money::from_minor(per_kilogram, line.extended.currency())
             .for_quantity(line.quantity, Rounding::HalfUp)
             .minor()
     };
     let off = match reward {
-        Reward::Percent(_) if entrant.compiled.of == Some(Of::List) => reward.off(cell.list),
+        Reward::Percent(_) if entrant.compiled.price_basis == Some(PriceBasis::List) => {
+            reward.discount_on(cell.list)
+        }
         Reward::Amount(off) if weighed => of_line(off),
         Reward::Price(fixed) if weighed && fixed < line.unit_price.minor() => {
             price - of_line(fixed)
         }
         Reward::Price(_) if weighed => 0,
-        reward => reward.off(price),
+        reward => reward.discount_on(price),
     };
     off.clamp(0, (price - cell.floor).max(0))
 }
 
-/// The reward of the last step that is reached.
-fn reached(steps: &[(u32, Reward)], units: i64) -> Reward {
+/// Returns the reward of the highest step reached.
+fn reached_step(steps: &[(u32, Reward)], units: i64) -> Reward {
     let step = steps
         .iter()
         .rev()
@@ -439,26 +462,26 @@ fn reached(steps: &[(u32, Reward)], units: i64) -> Reward {
     step.map_or(Reward::Nothing, |(_, reward)| *reward)
 }
 
-/// The best that one unit of a cell gets alone, of the entrants that give it something: from one
-/// promotion, all of whose acts add, or from one competing group.
-fn best_alone(
+/// Returns the best standalone discount for one unit of a cell. It comes either from one promotion, whose
+/// actions add up, or from one competing group.
+fn best_standalone(
     book: &CompiledBook,
     state: &State<'_>,
-    asked: &Asked<'_>,
+    input: &PoolInput<'_>,
     giving: &[usize],
     number: usize,
-) -> Alone {
+) -> StandaloneDiscount {
     let cell = &state.cells[number];
-    // The best of single promotions, the first of equals; entrants come promotion by promotion.
+    // Track the best single promotion, preferring the first on a tie. Entrants are sorted by promotion.
     let (mut single, mut now): ((usize, i64), (usize, i64)) = ((0, 0), (0, 0));
     let mut grouped: Vec<(usize, usize)> = Vec::new();
     for &at in giving {
-        let (entrant, reward) = (&asked.entrants[at], asked.rewards[at]);
-        if entrant.glance.is_simple && reward == Reward::Nothing {
+        let (entrant, reward) = (&input.entrants[at], input.rewards[at]);
+        if entrant.summary.is_simple && reward == Reward::Nothing {
             continue;
         }
-        if !entrant.glance.is_simple
-            && let Some(group) = book.combined_in(entrant.compiled)
+        if !entrant.summary.is_simple
+            && let Some(group) = book.stacking_group(entrant.compiled)
         {
             grouped.push((group, at));
             continue;
@@ -466,70 +489,74 @@ fn best_alone(
         if now.0 != entrant.promotion {
             now = (entrant.promotion, 0);
         }
-        now.1 += unit_off(state, (entrant, reward), cell, cell.now);
-        if now.1.min(cell.room()) > single.1 {
-            single = (now.0, now.1.min(cell.room()));
+        now.1 += unit_discount(state, (entrant, reward), cell, cell.now);
+        if now.1.min(cell.headroom()) > single.1 {
+            single = (now.0, now.1.min(cell.headroom()));
         }
     }
     let mut best = match single.1 > 0 {
-        true => Alone::One(single),
-        false => Alone::Nothing,
+        true => StandaloneDiscount::One(single),
+        false => StandaloneDiscount::Nothing,
     };
     grouped.sort_unstable();
     for members in grouped.chunk_by(|one, other| one.0 == other.0) {
         let (group, members) = (members[0].0, members.iter().map(|(_, at)| *at).collect());
-        let within = book.competing.get(group).copied().unwrap_or(Within::Add);
-        let alone = combined(state, asked, members, cell, within);
-        if alone.sum() > best.sum() {
-            best = alone;
+        let within = book
+            .competing
+            .get(group)
+            .copied()
+            .unwrap_or(GroupStacking::Add);
+        let standalone = combined(state, input, members, cell, within);
+        if standalone.sum() > best.sum() {
+            best = standalone;
         }
     }
     best
 }
 
-/// What the members of a group take off a unit together.
+/// Returns the combined discount that a group's members give on one unit.
 fn combined(
     state: &State<'_>,
-    asked: &Asked<'_>,
+    input: &PoolInput<'_>,
     mut members: Vec<usize>,
     cell: &Cell,
-    within: Within,
-) -> Alone {
-    let entrants = asked.entrants;
+    within: GroupStacking,
+) -> StandaloneDiscount {
+    let entrants = input.entrants;
     members.sort_by_key(|at| (-entrants[*at].compiled.priority, entrants[*at].promotion));
-    let mut alone = Vec::new();
+    let mut standalone = Vec::new();
     let mut left = cell.now;
     for at in members {
         let price = match within {
-            Within::Add => cell.now,
+            GroupStacking::Add => cell.now,
             _ => left,
         };
-        let off = unit_off(state, (&entrants[at], asked.rewards[at]), cell, price);
+        let off = unit_discount(state, (&entrants[at], input.rewards[at]), cell, price);
         let off = off.min((left - cell.floor).max(0));
         if off > 0 {
-            alone.push((entrants[at].promotion, off));
+            standalone.push((entrants[at].promotion, off));
             left -= off;
-            if within == Within::First {
+            if within == GroupStacking::First {
                 break;
             }
         }
     }
-    Alone::Several(alone)
+    StandaloneDiscount::Several(standalone)
 }
 
-/// The offers of the entrants whose units must be chosen among, and the entrant of each.
-fn set_offers(state: &State<'_>, asked: &Asked<'_>) -> (Vec<SetOffer>, Vec<usize>) {
+/// Builds the solver's offers, and returns them with the entrant index of each.
+fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<usize>) {
     let mut offers = Vec::new();
     let mut owners = Vec::new();
-    for (at, entrant) in asked.entrants.iter().enumerate() {
-        let shape = match &entrant.act.what {
-            What::Set { offer, .. } => Arc::clone(&offer.shape),
-            // Limited: each unit is a set of its own.
-            What::Unit { .. } if entrant.is_limited() => {
+    for (at, entrant) in input.entrants.iter().enumerate() {
+        let shape = match &entrant.action.kind {
+            ActionKind::Set { offer, .. } => Arc::clone(&offer.shape),
+            // Model a limited per-unit discount as sets of one unit.
+            ActionKind::Unit { .. } if entrant.is_limited() => {
                 let rewards: &[Reward] = match entrant.variant {
-                    // The second part is a token, see `add_tokens`.
-                    Variant::Off(off) => &[Reward::Amount(off), Reward::Nothing],
-                    _ => &[asked.rewards[at]],
+                    // The second part takes a token. See `add_tokens`.
+                    Variant::Discount(off) => &[Reward::Amount(off), Reward::Nothing],
+                    _ => &[input.rewards[at]],
                 };
                 let parts = rewards
                     .iter()
@@ -551,48 +578,53 @@ fn set_offers(state: &State<'_>, asked: &Asked<'_>) -> (Vec<SetOffer>, Vec<usize
     (offers, owners)
 }
 
-/// Units that no offer can tell apart, the dearest first, and their cells.
+/// Groups units that no offer can tell apart into kinds, most expensive first, and records the cells of each
+/// kind.
 fn kinds(
     state: &State<'_>,
     choices: &Choices,
-    alone: &[Alone],
+    standalone: &[StandaloneDiscount],
     offers: &[SetOffer],
-) -> (Vec<Kind>, Members) {
+) -> (Vec<UnitKind>, KindCells) {
     let has_titles = offers
         .iter()
         .any(|offer| matches!(*offer.shape, Shape::Different { .. }));
-    let mut titles: Numbers<&catalog::ItemId> = Numbers::default();
+    let mut titles: Interner<&catalog::ItemId> = Interner::default();
     let mut sorted = Vec::with_capacity(state.cells.len());
     for (number, cell) in state.cells.iter().enumerate() {
         if !choices.of(number).places.is_empty() {
             let next = titles.len() as u32;
             let title = has_titles.then(|| *titles.entry(&state.line(cell).item).or_insert(next));
-            // The order decides between answers that are equally good. It must not depend on the offers, so that a
-            // dominated promotion changes nothing.
-            let key = (Reverse(cell.now), alone[number].sum(), title.unwrap_or(0));
+            // This order breaks ties between equally good solutions. It must not depend on the offers, so
+            // that adding a dominated promotion changes nothing.
+            let key = (
+                Reverse(cell.now),
+                standalone[number].sum(),
+                title.unwrap_or(0),
+            );
             sorted.push((key, choices.of_cell[number] as u32, number as u32));
         }
     }
     sorted.sort_unstable();
-    let places = |choice: u32| &choices.different[choice as usize].places;
-    let mut kinds: Vec<Kind> = Vec::with_capacity(sorted.len() + 1);
-    let mut members = Members {
+    let places = |choice: u32| &choices.distinct[choice as usize].places;
+    let mut kinds: Vec<UnitKind> = Vec::with_capacity(sorted.len() + 1);
+    let mut members = KindCells {
         cells: sorted.iter().map(|(.., cell)| *cell as usize).collect(),
         of_kind: Vec::with_capacity(sorted.len() + 1),
         left: state.cells.iter().map(|cell| cell.count).collect(),
     };
     for alike in sorted.chunk_by(|a, b| a.0 == b.0 && (a.1 == b.1 || places(a.1) == places(b.1))) {
-        let ((Reverse(value), alone, title), choice, _) = alike[0];
+        let ((Reverse(value), standalone, title), choice, _) = alike[0];
         let count: i64 = alike
             .iter()
             .map(|(.., cell)| members.left[*cell as usize])
             .sum();
-        kinds.push(Kind {
+        kinds.push(UnitKind {
             value,
-            alone,
+            standalone,
             count: u32::try_from(count).unwrap_or(u32::MAX),
             title,
-            places: Rc::clone(places(choice)),
+            placements: Rc::clone(places(choice)),
         });
         let from = members.of_kind.last().map_or(0, |cells| cells.end);
         members.of_kind.push(from..from + alike.len());
@@ -600,42 +632,51 @@ fn kinds(
     (kinds, members)
 }
 
-/// The variants of a limited discount share its limit as imaginary units, of which each of their sets takes one.
-fn add_tokens(asked: &Asked<'_>, owners: &[usize], kinds: &mut Vec<Kind>, members: &mut Members) {
-    let offers = owners.iter().map(|at| &asked.entrants[*at]).enumerate();
-    let variants = Vec::from_iter(offers.filter(|(_, of)| matches!(of.variant, Variant::Off(_))));
-    for of_act in variants.chunk_by(|(_, one), (_, other)| std::ptr::eq(one.act, other.act)) {
-        let places = of_act.iter().map(|&(offer, _)| Place { offer, part: 1 });
-        // A door-buster's limit can be thousands, and every token is work for the search.
+/// Adds dummy units (tokens) so that the variants of a limited discount share its limit. Each of their sets
+/// consumes one token.
+fn add_tokens(
+    input: &PoolInput<'_>,
+    owners: &[usize],
+    kinds: &mut Vec<UnitKind>,
+    members: &mut KindCells,
+) {
+    let offers = owners.iter().map(|at| &input.entrants[*at]).enumerate();
+    let variants =
+        Vec::from_iter(offers.filter(|(_, of)| matches!(of.variant, Variant::Discount(_))));
+    for of_act in variants.chunk_by(|(_, one), (_, other)| std::ptr::eq(one.action, other.action)) {
+        let places = of_act
+            .iter()
+            .map(|&(offer, _)| Placement { offer, part: 1 });
+        // A doorbuster's limit can be in the thousands, and every token adds work for the search.
         let units = kinds
             .iter()
             .map(|kind| kind.count)
             .fold(0, u32::saturating_add);
-        kinds.push(Kind {
+        kinds.push(UnitKind {
             value: 0,
-            alone: 0,
+            standalone: 0,
             count: of_act[0]
                 .1
                 .times_max
                 .map_or(units, |limit| limit.min(units)),
             title: 0,
-            places: places.collect(),
+            placements: places.collect(),
         });
         members.of_kind.push(0..0);
     }
 }
 
-/// Assigns units of kinds to sets, those of earlier cells first.
-struct Members {
-    /// Kind after kind.
+/// Maps the solver's unit kinds back to cells, using earlier cells first.
+struct KindCells {
+    /// The cells, grouped by kind.
     cells: Vec<usize>,
     of_kind: Vec<Range<usize>>,
-    /// By cell, its units that are not assigned yet.
+    /// The number of unassigned units in each cell.
     left: Vec<i64>,
 }
 
-impl Members {
-    /// The cell and the part of each unit of a set.
+impl KindCells {
+    /// Assigns units to a set and returns the cell and part of each.
     fn take(&mut self, set: &ChosenSet) -> Vec<(usize, usize)> {
         let mut units = Vec::with_capacity(set.units.len());
         for &(kind, part) in &set.units {
@@ -650,8 +691,8 @@ impl Members {
     }
 }
 
-/// Notes what a set takes off each of its units.
-fn give_set(
+/// Records a set's discount on each of its units.
+fn apply_set(
     state: &mut State<'_>,
     (entrant, reward): (&Entrant<'_>, Reward),
     units: &[(usize, usize)],
@@ -662,17 +703,22 @@ fn give_set(
         .iter()
         .map(|&(cell, part)| (state.cells[cell].now, part))
         .collect();
-    // Whether the search knew of the cap.
-    let mut counted = entrant.glance.one_act && entrant.variant == Variant::Whole;
-    let discount = if let What::Set { offer, .. } = &entrant.act.what {
+    // Whether the solver took the cap into account.
+    let mut counted = entrant.summary.has_one_action && entrant.variant == Variant::Whole;
+    let discount = if let ActionKind::Set { offer, .. } = &entrant.action.kind {
         counted &= !matches!(*offer.shape, Shape::Different { .. });
         offer.discount(&priced)
     } else {
         let cell = &state.cells[units[0].0];
-        Discount::PerUnit(vec![unit_off(state, (entrant, reward), cell, cell.now)])
+        Discount::PerUnit(vec![unit_discount(
+            state,
+            (entrant, reward),
+            cell,
+            cell.now,
+        )])
     };
     let whole: i64 = match &discount {
-        Discount::PerUnit(offs) => offs.iter().sum(),
+        Discount::PerUnit(discounts) => discounts.iter().sum(),
         Discount::Whole(off) => *off,
     };
     let mut total = whole;
@@ -682,7 +728,7 @@ fn give_set(
         *left -= total;
     }
     let receives = |at: usize| match &discount {
-        Discount::PerUnit(offs) => offs[at] > 0,
+        Discount::PerUnit(discounts) => discounts[at] > 0,
         Discount::Whole(_) => true,
     };
     let shares: Vec<Share> = units
@@ -690,21 +736,21 @@ fn give_set(
         .enumerate()
         .map(|(at, &(cell, _))| Share {
             weight: priced[at].0,
-            room: match entrant.compiled.over == Over::Set || receives(at) {
-                true => state.cells[cell].room(),
+            headroom: match entrant.compiled.spread_over == SpreadOver::Set || receives(at) {
+                true => state.cells[cell].headroom(),
                 false => 0,
             },
             count: 1,
             rewarded: receives(at),
         })
         .collect();
-    let parts = match (&discount, entrant.compiled.over) {
-        (Discount::PerUnit(offs), Over::Reward) if total == whole => offs
+    let parts = match (&discount, entrant.compiled.spread_over) {
+        (Discount::PerUnit(discounts), SpreadOver::Reward) if total == whole => discounts
             .iter()
             .zip(&shares)
-            .map(|(off, share)| smallvec![((*off).min(share.room), 1)])
+            .map(|(off, share)| smallvec![((*off).min(share.headroom), 1)])
             .collect(),
-        _ => apportion(total, &shares, entrant.compiled.spread),
+        _ => apportion(total, &shares, entrant.compiled.remainder_rule),
     };
     let mut given = 0;
     for (&(cell, _), parts) in units.iter().zip(parts) {
@@ -713,43 +759,43 @@ fn give_set(
         taken[cell].push((entrant.promotion, off));
     }
     if given < whole {
-        state.note_capped(entrant.promotion, whole - given);
-        // The search counted on more; something else might have given it.
-        state.proven &= entrant.glance.capped && counted;
+        state.record_capped(entrant.promotion, whole - given);
+        // The solver assumed a larger discount, so another solution might be better.
+        state.proven &= entrant.summary.capped && counted;
     }
-    state.note(entrant.promotion, 1);
+    state.record_applied(entrant.promotion, 1);
 }
 
-/// Gives a counted or capped per-unit discount in addition to what its group has already given, to the units
-/// that it takes the most off. It is taken off the price at which the group began. Returns whether every unit
-/// could take the whole discount.
-pub(crate) fn give_beside(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool {
+/// Applies a limited or capped per-unit discount on top of its group's other discounts, choosing the units on
+/// which it saves the most. The discount is computed from the price at the start of the group. Returns
+/// whether every unit had headroom for the full discount.
+pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool {
     let reward = reward(state, entrant);
     let mut all = true;
-    let mut offs: Vec<(Reverse<i64>, usize)> = Vec::new();
+    let mut discounts: Vec<(Reverse<i64>, usize)> = Vec::new();
     for (at, cell) in state.cells.iter().enumerate() {
-        parts_for(state, cell, entrant, |_| {
-            let wanted = unit_off(state, (entrant, reward), cell, cell.start);
-            all &= wanted <= cell.room();
-            offs.push((Reverse(wanted.min(cell.room())), at));
+        for_each_matching_part(state, cell, entrant, |_| {
+            let wanted = unit_discount(state, (entrant, reward), cell, cell.start);
+            all &= wanted <= cell.headroom();
+            discounts.push((Reverse(wanted.min(cell.headroom())), at));
         });
     }
-    offs.sort_unstable();
+    discounts.sort_unstable();
     let mut left = entrant.times_max.map_or(i64::MAX, i64::from);
     let mut cap = entrant.cap_left(state).unwrap_or(i64::MAX);
-    for (Reverse(off), at) in offs {
+    for (Reverse(off), at) in discounts {
         let count = state.cells[at].count.min(left);
         if off <= 0 || count == 0 {
             break;
         }
         let whole = count.min(cap / off);
-        give_some(state, at, (entrant.promotion, off), whole);
+        discount_units(state, at, (entrant.promotion, off), whole);
         (left, cap) = (left - whole, cap - off * whole);
         if whole < count {
-            // The last gets what is left of the cap.
+            // The last unit gets the remainder of the cap.
             if cap > 0 {
-                give_some(state, at, (entrant.promotion, cap), 1);
-                state.note_capped(entrant.promotion, off - cap);
+                discount_units(state, at, (entrant.promotion, cap), 1);
+                state.record_capped(entrant.promotion, off - cap);
             }
             break;
         }
@@ -758,26 +804,34 @@ pub(crate) fn give_beside(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool 
     all
 }
 
-/// Takes something off some units of a cell. The others become a cell of their own, the last one.
-fn give_some(state: &mut State<'_>, at: usize, (promotion, off): (usize, i64), count: i64) {
+/// Discounts `count` units of a cell. If other units remain, the discounted ones are split off into a new
+/// cell at the end.
+fn discount_units(state: &mut State<'_>, at: usize, (promotion, off): (usize, i64), count: i64) {
     if count == 0 {
         return;
     }
     let cell = &mut state.cells[at];
-    let mut given = cell.with_off(promotion, off, count);
+    let mut given = cell.with_discount(promotion, off, count);
     given.closed = true;
     cell.count -= count;
     match cell.count {
         0 => *cell = given,
         _ => state.cells.push(given),
     }
-    state.note(promotion, count);
+    state.record_applied(promotion, count);
 }
 
-/// Splits the cells by what their units got.
-fn settle(state: &mut State<'_>, alone: &[Alone], in_sets: &[i64], taken: Vec<Vec<(usize, i64)>>) {
-    let gets = |(alone, in_sets): (&Alone, &i64)| *in_sets > 0 || !alone.offs().is_empty();
-    if !alone.iter().zip(in_sets).any(gets) {
+/// Applies the discounts, splitting each cell whose units got different ones.
+fn apply_to_cells(
+    state: &mut State<'_>,
+    standalone: &[StandaloneDiscount],
+    in_sets: &[i64],
+    taken: Vec<Vec<(usize, i64)>>,
+) {
+    let gets = |(standalone, in_sets): (&StandaloneDiscount, &i64)| {
+        *in_sets > 0 || !standalone.discounts().is_empty()
+    };
+    if !standalone.iter().zip(in_sets).any(gets) {
         return;
     }
     let cells = std::mem::take(&mut state.cells);
@@ -786,7 +840,7 @@ fn settle(state: &mut State<'_>, alone: &[Alone], in_sets: &[i64], taken: Vec<Ve
         taken.sort_unstable();
         for units in taken.chunk_by(|a, b| a == b) {
             let (promotion, off) = units[0];
-            let mut part = cell.with_off(promotion, off, units.len() as i64);
+            let mut part = cell.with_discount(promotion, off, units.len() as i64);
             part.closed = true;
             state.cells.push(part);
         }
@@ -796,10 +850,10 @@ fn settle(state: &mut State<'_>, alone: &[Alone], in_sets: &[i64], taken: Vec<Ve
         }
         let mut rest = cell;
         rest.count = left;
-        for &(promotion, off) in alone[number].offs() {
-            rest.take_off(promotion, off);
+        for &(promotion, off) in standalone[number].discounts() {
+            rest.apply_discount(promotion, off);
             rest.closed = true;
-            state.note(promotion, left);
+            state.record_applied(promotion, left);
         }
         state.cells.push(rest);
     }

@@ -1,100 +1,106 @@
-//! The purchases that a coupon's code requires, and whether the basket has them.
+//! Checks the purchase requirements encoded in a coupon's barcode against the basket.
 //!
-//! Goods count by the company in their GTIN and at their price before discounts. It is not known which of a
-//! company's goods a family code means, so all of them count. Required purchases never count the same goods
-//! twice, and neither do several coupons of the same kind.
+//! Items are matched by the company prefix of their GTIN, and valued at their price before discounts. We do
+//! not know which of a company's items a family code refers to, so all of them count. An item never counts
+//! toward two requirements, or toward two coupons with the same code.
 
-use catalog::{Least, Purchase, Purchases};
+use catalog::{MinimumPurchase, Purchase, Purchases};
 
-use crate::conditions::Short;
+use crate::conditions::Deficit;
 use crate::{Basket, BasketLine};
 
 impl Basket {
-    /// How many of the coupons with this code are valid: all that require nothing, and as many of the others as
-    /// the basket has purchases for.
-    pub fn coupons_good(&self, code: &str) -> u32 {
-        let handed = self.coupons.get(code).copied().unwrap_or(0);
-        let asking = self.asks.get(code).map_or(&[][..], Vec::as_slice);
+    /// Returns how many of the coupons with this code are valid: all that have no requirements, plus as many
+    /// of the others as the basket has purchases for.
+    pub fn valid_coupon_count(&self, code: &str) -> u32 {
+        let presented = self.coupons.get(code).copied().unwrap_or(0);
+        let all_requirements = self
+            .coupon_requirements
+            .get(code)
+            .map_or(&[][..], Vec::as_slice);
         let met = (1..)
-            .zip(asking)
-            .take_while(|(times, asks)| wanting(self, asks, *times).is_none());
-        let unmet = u32::try_from(asking.len() - met.count()).unwrap_or(u32::MAX);
-        handed.saturating_sub(unmet)
+            .zip(all_requirements)
+            .take_while(|(times, requirements)| {
+                requirements_deficit(self, requirements, *times).is_none()
+            });
+        let unmet = u32::try_from(all_requirements.len() - met.count()).unwrap_or(u32::MAX);
+        presented.saturating_sub(unmet)
     }
 
-    /// What is missing for the first coupon with this code; `None` if one is valid.
-    pub(crate) fn coupon_wanting(&self, code: &str) -> Option<Short> {
-        let asks = self.asks.get(code)?.first()?;
-        match self.coupons_good(code) {
-            0 => wanting(self, asks, 1),
+    /// Returns the deficit of the first coupon with this code, or `None` if at least one is valid.
+    pub(crate) fn coupon_deficit(&self, code: &str) -> Option<Deficit> {
+        let requirements = self.coupon_requirements.get(code)?.first()?;
+        match self.valid_coupon_count(code) {
+            0 => requirements_deficit(self, requirements, 1),
             _ => None,
         }
     }
 }
 
-/// What is missing for this many coupons with these requirements; if there are several ways, for the first.
-fn wanting(basket: &Basket, asks: &Purchases, times: i64) -> Option<Short> {
+/// Returns the deficit for `times` coupons with these requirements. If there are several unmet alternatives,
+/// returns the deficit of the first.
+fn requirements_deficit(basket: &Basket, requirements: &Purchases, times: i64) -> Option<Deficit> {
     let mut first = None;
-    for all in asks.alternatives() {
+    for all in requirements.alternatives() {
         let short = all
             .iter()
-            .find_map(|purchase| wanting_of(basket, purchase, &all, times))?;
+            .find_map(|purchase| purchase_deficit(basket, purchase, &all, times))?;
         first = first.or(Some(short));
     }
     first
 }
 
-/// What is missing of a purchase if all of these must be made.
-fn wanting_of(
+/// Returns the deficit of one purchase, given that every purchase in `all` is required.
+fn purchase_deficit(
     basket: &Basket,
     purchase: &Purchase,
     all: &[&Purchase],
     times: i64,
-) -> Option<Short> {
+) -> Option<Deficit> {
     let of_company = || {
-        let goods = basket.lines.iter().filter(|line| !line.fee);
-        goods.filter(|line| line.gtin.is_some_and(|gtin| purchase.is_of_company(gtin)))
+        let items = basket.lines.iter().filter(|line| !line.fee);
+        items.filter(|line| line.gtin.is_some_and(|gtin| purchase.is_of_company(gtin)))
     };
-    let sum = |amount: fn(Least) -> i64| -> i64 {
+    let sum = |amount: fn(MinimumPurchase) -> i64| -> i64 {
         let same = all.iter().filter(|other| other.company == purchase.company);
-        same.map(|other| amount(other.least)).sum::<i64>() * times
+        same.map(|other| amount(other.minimum)).sum::<i64>() * times
     };
-    let (there, wanted, short): (i64, i64, fn(i64) -> Short) = match purchase.least {
-        Least::Units(_) => {
+    let (actual, wanted, short): (i64, i64, fn(i64) -> Deficit) = match purchase.minimum {
+        MinimumPurchase::Units(_) => {
             let wanted = sum(|least| match least {
-                Least::Units(units) => units,
+                MinimumPurchase::Units(units) => units,
                 _ => 0,
             });
-            (added(of_company(), pieces), wanted, Short::Units)
+            (sum_by(of_company(), pieces), wanted, Deficit::Units)
         }
-        Least::Spend(_) => {
+        MinimumPurchase::Spend(_) => {
             let wanted = sum(|least| match least {
-                Least::Spend(minor) => minor,
+                MinimumPurchase::Spend(minor) => minor,
                 _ => 0,
             });
-            (added(of_company(), minor), wanted, Short::Spend)
+            (sum_by(of_company(), minor), wanted, Deficit::Spend)
         }
-        Least::Grams(_) => {
+        MinimumPurchase::Grams(_) => {
             let wanted = sum(|least| match least {
-                Least::Grams(grams) => grams,
+                MinimumPurchase::Grams(grams) => grams,
                 _ => 0,
             });
-            (added(of_company(), grams), wanted, Short::Grams)
+            (sum_by(of_company(), grams), wanted, Deficit::Grams)
         }
-        Least::Sale(wanted) => {
-            let goods = basket.lines.iter().filter(|line| !line.fee);
-            (added(goods, minor), wanted * times, Short::Spend)
+        MinimumPurchase::Sale(wanted) => {
+            let items = basket.lines.iter().filter(|line| !line.fee);
+            (sum_by(items, minor), wanted * times, Deficit::Spend)
         }
-        Least::CashierLooks => return None,
+        MinimumPurchase::CashierCheck => return None,
     };
-    (there < wanted).then(|| short(wanted - there))
+    (actual < wanted).then(|| short(wanted - actual))
 }
 
-fn added<'a>(lines: impl Iterator<Item = &'a BasketLine>, of: fn(&BasketLine) -> i64) -> i64 {
+fn sum_by<'a>(lines: impl Iterator<Item = &'a BasketLine>, of: fn(&BasketLine) -> i64) -> i64 {
     lines.map(of).fold(0, i64::saturating_add)
 }
 
-/// Weighed goods count as one piece.
+/// A weighed line counts as one piece.
 fn pieces(line: &BasketLine) -> i64 {
     line.quantity.pieces().unwrap_or(1).max(0)
 }

@@ -1,9 +1,9 @@
-//! Refunds for returned units.
+//! Computes refunds for returned units.
 //!
-//! Three policies. Prorated and keep-the-benefit read the price of each unit from the sale's own
-//! pricing: whatever is returned, in whatever order and in however many returns, the refunds of a
-//! line sum to what was paid for it. Re-pricing computes what the kept units would have cost alone,
-//! at the moment of the sale, and refunds the difference.
+//! There are three policies. The prorated and keep-the-benefit policies read each unit's price from the
+//! original pricing, so the refunds for a line always sum to the amount paid, regardless of the order or
+//! number of returns. Repricing instead computes what the kept units would have cost by themselves at the
+//! time of the sale, and refunds the difference.
 
 use std::collections::BTreeMap;
 
@@ -11,20 +11,19 @@ use money::{Money, Quantity, Rounding};
 
 use crate::{Basket, CompiledBook, Instant, Pricing, Shopper, evaluate};
 
-/// Which units of a line a return takes first, where they cost differently.
+/// Determines which units of a line are returned first when their prices differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReturnPolicy {
-    /// Discounted units first: returning part of a set gives its discount back.
+    /// Discounted units are returned first, so returning part of a set forfeits its discount.
     Prorated,
-    /// Units without a discount first: the customer keeps the benefit as long as they keep a discounted unit.
-    /// Meant for promotions whose discount is only on the rewarded units.
+    /// Undiscounted units are returned first, so the customer keeps the benefit as long as they keep a
+    /// discounted unit. Intended for promotions whose discount falls only on the rewarded units.
     KeepBenefit,
 }
 
 impl Pricing {
-    /// What a return of `count` units of a line refunds, before added tax and deposit, after
-    /// `returned` units of it were returned before. `None` where the line has not so many units
-    /// left. Of what is weighed, the whole line is one unit.
+    /// Returns the refund for `count` units of a line after `returned` units were already returned, excluding
+    /// added tax and deposits. Returns `None` if too few units remain. A weighed line counts as one unit.
     pub fn refund(
         &self,
         line: u32,
@@ -55,7 +54,7 @@ impl Pricing {
         Some(first(returned.checked_add(count)?)? - first(returned)?)
     }
 
-    /// What all units cost after all discounts, before added tax and deposit.
+    /// Returns the total price after all discounts, excluding added tax and deposits.
     pub fn paid(&self) -> Money {
         let paid = self.units.iter();
         let paid = paid.map(|units| units.paid.times(i64::from(units.count)));
@@ -63,12 +62,12 @@ impl Pricing {
     }
 }
 
-/// What a return refunds where what is kept is priced anew: what was paid, less what the kept units
-/// would have cost at the moment of the sale, less what was refunded before; never less than
-/// nothing. Once everything is returned, the refunds sum to what was paid.
+/// Computes a refund by repricing the kept units: the amount paid, minus the price of the kept units at the
+/// time of the sale, minus earlier refunds. The result is never negative. Once everything is returned, the
+/// refunds sum to the amount paid.
 ///
-/// `kept` holds pieces by line number; a line that is not named is kept whole, and of what is
-/// weighed any number over 0 keeps it whole.
+/// `kept` maps line numbers to the number of pieces kept. A line that is not listed is kept in full, as is a
+/// weighed line with any nonzero count.
 pub fn reprice(
     book: &CompiledBook,
     sold: (&Basket, &Shopper, Instant),

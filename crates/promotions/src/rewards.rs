@@ -1,17 +1,23 @@
-//! Points and coupons for next time, based on what is paid.
+//! Awards loyalty points and coupons for future purchases, based on the amount paid.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::book::{Act, Amount, Compiled, Every, Needed, Phases, Select, What};
-use crate::conditions::{short, short_of, times_max};
+use crate::book::{
+    Action, ActionKind, CompiledMeasure, CompiledPointsBasis, CompiledPromotion,
+    CompiledRequirement, CompiledSelector, Phases,
+};
+use crate::conditions::{first_deficit, requirement_deficit, times_max};
 use crate::state::State;
-use crate::{Basket, CompiledBook, NextCoupon, Of, Points, PricingPhase, Shopper, TaxBasis};
+use crate::{
+    Basket, CompiledBook, NextCoupon, Points, PriceBasis, PricingPhase, Shopper, TaxBasis,
+};
 
-/// The most coupons that one promotion prints on a receipt.
+/// The maximum number of coupons that one promotion prints on a receipt.
 const COUPONS_MAX: i64 = 20;
 
-/// An act whose requirements are met, its promotion's place in the book, and how often it may be given.
-type Earned<'b> = (&'b Act, usize, i64);
+/// An action whose requirements are met, its promotion's index, and the maximum number of times that it may
+/// apply.
+type Earned<'b> = (&'b Action, usize, i64);
 
 pub(crate) fn rewards(
     book: &CompiledBook,
@@ -21,29 +27,30 @@ pub(crate) fn rewards(
     candidates: &[usize],
 ) -> (Vec<Points>, Vec<NextCoupon>) {
     let phases = Phases::of([PricingPhase::Points].into_iter());
-    let giving = |index: &&usize| book.glance(**index).gives_in(phases);
+    let giving = |index: &&usize| book.summary(**index).has_action_in(phases);
     let mut earned: Vec<Earned<'_>> = Vec::new();
     for &index in candidates.iter().filter(giving) {
         let compiled = book.promotion(index);
-        if short(&compiled.needs, state).is_none() {
+        if first_deficit(&compiled.needs, state).is_none() {
             let most = times_max(compiled, basket, customer).map_or(i64::MAX, i64::from);
-            let met = |act: &&Act| {
-                act.phase == PricingPhase::Points && short(&act.needs, state).is_none()
+            let met = |action: &&Action| {
+                action.phase == PricingPhase::Points
+                    && first_deficit(&action.needs, state).is_none()
             };
             earned.extend(
                 compiled
-                    .acts
+                    .actions
                     .iter()
                     .filter(met)
-                    .map(|act| (act, index, most)),
+                    .map(|action| (action, index, most)),
             );
         }
     }
     let mut sums: BTreeMap<usize, (i64, i64)> = BTreeMap::new();
     for one in &earned {
-        let (points, times) = match &one.0.what {
-            // Factors multiply what was earned, not each other's part.
-            What::PointsTimes { factor, select } => {
+        let (points, times) = match &one.0.kind {
+            // Multipliers apply to the base points only, so they do not compound.
+            ActionKind::PointsTimes { factor, select } => {
                 let base = earned
                     .iter()
                     .map(|other| points(state, other, select.as_ref()).0);
@@ -67,30 +74,37 @@ pub(crate) fn rewards(
     });
     let coupons = earned
         .iter()
-        .filter_map(|(act, index, most)| coupon(state, book.promotion(*index), act, *most));
+        .filter_map(|(action, index, most)| coupon(state, book.promotion(*index), action, *most));
     (named.collect(), coupons.collect())
 }
 
-/// The points of an act and how often it gives them, on the whole basket or `only` on some goods.
-fn points(state: &State<'_>, (act, _, most): &Earned<'_>, only: Option<&Select>) -> (i64, i64) {
-    match &act.what {
-        What::Points(fixed) if only.is_none() => (*fixed, 1),
-        What::PointsPer {
+/// Returns the points that an action awards and how many times it awards them. If `only` is set, counts only
+/// the items that it matches.
+fn points(
+    state: &State<'_>,
+    (action, _, most): &Earned<'_>,
+    only: Option<&CompiledSelector>,
+) -> (i64, i64) {
+    match &action.kind {
+        ActionKind::Points(fixed) if only.is_none() => (*fixed, 1),
+        ActionKind::PointsPer {
             select,
             points,
             every,
         } => {
             let cells = state
                 .selected(select)
-                .filter(|cell| only.is_none_or(|only| state.takes(only, cell)));
+                .filter(|cell| only.is_none_or(|only| state.matches(only, cell)));
             let times = match every {
-                Every::Spend(spend) => {
+                CompiledPointsBasis::Spend(spend) => {
                     cells
                         .map(|cell| cell.now * cell.count)
                         .fold(0, i64::saturating_add)
                         / spend
                 }
-                Every::Units(units) => cells.map(|cell| cell.count).sum::<i64>() / units,
+                CompiledPointsBasis::Units(units) => {
+                    cells.map(|cell| cell.count).sum::<i64>() / units
+                }
             };
             let times = times.min(*most);
             (times.saturating_mul(*points), times)
@@ -99,23 +113,28 @@ fn points(state: &State<'_>, (act, _, most): &Earned<'_>, only: Option<&Select>)
     }
 }
 
-fn coupon(state: &State<'_>, promotion: &Compiled, act: &Act, most: i64) -> Option<NextCoupon> {
-    let What::NextCoupon {
+fn coupon(
+    state: &State<'_>,
+    promotion: &CompiledPromotion,
+    action: &Action,
+    most: i64,
+) -> Option<NextCoupon> {
+    let ActionKind::NextCoupon {
         code,
         select,
         per,
         valid_days,
-    } = &act.what
+    } = &action.kind
     else {
         return None;
     };
-    let paid = state.spend(select, Of::Running, TaxBasis::AsPriced);
+    let paid = state.spend(select, PriceBasis::Running, TaxBasis::AsPriced);
     let count = per
         .map_or(state.units(select).min(1), |per| paid / per)
         .min(most)
         .min(COUPONS_MAX);
-    let needs = promotion.needs.iter().chain(&act.needs);
-    let needs: Vec<&Needed> = needs.filter_map(|need| met(state, need)).collect();
+    let needs = promotion.needs.iter().chain(&action.needs);
+    let needs: Vec<&CompiledRequirement> = needs.filter_map(|need| met(state, need)).collect();
     let margin = needs
         .iter()
         .map(|need| margin(state, need))
@@ -137,28 +156,28 @@ fn coupon(state: &State<'_>, promotion: &Compiled, act: &Act, most: i64) -> Opti
     })
 }
 
-/// The first alternative of a requirement that the basket meets.
-fn met<'n>(state: &State<'_>, need: &'n Needed) -> Option<&'n Needed> {
-    match short_of(need, state) {
+/// Returns the first alternative of a requirement that the basket meets.
+fn met<'n>(state: &State<'_>, need: &'n CompiledRequirement) -> Option<&'n CompiledRequirement> {
+    match requirement_deficit(need, state) {
         None => Some(need),
         Some(_) => need.or.iter().find_map(|other| met(state, other)),
     }
 }
 
-/// The value of the goods that a basket has beyond a requirement.
-fn margin(state: &State<'_>, need: &Needed) -> i64 {
+/// Returns the value of the items that the basket has in excess of a requirement.
+fn margin(state: &State<'_>, need: &CompiledRequirement) -> i64 {
     let select = &need.select;
-    let (there, needed) = match need.amount {
-        Amount::Units(units) => (state.units(select), i64::from(units)),
-        Amount::Distinct(items) => (state.distinct(select), i64::from(items)),
-        Amount::Weight(weight) => (state.weight(select, weight.unit()), weight.milli()),
-        Amount::Spend {
+    let (actual, needed) = match need.amount {
+        CompiledMeasure::Units(units) => (state.units(select), i64::from(units)),
+        CompiledMeasure::Distinct(items) => (state.distinct(select), i64::from(items)),
+        CompiledMeasure::Weight(weight) => (state.weight(select, weight.unit()), weight.milli()),
+        CompiledMeasure::Spend {
             minor,
             over,
             of,
             tax,
         } => (state.spend(select, of, tax), minor + i64::from(over)),
     };
-    let paid = i128::from(state.spend(select, Of::Running, TaxBasis::AsPriced));
-    (paid * i128::from(there - needed) / i128::from(there.max(1))) as i64
+    let paid = i128::from(state.spend(select, PriceBasis::Running, TaxBasis::AsPriced));
+    (paid * i128::from(actual - needed) / i128::from(actual.max(1))) as i64
 }

@@ -1,4 +1,4 @@
-//! The units of a basket while they are priced.
+//! The working state of a basket while it is being priced.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -6,67 +6,72 @@ use std::rc::Rc;
 use money::{Money, Quantity, Rounding, Unit};
 use smallvec::SmallVec;
 
-use crate::book::{Among, LineKeys, Numbers, Select};
-use crate::solver::{Search, WORK_MAX, Work};
-use crate::{Basket, BasketLine, CompiledBook, Of, TaxBasis};
+use crate::book::{CompiledSelector, Interner, LineKeys, PromotionScope};
+use crate::solver::{SearchStrategy, WORK_MAX, WorkBudget};
+use crate::{Basket, BasketLine, CompiledBook, PriceBasis, TaxBasis};
 
 /// Units of one line that cost the same and got the same discounts.
 #[derive(Clone, Debug)]
 pub(crate) struct Cell {
-    /// Place in `State::lines`.
+    /// The line's index in `State::lines`.
     pub at: usize,
     pub count: i64,
-    /// The price of one in minor units: the listed price, the price before promotions, and the price now.
-    pub listed: i64,
+    /// The original unit price, in minor units. `list` is the price after base prices but before promotions,
+    /// and `now` is the current price.
+    pub original: i64,
     pub list: i64,
     pub now: i64,
-    /// The price of one when the current promotions began. Discounts that add up are taken off this price; a
-    /// unit that was below its first price then counts as already reduced.
+    /// The unit price at the start of the current round of promotions. Stacking discounts are computed from
+    /// it, and a unit counts as already reduced if it is below `original`.
     pub start: i64,
-    /// The least that one may cost.
+    /// The minimum unit price.
     pub floor: i64,
-    /// The discounts on one unit, by the promotion's place in the book.
-    pub offs: SmallVec<[(usize, i64); 2]>,
+    /// The discounts on one unit, as (promotion index, amount).
+    pub discounts: SmallVec<[(usize, i64); 2]>,
     /// Whether its units are pieces rather than a weight.
     pub is_piece: bool,
-    /// Whether a promotion of higher priority has already taken it.
+    /// Whether a higher-priority promotion has already taken these units.
     pub closed: bool,
 }
 
 impl Cell {
-    pub fn room(&self) -> i64 {
+    pub fn headroom(&self) -> i64 {
         (self.now - self.floor).max(0)
     }
 
-    /// A cell of some of its units, with one more discount.
-    pub fn with_off(&self, promotion: usize, off: i64, count: i64) -> Cell {
+    /// Returns a copy of the cell with `count` units and one more discount.
+    pub fn with_discount(&self, promotion: usize, off: i64, count: i64) -> Cell {
         let mut cell = Cell {
             count,
-            offs: SmallVec::from_slice(&self.offs),
+            discounts: SmallVec::from_slice(&self.discounts),
             ..*self
         };
-        cell.take_off(promotion, off);
+        cell.apply_discount(promotion, off);
         cell
     }
 
-    pub fn take_off(&mut self, promotion: usize, off: i64) {
+    pub fn apply_discount(&mut self, promotion: usize, off: i64) {
         if off == 0 {
             return;
         }
         self.now -= off;
-        match self.offs.iter_mut().find(|(known, _)| *known == promotion) {
+        match self
+            .discounts
+            .iter_mut()
+            .find(|(known, _)| *known == promotion)
+        {
             Some((_, sum)) => *sum += off,
-            None => self.offs.push((promotion, off)),
+            None => self.discounts.push((promotion, off)),
         }
     }
 }
 
-/// How often a promotion was given, and whether something was held back, and how much.
+/// How many times a promotion was applied, and how much of its discount a cap or floor withheld.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Note {
+pub(crate) struct PromotionUsage {
     pub times: u32,
     pub capped: bool,
-    pub held_back: i64,
+    pub withheld: i64,
 }
 
 /// Sums over some units, in minor units.
@@ -74,50 +79,51 @@ pub(crate) struct Note {
 pub(crate) struct Sums {
     list: i64,
     now: i64,
-    /// What may still be taken off.
-    pub room: i64,
+    /// The largest further discount that floor prices allow.
+    pub headroom: i64,
 }
 
 impl Sums {
-    pub fn spend(self, of: Of) -> i64 {
+    pub fn spend(self, of: PriceBasis) -> i64 {
         match of {
-            Of::List => self.list,
-            Of::Running => self.now,
+            PriceBasis::List => self.list,
+            PriceBasis::Running => self.now,
         }
     }
 }
 
-/// Lines that differ for promotions only in price and quantity.
+/// A class of lines that promotions can tell apart only by price and quantity.
 #[derive(Debug)]
-pub(crate) struct Class {
+pub(crate) struct LineClass {
     pub keys: LineKeys,
-    /// The promotions that such a line may meet, by place in the book, ascending.
-    pub met: Vec<u32>,
+    /// The indexes of the promotions that may apply to these lines, in ascending order.
+    pub candidates: Vec<u32>,
 }
 
 /// A basket while it passes through the phases.
 #[derive(Clone)]
 pub(crate) struct State<'b> {
-    /// What is for sale, by line number.
+    /// The lines that can be discounted, sorted by line number.
     pub lines: Rc<[&'b BasketLine]>,
-    pub classes: Rc<[Class]>,
-    /// By line, the place of its class.
+    pub classes: Rc<[LineClass]>,
+    /// For each line, the index of its class.
     class_of: Rc<[u32]>,
-    pub search: Search,
+    pub search: SearchStrategy,
     /// The work left for the search, in this phase and the following ones.
-    pub work: Work,
+    pub work: WorkBudget,
     pub cells: Vec<Cell>,
-    pub notes: BTreeMap<usize, Note>,
+    pub usage: BTreeMap<usize, PromotionUsage>,
     pub proven: bool,
-    /// Promotions that give nothing off totals, because another of their group is given. See `mixed_groups`.
-    pub left_out: Vec<usize>,
-    /// Promotions that were chosen in their group for their discount on a total, and have not been given yet.
-    pub awaited: Vec<usize>,
+    /// Promotions whose total discounts are skipped because another promotion in their group was chosen. See
+    /// `mixed_groups`.
+    pub excluded_totals: Vec<usize>,
+    /// Promotions that were chosen in their group for their total discount, but have not been applied yet.
+    pub pending_totals: Vec<usize>,
 }
 
 impl<'b> State<'b> {
-    /// The basket before anything is given, with the promotions that its lines meet `among` these.
-    pub fn new(book: &CompiledBook, basket: &'b Basket, among: Among) -> State<'b> {
+    /// Creates the state before any discount, looking up each line's candidate promotions within `scope`.
+    pub fn new(book: &CompiledBook, basket: &'b Basket, scope: PromotionScope) -> State<'b> {
         let for_sale = |line: &&BasketLine| {
             line.quantity.milli() > 0
                 && line.extended.minor() > 0
@@ -129,58 +135,60 @@ impl<'b> State<'b> {
         for (at, line) in lines.iter().enumerate() {
             add_cells(at, line, &mut cells);
         }
-        let mut classes: Numbers<(LineKeys, bool)> = Numbers::default();
+        let mut classes: Interner<(LineKeys, bool)> = Interner::default();
         classes.reserve(lines.len());
         let class_of = lines.iter().map(|line| {
             let pieces = line.quantity.pieces().is_some();
             let next = classes.len() as u32;
-            let class = classes.entry((book.names.of_line(line), pieces));
+            let class = classes.entry((book.names.line_keys(line), pieces));
             *class.or_insert(next)
         });
         let class_of = class_of.collect();
-        let classes = classes.into_keys().map(|(keys, _)| Class {
-            met: book.met_by(&keys, among),
+        let classes = classes.into_keys().map(|(keys, _)| LineClass {
+            candidates: book.candidates_for_line(&keys, scope),
             keys,
         });
         State {
             classes: classes.collect(),
             class_of,
-            search: Search::Best,
-            work: Work::new(WORK_MAX),
+            search: SearchStrategy::Best,
+            work: WorkBudget::new(WORK_MAX),
             lines: lines.into(),
             cells,
-            notes: BTreeMap::new(),
+            usage: BTreeMap::new(),
             proven: true,
-            left_out: Vec::new(),
-            awaited: Vec::new(),
+            excluded_totals: Vec::new(),
+            pending_totals: Vec::new(),
         }
     }
 
-    /// Starts a round of promotions that are given together.
-    pub fn begin(&mut self) {
+    /// Starts a round of promotions that are applied together.
+    pub fn begin_round(&mut self) {
         let begin = |cell: &mut Cell| (cell.start, cell.closed) = (cell.now, false);
         self.cells.iter_mut().for_each(begin);
     }
 
-    /// Removes promotions from lines; `stays` gets the place of the line and the promotion.
-    pub fn keep_apart(&mut self, stays: impl Fn(usize, usize) -> bool) {
+    /// Filters each line's candidate promotions. `keep` receives the line index and the promotion index.
+    pub fn retain_candidates(&mut self, keep: impl Fn(usize, usize) -> bool) {
         let of_line = |(at, class): (usize, &u32)| {
             let class = &self.classes[*class as usize];
-            let met = class.met.iter().copied();
-            Class {
+            let candidates = class.candidates.iter().copied();
+            LineClass {
                 keys: class.keys.clone(),
-                met: met.filter(|met| stays(at, *met as usize)).collect(),
+                candidates: candidates
+                    .filter(|candidates| keep(at, *candidates as usize))
+                    .collect(),
             }
         };
-        let classes: Vec<Class> = self.class_of.iter().enumerate().map(of_line).collect();
+        let classes: Vec<LineClass> = self.class_of.iter().enumerate().map(of_line).collect();
         self.class_of = (0..classes.len() as u32).collect();
         self.classes = classes.into();
     }
 
-    /// What a promotion took off so far, in minor units.
-    pub fn taken_by(&self, promotion: usize) -> i64 {
+    /// Returns a promotion's total discount so far, in minor units.
+    pub fn discount_by(&self, promotion: usize) -> i64 {
         let of_cell = |cell: &Cell| {
-            let off = cell.offs.iter().find(|(known, _)| *known == promotion);
+            let off = cell.discounts.iter().find(|(known, _)| *known == promotion);
             off.map_or(0, |(_, off)| off.saturating_mul(cell.count))
         };
         self.cells.iter().map(of_cell).fold(0, i64::saturating_add)
@@ -190,7 +198,7 @@ impl<'b> State<'b> {
         self.lines[cell.at]
     }
 
-    /// The place of a cell's class.
+    /// Returns the index of a cell's class.
     pub fn class_of(&self, cell: &Cell) -> usize {
         self.class_of[cell.at] as usize
     }
@@ -199,49 +207,49 @@ impl<'b> State<'b> {
         &self.classes[self.class_of(cell)].keys
     }
 
-    /// The promotions that lines meet, some of them several times.
-    pub fn met(&self) -> impl Iterator<Item = &u32> {
-        self.classes.iter().flat_map(|class| &class.met)
+    /// Returns the candidate promotions of all lines, possibly with duplicates.
+    pub fn candidates(&self) -> impl Iterator<Item = &u32> {
+        self.classes.iter().flat_map(|class| &class.candidates)
     }
 
     #[inline]
-    pub fn takes(&self, select: &Select, cell: &Cell) -> bool {
-        if select.full_price && cell.start < cell.listed {
+    pub fn matches(&self, select: &CompiledSelector, cell: &Cell) -> bool {
+        if select.full_price && cell.start < cell.original {
             return false;
         }
-        // A range of prices is of what a piece or kilogram costs.
+        // A price range refers to the price per piece or kilogram.
         let price = || match cell.is_piece {
             true => cell.list,
             false => self.line(cell).unit_price.minor(),
         };
-        select.takes(self.keys(cell), price)
+        select.matches(self.keys(cell), price)
     }
 
-    pub fn selected<'s>(&'s self, select: &'s Select) -> impl Iterator<Item = &'s Cell> {
+    pub fn selected<'s>(&'s self, select: &'s CompiledSelector) -> impl Iterator<Item = &'s Cell> {
         self.cells
             .iter()
-            .filter(move |cell| self.takes(select, cell))
+            .filter(move |cell| self.matches(select, cell))
     }
 
     /// The number of selected pieces; a weighed line counts as one.
-    pub fn units(&self, select: &Select) -> i64 {
+    pub fn units(&self, select: &CompiledSelector) -> i64 {
         self.selected(select).map(|cell| cell.count).sum()
     }
 
-    pub fn distinct(&self, select: &Select) -> i64 {
+    pub fn distinct(&self, select: &CompiledSelector) -> i64 {
         let items = self.selected(select).map(|cell| &self.lines[cell.at].item);
         items.collect::<std::collections::BTreeSet<_>>().len() as i64
     }
 
-    /// The weight of what is selected, in thousandths of the unit.
-    pub fn weight(&self, select: &Select, unit: Unit) -> i64 {
+    /// Returns the total weight of the selected lines, in thousandths of `unit`.
+    pub fn weight(&self, select: &CompiledSelector, unit: Unit) -> i64 {
         let quantities = self.selected(select);
-        let weights = quantities.filter_map(|cell| self.lines[cell.at].quantity.to(unit));
+        let weights = quantities.filter_map(|cell| self.lines[cell.at].quantity.convert_to(unit));
         weights.map(Quantity::milli).sum()
     }
 
-    /// The price of what is selected, and the most that can still be taken off it.
-    pub fn selected_sums(&self, select: &Select) -> Sums {
+    /// Returns the total price of the selected units and the largest further discount on them.
+    pub fn selected_sums(&self, select: &CompiledSelector) -> Sums {
         let mut sums = Sums::default();
         for cell in self.selected(select) {
             let add = |sum: &mut i64, each: i64| {
@@ -249,17 +257,17 @@ impl<'b> State<'b> {
             };
             add(&mut sums.list, cell.list);
             add(&mut sums.now, cell.now);
-            add(&mut sums.room, cell.room());
+            add(&mut sums.headroom, cell.headroom());
         }
         sums
     }
 
-    /// The price of what is selected, in minor units.
-    pub fn spend(&self, select: &Select, of: Of, tax: TaxBasis) -> i64 {
+    /// Returns the total price of the selected units, in minor units.
+    pub fn spend(&self, select: &CompiledSelector, of: PriceBasis, tax: TaxBasis) -> i64 {
         let cost = |cell: &Cell| {
             let each = match of {
-                Of::List => cell.list,
-                Of::Running => cell.now,
+                PriceBasis::List => cell.list,
+                PriceBasis::Running => cell.now,
             };
             each.saturating_mul(cell.count)
         };
@@ -287,42 +295,42 @@ impl<'b> State<'b> {
         with_tax.fold(0, i64::saturating_add)
     }
 
-    /// Converts an amount with or without tax to the way in which the goods are priced.
-    pub fn as_priced(&self, minor: i64, select: &Select, tax: TaxBasis) -> i64 {
+    /// Converts a net or gross amount to the tax basis of the selected items' prices.
+    pub fn as_priced(&self, minor: i64, select: &CompiledSelector, tax: TaxBasis) -> i64 {
         if tax == TaxBasis::AsPriced {
             return minor;
         }
-        let spend = |tax| i128::from(self.spend(select, Of::Running, tax));
+        let spend = |tax| i128::from(self.spend(select, PriceBasis::Running, tax));
         let (priced, counted) = (spend(TaxBasis::AsPriced), spend(tax).max(1));
         let priced = (i128::from(minor) * priced + counted / 2) / counted;
         i64::try_from(priced).unwrap_or(i64::MAX)
     }
 
-    pub fn note(&mut self, promotion: usize, times: i64) {
-        let note = self.notes.entry(promotion).or_default();
+    pub fn record_applied(&mut self, promotion: usize, times: i64) {
+        let note = self.usage.entry(promotion).or_default();
         note.times = note
             .times
             .saturating_add(u32::try_from(times).unwrap_or(u32::MAX));
     }
 
-    /// Notes what a cap or a floor held back of a promotion.
-    pub fn note_capped(&mut self, promotion: usize, minor: i64) {
-        let note = self.notes.entry(promotion).or_default();
+    /// Records that a cap or floor withheld part of a promotion's discount.
+    pub fn record_capped(&mut self, promotion: usize, minor: i64) {
+        let note = self.usage.entry(promotion).or_default();
         note.capped = true;
-        note.held_back = note.held_back.saturating_add(minor);
+        note.withheld = note.withheld.saturating_add(minor);
     }
 
-    /// What all promotions took off, in minor units.
-    pub fn total_off(&self) -> i128 {
+    /// Returns the total discount from all promotions, in minor units.
+    pub fn total_discount(&self) -> i128 {
         let off = self
             .cells
             .iter()
-            .map(|cell| i128::from(cell.listed - cell.now) * i128::from(cell.count));
+            .map(|cell| i128::from(cell.original - cell.now) * i128::from(cell.count));
         off.sum()
     }
 }
 
-/// The one or two cells of a line: where its price does not divide by its pieces, some of them cost
+/// Adds the one or two cells of a line. If its price does not divide evenly by its pieces, some pieces cost
 /// one minor unit more.
 fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
     let count = line.quantity.pieces().unwrap_or(1).max(1);
@@ -336,12 +344,12 @@ fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
             cells.push(Cell {
                 at,
                 count,
-                listed: value,
+                original: value,
                 list: value,
                 now: value,
                 start: value,
                 floor: floor.max(0),
-                offs: SmallVec::new(),
+                discounts: SmallVec::new(),
                 is_piece: line.quantity.pieces().is_some(),
                 closed: false,
             });

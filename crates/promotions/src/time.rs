@@ -1,7 +1,8 @@
-//! When a promotion is valid, in the store's local time.
+//! Promotion schedules, in the store's local time.
 //!
-//! All times are on the wall clock of the store, or of the zone that the promotion names. The hour that is
-//! repeated when summer time ends counts twice; the one that is skipped in spring does not exist.
+//! All times are wall-clock times in the store's time zone, or in the zone that the promotion names. The hour
+//! that repeats when daylight saving time ends counts twice, and the hour that is skipped in spring never
+//! occurs.
 
 use std::fmt;
 
@@ -11,7 +12,7 @@ use jiff::tz::TimeZone;
 use crate::Instant;
 
 const SECONDS_PER_DAY: i64 = 24 * 60 * 60;
-/// How far ahead the next time is looked for.
+/// The number of days to search ahead for a promotion's next start.
 const DAYS_AHEAD_MAX: i64 = 800;
 
 /// A calendar day (Gregorian), as days since 1970-01-01.
@@ -19,7 +20,7 @@ const DAYS_AHEAD_MAX: i64 = 800;
 pub struct Day(i64);
 
 impl Instant {
-    /// The day on the store's calendar.
+    /// Returns the date in the store's local time.
     pub fn day(self) -> Day {
         let seconds = (self.unix_ms / 1_000).cast_signed() + i64::from(self.offset_minutes) * 60;
         Day(seconds.div_euclid(SECONDS_PER_DAY))
@@ -27,7 +28,7 @@ impl Instant {
 }
 
 impl Day {
-    /// The day of a date; `None` where the calendar has no such date.
+    /// Creates a day from a date. Returns `None` if the date does not exist.
     pub fn new(year: u16, month: u8, day: u8) -> Option<Day> {
         let leap =
             year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
@@ -52,7 +53,7 @@ impl Day {
         Some(Day(era * 146_097 + day_of_era - 719_468))
     }
 
-    /// Reads `2026-05-01`.
+    /// Parses a date such as `2026-05-01`.
     pub fn parse(text: &str) -> Option<Day> {
         let mut parts = text.split('-');
         let (year, month, day) = (parts.next()?, parts.next()?, parts.next()?);
@@ -63,12 +64,12 @@ impl Day {
         Day::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?)
     }
 
-    /// The day so many days after 1970-01-01.
+    /// Returns the day that is `days` days after 1970-01-01.
     pub fn since_epoch(days: i64) -> Day {
         Day(days)
     }
 
-    /// How many days later another day is; negative where it is earlier.
+    /// Returns the number of days until `other`, which is negative if `other` is earlier.
     pub fn days_until(self, other: Day) -> i64 {
         other.0 - self.0
     }
@@ -117,7 +118,7 @@ impl Weekday {
         Weekday::Sunday,
     ];
 
-    /// Reads `mon`, `Monday`.
+    /// Parses a weekday such as `mon` or `Monday`.
     pub fn parse(text: &str) -> Option<Weekday> {
         let text = text.to_lowercase();
         Weekday::ALL.into_iter().find(|day| {
@@ -127,8 +128,8 @@ impl Weekday {
     }
 }
 
-/// A time of day from `from` up to but not including `until`, in seconds after midnight. Where
-/// `until` is not after `from`, it goes on past midnight.
+/// A daily time range from `from` (inclusive) to `until` (exclusive), in seconds after midnight. If `until`
+/// is not after `from`, the range extends past midnight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DailyHours {
     from: i64,
@@ -136,15 +137,16 @@ pub struct DailyHours {
 }
 
 impl DailyHours {
-    /// Reads `16:00-18:00` and `16:00:30-16:01:00`; `24:00` is the end of the day.
+    /// Parses a range such as `16:00-18:00` or `16:00:30-16:01:00`. `24:00` means the end of the day.
     pub fn parse(text: &str) -> Option<DailyHours> {
         let (from, until) = text.split_once('-')?;
         let (from, until) = (seconds(from.trim())?, seconds(until.trim())?);
         (from < SECONDS_PER_DAY && from != until).then_some(DailyHours { from, until })
     }
 
-    /// Whether a second of the day lies in it, and whether that part began the day before.
-    fn holds(self, second: i64) -> Option<SpanDay> {
+    /// If the range contains this second of the day, returns whether it started on the same day or the day
+    /// before.
+    fn start_day_if_contains(self, second: i64) -> Option<SpanDay> {
         if self.from < self.until {
             return (self.from..self.until)
                 .contains(&second)
@@ -163,7 +165,7 @@ enum SpanDay {
     Before,
 }
 
-/// Reads `hh:mm` and `hh:mm:ss`.
+/// Parses `hh:mm` or `hh:mm:ss` into seconds after midnight.
 fn seconds(text: &str) -> Option<i64> {
     let mut parts = text.split(':');
     let (hours, minutes) = (parts.next()?, parts.next()?);
@@ -175,16 +177,16 @@ fn seconds(text: &str) -> Option<i64> {
     let (hours, minutes): (u8, u8) = (hours.parse().ok()?, minutes.parse().ok()?);
     let seconds: u8 = seconds.parse().ok()?;
     let in_day = hours < 24 && minutes < 60 && seconds < 60;
-    let sound = in_day || (hours, minutes, seconds) == (24, 0, 0);
-    sound.then_some((i64::from(hours) * 60 + i64::from(minutes)) * 60 + i64::from(seconds))
+    let is_valid = in_day || (hours, minutes, seconds) == (24, 0, 0);
+    is_valid.then_some((i64::from(hours) * 60 + i64::from(minutes)) * 60 + i64::from(seconds))
 }
 
-/// A moment of the wall clock, in seconds since 1970-01-01 00:00 of the same clock.
+/// A local date and time, in seconds since 1970-01-01 00:00 local time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct WallTime(i64);
 
 impl WallTime {
-    /// Reads `2026-11-27T09:00` and `2026-11-27T09:00:30`.
+    /// Parses a time such as `2026-11-27T09:00` or `2026-11-27T09:00:30`.
     pub fn parse(text: &str) -> Option<WallTime> {
         let (day, time) = text.trim().split_once(['T', ' '])?;
         Some(WallTime(
@@ -194,7 +196,7 @@ impl WallTime {
 }
 
 impl WallTime {
-    /// Seconds since 1970-01-01 00:00 of the same wall clock.
+    /// Returns the seconds since 1970-01-01 00:00 local time.
     pub fn seconds(self) -> i64 {
         self.0
     }
@@ -213,7 +215,7 @@ impl fmt::Display for WallTime {
     }
 }
 
-/// A flash sale: from one moment up to but not including another.
+/// The time window of a flash sale. It includes the start and excludes the end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
     from: WallTime,
@@ -221,7 +223,7 @@ pub struct Window {
 }
 
 impl Window {
-    /// Reads `2026-11-27T09:00:00/2026-11-27T09:15:00`.
+    /// Parses a window such as `2026-11-27T09:00:00/2026-11-27T09:15:00`.
     pub fn parse(text: &str) -> Option<Window> {
         let (from, until) = text.split_once('/')?;
         let (from, until) = (WallTime::parse(from)?, WallTime::parse(until)?);
@@ -229,28 +231,29 @@ impl Window {
     }
 }
 
-/// When a promotion is valid. An empty condition is always met.
+/// The times at which a promotion is valid. An empty condition is always met.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Validity {
     /// The first day.
     pub from: Option<Day>,
-    /// The last day, which still counts.
+    /// The last day, inclusive.
     pub until: Option<Day>,
     pub weekdays: Vec<Weekday>,
-    /// Days of the month, from 1; from −1 backwards for those before its end.
+    /// Days of the month, starting at 1. Negative values count back from the end, so −1 is the last day.
     pub month_days: Vec<i8>,
-    /// The first to fifth of its weekday in the month; from −1 backwards for the last ones.
+    /// Occurrences of the weekday within the month, from 1 to 5. Negative values count back from the end, so
+    /// −1 is the last.
     pub weeks: Vec<i8>,
-    /// Every so many days, counted from `from`.
+    /// Repeats at this interval in days, starting at `from`.
     pub every_days: Option<u32>,
-    /// Hours past midnight belong to the day on which their span began.
+    /// Daily time ranges. Hours past midnight belong to the day on which their range started.
     pub times: Vec<DailyHours>,
     pub windows: Vec<Window>,
-    /// An IANA time zone; the store's where it is left out.
+    /// An IANA time zone. Defaults to the store's time zone.
     pub zone: Option<String>,
 }
 
-/// `Validity`, with its zone looked up.
+/// A `Validity` with its time zone resolved.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Schedule {
     pub when: Validity,
@@ -258,7 +261,7 @@ pub(crate) struct Schedule {
 }
 
 impl Schedule {
-    /// `None` where the zone is not known.
+    /// Returns `None` if the time zone is unknown.
     pub fn new(when: &Validity) -> Option<Schedule> {
         let zone = match &when.zone {
             None => None,
@@ -280,18 +283,18 @@ impl Schedule {
         seconds.saturating_add(offset)
     }
 
-    pub fn holds(&self, at: Instant) -> bool {
-        self.when.holds_at(self.local(at))
+    pub fn is_active(&self, at: Instant) -> bool {
+        self.when.is_active_at(self.local(at))
     }
 
-    /// The next moment at which it begins to hold, within about two years.
+    /// Returns the next time at which the schedule becomes active, looking about two years ahead.
     pub fn next_start(&self, at: Instant) -> Option<WallTime> {
         self.when.next_start(self.local(at))
     }
 }
 
 impl Validity {
-    fn holds_at(&self, local: i64) -> bool {
+    fn is_active_at(&self, local: i64) -> bool {
         let within = |window: &Window| (window.from.0..window.until.0).contains(&local);
         if !self.windows.is_empty() && !self.windows.iter().any(within) {
             return false;
@@ -299,16 +302,18 @@ impl Validity {
         let today = local.div_euclid(SECONDS_PER_DAY);
         let second = local.rem_euclid(SECONDS_PER_DAY);
         if self.times.is_empty() {
-            return self.holds_on(Day(today));
+            return self.is_active_on(Day(today));
         }
-        self.times.iter().any(|span| match span.holds(second) {
-            Some(SpanDay::Same) => self.holds_on(Day(today)),
-            Some(SpanDay::Before) => self.holds_on(Day(today - 1)),
-            None => false,
-        })
+        self.times
+            .iter()
+            .any(|span| match span.start_day_if_contains(second) {
+                Some(SpanDay::Same) => self.is_active_on(Day(today)),
+                Some(SpanDay::Before) => self.is_active_on(Day(today - 1)),
+                None => false,
+            })
     }
 
-    fn holds_on(&self, day: Day) -> bool {
+    fn is_active_on(&self, day: Day) -> bool {
         let every = self
             .every_days
             .zip(self.from)
@@ -317,10 +322,10 @@ impl Validity {
             && self.until.is_none_or(|until| day <= until)
             && (self.weekdays.is_empty() || self.weekdays.contains(&day.weekday()))
             && every
-            && self.holds_in_month(day)
+            && self.matches_day_of_month(day)
     }
 
-    fn holds_in_month(&self, day: Day) -> bool {
+    fn matches_day_of_month(&self, day: Day) -> bool {
         if self.month_days.is_empty() && self.weeks.is_empty() {
             return true;
         }
@@ -352,7 +357,7 @@ impl Validity {
         let of_windows = self.windows.iter().map(|window| window.from.0);
         let later = of_days.chain(of_windows).filter(|start| *start > local);
         later
-            .filter(|start| self.holds_at(*start))
+            .filter(|start| self.is_active_at(*start))
             .min()
             .map(WallTime)
     }
@@ -369,7 +374,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn days_are_counted_by_the_calendar() {
+    fn parses_dates_and_computes_weekdays() {
         let check = |text: &str, expected: Option<(i64, &str)>| {
             let got = Day::parse(text).map(|day| (day.0, day.weekday().to_string()));
             assert_eq!(got, expected.map(|(n, w)| (n, w.to_owned())), "{text}");
@@ -391,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn days_follow_each_other() {
+    fn consecutive_dates_have_consecutive_numbers() {
         let mut expected = Day::new(1999, 1, 1).unwrap().0;
         for year in 1999..2030 {
             for month in 1..=12 {
@@ -408,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn promotions_hold_when_they_say() {
+    fn schedules_respect_dates_and_hours() {
         // Friday 2026-05-01, at the given local time five hours behind UTC.
         let friday = 20_574_i64;
         let check = |when: &Validity, day: i64, time: &str, expected: bool| {
@@ -418,7 +423,7 @@ mod tests {
                 offset_minutes: -300,
             };
             let schedule = Schedule::new(when).unwrap();
-            assert_eq!(schedule.holds(at), expected, "{when:?} {day} {time}");
+            assert_eq!(schedule.is_active(at), expected, "{when:?} {day} {time}");
         };
         let day = |text| Day::parse(text);
         let dates = Validity {
@@ -450,10 +455,10 @@ mod tests {
     }
 
     #[test]
-    fn recurring_days_and_flashes_hold_to_the_second() {
+    fn recurring_days_and_flash_sales_are_exact() {
         let check = |when: &Validity, moment: &str, expected: bool| {
             let local = WallTime::parse(moment).unwrap().0;
-            assert_eq!(when.holds_at(local), expected, "{when:?} {moment}");
+            assert_eq!(when.is_active_at(local), expected, "{when:?} {moment}");
         };
         let payday = Validity {
             month_days: vec![15, -1],
@@ -490,7 +495,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_follows_its_summer_time() {
+    fn a_zone_observes_daylight_saving_time() {
         let when = Validity {
             times: vec![DailyHours::parse("02:30-03:00").unwrap()],
             zone: Some("Europe/Berlin".to_owned()),
@@ -502,12 +507,12 @@ mod tests {
                 unix_ms: (WallTime::parse(utc).unwrap().0 * 1_000).cast_unsigned(),
                 offset_minutes: -300,
             };
-            assert_eq!(schedule.holds(at), expected, "{utc}");
+            assert_eq!(schedule.is_active(at), expected, "{utc}");
         };
         check("2026-07-01T00:30", true);
         check("2026-07-01T01:30", false);
         check("2026-12-01T01:30", true);
-        // The hour from 02:00 is left out in spring and comes twice in autumn.
+        // The hour from 02:00 is skipped in spring and repeated in the fall.
         check("2026-03-29T00:30", false);
         check("2026-03-29T01:30", false);
         check("2026-10-25T00:30", true);
@@ -553,7 +558,7 @@ mod tests {
     }
 
     #[test]
-    fn spans_and_weekdays_are_read() {
+    fn parses_time_ranges_and_weekdays() {
         for good in [
             "16:00-18:00",
             "16:00:05-16:00:06",

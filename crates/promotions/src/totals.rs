@@ -1,48 +1,49 @@
-//! Promotions on the total of the basket, or of selected goods.
+//! Discounts on the total of the basket or of selected items.
 
 use std::collections::BTreeMap;
 
 use crate::apportion::{Share, apportion};
-use crate::book::{CompiledBook, What};
-use crate::conditions::short;
+use crate::book::{ActionKind, CompiledBook};
+use crate::conditions::first_deficit;
 use crate::pool::Entrant;
 use crate::solver::Reward;
 use crate::state::{Cell, State};
-use crate::{Of, TaxBasis, Within};
+use crate::{GroupStacking, PriceBasis, TaxBasis};
 
-/// Gives the entrants' totals. Each group chooses within as it says; the groups follow each other.
+/// Applies the entrants' total discounts. Groups are applied in sequence, each according to its stacking
+/// rule.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
-    state.begin();
+    state.begin_round();
     let mut layers: BTreeMap<(usize, Option<usize>), Vec<Entrant<'_>>> = BTreeMap::new();
     for entrant in entrants {
         let key = (entrant.compiled.layer, entrant.compiled.competing);
         layers.entry(key).or_default().push(*entrant);
     }
-    let mut competing: Vec<(Within, Vec<Entrant<'_>>)> = Vec::new();
+    let mut competing: Vec<(GroupStacking, Vec<Entrant<'_>>)> = Vec::new();
     for ((layer, group), mut members) in layers {
         members.sort_by_key(|entrant| (-entrant.compiled.priority, entrant.promotion));
         let within = match (layer, group) {
-            // Without a group, totals follow each other.
-            (0, None) => Within::Chain,
+            // Total discounts outside any group are chained.
+            (0, None) => GroupStacking::Chain,
             (0, Some(group)) => book.competing[group],
             (layer, _) => book.layers[layer - 1],
         };
         match group {
             Some(_) => competing.push((within, members)),
-            None => group_of(state, within, &members),
+            None => apply_group(state, within, &members),
         }
     }
     if let [(within, members)] = competing.as_slice() {
-        group_of(state, *within, members);
+        apply_group(state, *within, members);
         return;
     }
     let mut best: Option<State<'_>> = None;
     for (within, members) in &competing {
         let mut tried = state.clone();
-        group_of(&mut tried, *within, members);
+        apply_group(&mut tried, *within, members);
         if best
             .as_ref()
-            .is_none_or(|best| tried.total_off() > best.total_off())
+            .is_none_or(|best| tried.total_discount() > best.total_discount())
         {
             best = Some(tried);
         }
@@ -52,72 +53,77 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
     }
 }
 
-fn group_of(state: &mut State<'_>, within: Within, members: &[Entrant<'_>]) {
+fn apply_group(state: &mut State<'_>, within: GroupStacking, members: &[Entrant<'_>]) {
     match within {
-        Within::Chain => {
+        GroupStacking::Chain => {
             for entrant in members {
-                give(state, entrant, None);
+                apply_discount(state, entrant, None);
             }
         }
-        Within::Add => {
+        GroupStacking::Add => {
             let before = state.clone();
             for entrant in members {
-                give(state, entrant, Some(&before));
+                apply_discount(state, entrant, Some(&before));
             }
         }
-        Within::First => {
+        GroupStacking::First => {
             let first = members
                 .iter()
-                .find(|entrant| total_off(state, entrant, None) > 0);
+                .find(|entrant| capped_discount(state, entrant, None) > 0);
             if let Some(entrant) = first {
-                give(state, entrant, None);
+                apply_discount(state, entrant, None);
             }
         }
-        Within::Best => {
+        GroupStacking::Best => {
             let offs = members
                 .iter()
-                .map(|entrant| total_off(state, entrant, None));
+                .map(|entrant| capped_discount(state, entrant, None));
             let best = members.iter().zip(offs).rev().max_by_key(|(_, off)| *off);
             if let Some((entrant, _)) = best {
-                give(state, entrant, None);
+                apply_discount(state, entrant, None);
             }
         }
     }
 }
 
-/// What a promotion takes off the total that it selects, with its amounts counted in `before` where
-/// several are added on the same start.
-pub(crate) fn total_off(
+/// Returns a promotion's discount on the total that it selects. If several discounts add up, `before` is the
+/// shared starting state that they are computed from.
+pub(crate) fn capped_discount(
     state: &State<'_>,
     entrant: &Entrant<'_>,
     before: Option<&State<'_>>,
 ) -> i64 {
-    let (off, room) = uncapped(state, entrant, before);
-    off.min(entrant.cap_left(state).unwrap_or(off)).min(room)
+    let (off, headroom) = uncapped_discount(state, entrant, before);
+    off.min(entrant.cap_left(state).unwrap_or(off))
+        .min(headroom)
 }
 
-/// What it would take off if nothing held it back, and what there is room for.
-fn uncapped(state: &State<'_>, entrant: &Entrant<'_>, before: Option<&State<'_>>) -> (i64, i64) {
+/// Returns the discount before any cap or floor, and the headroom that floor prices leave.
+fn uncapped_discount(
+    state: &State<'_>,
+    entrant: &Entrant<'_>,
+    before: Option<&State<'_>>,
+) -> (i64, i64) {
     let basis = before.unwrap_or(state);
-    let What::Total {
+    let ActionKind::Total {
         select,
         steps,
         per,
         tax,
-    } = &entrant.act.what
+    } = &entrant.action.kind
     else {
         return (0, 0);
     };
-    if short(&entrant.compiled.needs, basis)
-        .or(short(&entrant.act.needs, basis))
+    if first_deficit(&entrant.compiled.needs, basis)
+        .or(first_deficit(&entrant.action.needs, basis))
         .is_some()
     {
         return (0, 0);
     }
-    let there = basis.selected_sums(select);
-    let of = entrant.compiled.of.unwrap_or(Of::List);
+    let sums = basis.selected_sums(select);
+    let of = entrant.compiled.price_basis.unwrap_or(PriceBasis::List);
     let to_reach = match tax {
-        TaxBasis::AsPriced => there.spend(of),
+        TaxBasis::AsPriced => sums.spend(of),
         tax => basis.spend(select, of, *tax),
     };
     let Some((_, reward)) = steps.iter().rev().find(|(from, _)| *from <= to_reach) else {
@@ -127,21 +133,22 @@ fn uncapped(state: &State<'_>, entrant: &Entrant<'_>, before: Option<&State<'_>>
     let times = wanted.min(entrant.times_max.map_or(i64::MAX, i64::from));
     let off = match reward {
         Reward::Amount(off) => basis.as_priced(off.saturating_mul(times), select, *tax),
-        reward => reward.off(there.spend(entrant.compiled.of.unwrap_or(Of::Running))),
+        reward => reward
+            .discount_on(sums.spend(entrant.compiled.price_basis.unwrap_or(PriceBasis::Running))),
     };
-    let room = match before {
-        None => there.room,
-        Some(_) => state.selected_sums(select).room,
+    let headroom = match before {
+        None => sums.headroom,
+        Some(_) => state.selected_sums(select).headroom,
     };
-    (off, room)
+    (off, headroom)
 }
 
-/// Gives the discount of a promotion, apportioned over the units that it selects.
-fn give(state: &mut State<'_>, entrant: &Entrant<'_>, before: Option<&State<'_>>) {
-    let (wanted, room) = uncapped(state, entrant, before);
+/// Applies a promotion's discount, apportioning it over the units that it selects.
+fn apply_discount(state: &mut State<'_>, entrant: &Entrant<'_>, before: Option<&State<'_>>) {
+    let (wanted, headroom) = uncapped_discount(state, entrant, before);
     let cap = entrant.cap_left(state);
-    let off = wanted.min(cap.unwrap_or(wanted)).min(room);
-    let What::Total { select, .. } = &entrant.act.what else {
+    let off = wanted.min(cap.unwrap_or(wanted)).min(headroom);
+    let ActionKind::Total { select, .. } = &entrant.action.kind else {
         return;
     };
     if off <= 0 {
@@ -150,14 +157,20 @@ fn give(state: &mut State<'_>, entrant: &Entrant<'_>, before: Option<&State<'_>>
     let selected: Vec<bool> = state
         .cells
         .iter()
-        .map(|cell| state.takes(select, cell))
+        .map(|cell| state.matches(select, cell))
         .collect();
     let promotion = entrant.promotion;
-    apportion_over(state, &selected, promotion, off, entrant.compiled.spread);
-    state.note(promotion, 1);
-    state.awaited.retain(|awaited| *awaited != promotion);
+    apportion_over(
+        state,
+        &selected,
+        promotion,
+        off,
+        entrant.compiled.remainder_rule,
+    );
+    state.record_applied(promotion, 1);
+    state.pending_totals.retain(|awaited| *awaited != promotion);
     if cap == Some(off) {
-        state.note_capped(promotion, wanted - off);
+        state.record_capped(promotion, wanted - off);
     }
 }
 
@@ -167,11 +180,11 @@ pub(crate) fn apportion_over(
     selected: &[bool],
     promotion: usize,
     off: i64,
-    rule: crate::Spread,
+    rule: crate::RemainderRule,
 ) {
     let share = |(cell, selected): (&Cell, &bool)| Share {
         weight: cell.now,
-        room: if *selected { cell.room() } else { 0 },
+        headroom: if *selected { cell.headroom() } else { 0 },
         count: cell.count,
         rewarded: true,
     };
@@ -185,7 +198,7 @@ pub(crate) fn apportion_over(
         }
         let split = parts
             .iter()
-            .map(|(off, count)| cell.with_off(promotion, *off, *count));
+            .map(|(off, count)| cell.with_discount(promotion, *off, *count));
         state.cells.extend(split);
     }
 }

@@ -1,17 +1,17 @@
-//! TOML and JSON as one tree of values, each with its position in the text.
+//! Parses TOML and JSON into a common tree of values, each with its position in the source.
 //!
-//! Numbers keep their text, so that no binary fraction rounds them. The JSON reader is strict (RFC 8259), keeps
-//! places for messages and is bounded in depth.
+//! Numbers keep their source text, so they are never rounded by floating point. The JSON parser is strict
+//! (RFC 8259), tracks positions for error messages and limits nesting depth.
 
 use std::borrow::Cow;
 
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// The deepest nesting that is read.
+/// The maximum nesting depth.
 const DEPTH_MAX: usize = 32;
 
-/// A value and where it begins, as a byte of the text.
+/// A value and the byte offset at which it starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Node {
     pub at: usize,
@@ -21,7 +21,7 @@ pub(crate) struct Node {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Value {
     Text(String),
-    /// As written.
+    /// A number, as written in the source.
     Number(String),
     Bool(bool),
     /// A TOML date, as written.
@@ -30,7 +30,7 @@ pub(crate) enum Value {
     Table(Vec<Entry>),
 }
 
-/// A key of a table. Keys of a table differ.
+/// An entry of a table. Keys are unique within a table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub key: String,
@@ -38,10 +38,10 @@ pub(crate) struct Entry {
     pub node: Node,
 }
 
-/// Why a text is no tree: where, and in what words.
+/// A syntax error: its byte offset and message.
 pub(crate) type Problem = (usize, String);
 
-/// Reads JSON where the text begins with `{`, TOML otherwise.
+/// Parses the text as JSON if it starts with `{`, and as TOML otherwise.
 pub(crate) fn read(text: &str) -> Result<Node, Vec<Problem>> {
     if text.trim_start().starts_with('{') {
         return json(text).map_err(|problem| vec![problem]);
@@ -75,7 +75,7 @@ fn node(spanned: &Spanned<DeValue<'_>>) -> Node {
         DeValue::Integer(number) if number.radix() == 10 => {
             Value::Number(number.as_str().to_owned())
         }
-        // Written in another base: text that no number is read from.
+        // Treat non-decimal integers as text, so that they are rejected where a number is expected.
         DeValue::Integer(number) => Value::Text(number.to_string()),
         DeValue::Float(number) => Value::Number(number.as_str().to_owned()),
         DeValue::Boolean(yes) => Value::Bool(*yes),
@@ -90,22 +90,25 @@ fn node(spanned: &Spanned<DeValue<'_>>) -> Node {
 }
 
 fn json(text: &str) -> Result<Node, Problem> {
-    let mut reader = Json { text, at: 0 };
+    let mut reader = JsonParser { text, at: 0 };
     let node = reader.node(0)?;
-    reader.space();
+    reader.skip_whitespace();
     match reader.at == text.len() {
         true => Ok(node),
-        false => Err((reader.at, "there is something after the end".to_owned())),
+        false => Err((
+            reader.at,
+            "unexpected text after the end of the document".to_owned(),
+        )),
     }
 }
 
-struct Json<'t> {
+struct JsonParser<'t> {
     text: &'t str,
     at: usize,
 }
 
-impl Json<'_> {
-    fn space(&mut self) {
+impl JsonParser<'_> {
+    fn skip_whitespace(&mut self) {
         let rest = &self.text[self.at..];
         self.at += rest.len() - rest.trim_start_matches([' ', '\t', '\n', '\r']).len();
     }
@@ -118,19 +121,19 @@ impl Json<'_> {
         Err((self.at, message.to_owned()))
     }
 
-    /// Takes a byte where it comes next, after space.
-    fn takes(&mut self, byte: u8) -> bool {
-        self.space();
-        let there = self.peek() == Some(byte);
-        self.at += usize::from(there);
-        there
+    /// Skips whitespace and consumes `byte` if it comes next.
+    fn eat(&mut self, byte: u8) -> bool {
+        self.skip_whitespace();
+        let is_next = self.peek() == Some(byte);
+        self.at += usize::from(is_next);
+        is_next
     }
 
     fn node(&mut self, depth: usize) -> Result<Node, Problem> {
         if depth > DEPTH_MAX {
             return self.fail("this is nested too deeply");
         }
-        self.space();
+        self.skip_whitespace();
         let at = self.at;
         let value = match self.peek() {
             Some(b'{') => self.table(depth)?,
@@ -145,28 +148,28 @@ impl Json<'_> {
     fn table(&mut self, depth: usize) -> Result<Value, Problem> {
         self.at += 1;
         let mut entries: Vec<Entry> = Vec::new();
-        if self.takes(b'}') {
+        if self.eat(b'}') {
             return Ok(Value::Table(entries));
         }
         loop {
-            self.space();
+            self.skip_whitespace();
             let at = self.at;
             if self.peek() != Some(b'"') {
                 return self.fail("a key in quotes is missing");
             }
             let key = self.string()?;
             if entries.iter().any(|entry| entry.key == key) {
-                return Err((at, format!("the key '{key}' is there twice")));
+                return Err((at, format!("duplicate key '{key}'")));
             }
-            if !self.takes(b':') {
+            if !self.eat(b':') {
                 return self.fail("a colon is missing");
             }
             let node = self.node(depth + 1)?;
             entries.push(Entry { key, at, node });
-            if self.takes(b'}') {
+            if self.eat(b'}') {
                 return Ok(Value::Table(entries));
             }
-            if !self.takes(b',') {
+            if !self.eat(b',') {
                 return self.fail("a comma or } is missing");
             }
         }
@@ -175,15 +178,15 @@ impl Json<'_> {
     fn list(&mut self, depth: usize) -> Result<Value, Problem> {
         self.at += 1;
         let mut nodes = Vec::new();
-        if self.takes(b']') {
+        if self.eat(b']') {
             return Ok(Value::List(nodes));
         }
         loop {
             nodes.push(self.node(depth + 1)?);
-            if self.takes(b']') {
+            if self.eat(b']') {
                 return Ok(Value::List(nodes));
             }
-            if !self.takes(b',') {
+            if !self.eat(b',') {
                 return self.fail("a comma or ] is missing");
             }
         }
@@ -245,28 +248,29 @@ impl Json<'_> {
             Some(b'r') => '\r',
             Some(b't') => '\t',
             Some(b'u') => return self.unicode(),
-            _ => return self.fail("this escape is not known"),
+            _ => return self.fail("unknown escape sequence"),
         };
         self.at += 2;
         Ok(plain)
     }
 
-    /// `\uXXXX`, or two of them for a character beyond the first plane.
+    /// Parses `\uXXXX`, or a surrogate pair of two such escapes.
     fn unicode(&mut self) -> Result<char, Problem> {
         let Some(first) = self.hex(self.at) else {
-            return self.fail("this escape is not known");
+            return self.fail("unknown escape sequence");
         };
         if !(0xD800..0xDC00).contains(&first) {
             self.at += 6;
-            return char::from_u32(first).map_or_else(|| self.fail("this is no character"), Ok);
+            return char::from_u32(first)
+                .map_or_else(|| self.fail("invalid Unicode character"), Ok);
         }
         match self.hex(self.at + 6) {
             Some(second) if (0xDC00..0xE000).contains(&second) => {
                 self.at += 12;
                 let code = 0x10000 + ((first - 0xD800) << 10) + (second - 0xDC00);
-                char::from_u32(code).map_or_else(|| self.fail("this is no character"), Ok)
+                char::from_u32(code).map_or_else(|| self.fail("invalid Unicode character"), Ok)
             }
-            _ => self.fail("half of a character is missing"),
+            _ => self.fail("unpaired surrogate"),
         }
     }
 
@@ -314,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_json_says_where() {
+    fn json_errors_report_their_position() {
         let check = |text: &str, at: usize, message: &str| {
             assert_eq!(
                 read(text).unwrap_err(),
@@ -324,14 +328,14 @@ mod tests {
         };
         check("{", 1, "a key in quotes is missing");
         check("{\"a\" 1}", 5, "a colon is missing");
-        check("{\"a\":1,\"a\":2}", 7, "the key 'a' is there twice");
+        check("{\"a\":1,\"a\":2}", 7, "duplicate key 'a'");
         check("{\"a\":1 2}", 7, "a comma or } is missing");
         check("{\"a\":[1 2]}", 8, "a comma or ] is missing");
         check("{\"a\":\"x}", 6, "the quotes are not closed");
         check("{\"a\":01}", 5, "this is not a number");
         check("{\"a\":null}", 5, "a value is missing");
-        check("{\"a\":\"\\ud800\"}", 6, "half of a character is missing");
-        check("{} x", 3, "there is something after the end");
+        check("{\"a\":\"\\ud800\"}", 6, "unpaired surrogate");
+        check("{} x", 3, "unexpected text after the end of the document");
         let deep = format!("{{\"a\":{}", "[".repeat(200));
         assert_eq!(read(&deep).unwrap_err()[0].1, "this is nested too deeply");
     }

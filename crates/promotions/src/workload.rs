@@ -1,7 +1,7 @@
-//! Books and baskets for benchmarks and tests, made from a store's own items, the same every time.
+//! Deterministic promotion books and baskets for benchmarks and tests, generated from a store's items.
 //!
-//! Nothing here is part of pricing. A workload is a promotion file and baskets, so it goes through the same
-//! reader and compiler as a merchandiser's file.
+//! This module is not used for pricing. A workload consists of a promotion file and baskets, so it goes
+//! through the same parser and compiler as a merchandiser's file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -10,33 +10,34 @@ use money::{Currency, Money, Quantity};
 
 use crate::{Basket, BasketLine, Instant};
 
-/// A Friday noon at which every workload is priced.
-pub const AT: Instant = Instant {
+/// The time at which every workload is priced, on a Friday.
+pub const PRICING_TIME: Instant = Instant {
     unix_ms: 1_777_651_200_000,
     offset_minutes: 0,
 };
-/// Sizes of baskets, in lines, and of books, in promotions, that are measured.
+/// The basket sizes to benchmark, in lines. `PROMOTIONS` lists the book sizes.
 pub const LINES: [usize; 4] = [5, 20, 50, 160];
 pub const PROMOTIONS: [usize; 4] = [10, 100, 1_000, 10_000];
 
-/// An item of a store, as far as promotions look at it.
+/// The properties of an item that promotions depend on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Product {
     pub id: String,
-    /// Empty where the item has none; so is the brand.
+    /// Empty if the item has no category. The same goes for `brand`.
     pub category: String,
     pub brand: String,
-    /// Over zero, in cents.
+    /// The price in cents. Always positive.
     pub price_minor: i64,
 }
 
 impl Product {
-    /// Its id as a promotion file writes it.
+    /// Returns the id, quoted for a promotion file.
     pub fn quoted_id(&self) -> String {
         quoted(&self.id)
     }
 
-    /// The key of a promotion file that selects its category, or only the product if it has none.
+    /// Returns a promotion file key that selects the product's category, or just the product if it has no
+    /// category.
     pub fn select_category(&self) -> String {
         match self.category.trim() {
             "" => format!("items = [{}]", self.quoted_id()),
@@ -44,7 +45,8 @@ impl Product {
         }
     }
 
-    /// The keys that select its brand within its category, or the whole category if it has no brand.
+    /// Returns the keys that select the product's brand within its category, or the whole category if it has
+    /// no brand.
     fn select_brand(&self) -> String {
         let category = self.select_category();
         match self.brand.trim() {
@@ -58,13 +60,13 @@ fn quoted(name: &str) -> String {
     toml::Value::from(name).to_string()
 }
 
-/// A small generator (splitmix64), so that every run measures the same.
+/// A small deterministic random number generator (splitmix64).
 #[derive(Clone, Debug)]
 pub struct SplitMix(pub u64);
 
 impl SplitMix {
-    /// A number below `below`; 0 where that is 0.
-    pub fn roll(&mut self, below: usize) -> usize {
+    /// Returns a random number less than `below`, or 0 if `below` is 0.
+    pub fn next_below(&mut self, below: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -73,7 +75,7 @@ impl SplitMix {
     }
 }
 
-/// A line of a basket: so many pieces of a product. Lines are numbered by `of_size`.
+/// Creates a basket line with `pieces` pieces of a product. `basket_of` assigns the line number.
 pub fn line_of(product: &Product, pieces: i64) -> BasketLine {
     let price = Money::from_minor(product.price_minor, Currency::USD);
     BasketLine {
@@ -88,7 +90,7 @@ pub fn line_of(product: &Product, pieces: i64) -> BasketLine {
     }
 }
 
-/// A basket of these lines, numbered.
+/// Creates a basket from these lines, numbering them from 1.
 pub fn basket_of(lines: impl IntoIterator<Item = BasketLine>) -> Basket {
     let numbered = lines.into_iter().zip(1..);
     let numbered = numbered.map(|(line, number)| BasketLine {
@@ -98,9 +100,9 @@ pub fn basket_of(lines: impl IntoIterator<Item = BasketLine>) -> Basket {
     Basket::new(Currency::USD, numbered.collect())
 }
 
-/// Baskets of `size` lines, each put together from consecutive real ones; fewer than `most` where
-/// there are not lines enough.
-pub fn of_size(baskets: &[Vec<BasketLine>], size: usize, most: usize) -> Vec<Basket> {
+/// Builds up to `most` baskets of `size` lines each by concatenating consecutive real baskets. Returns fewer
+/// if the lines run out.
+pub fn baskets_of_size(baskets: &[Vec<BasketLine>], size: usize, most: usize) -> Vec<Basket> {
     let mut all = baskets.iter().flatten();
     let mut made = Vec::new();
     while made.len() < most {
@@ -113,14 +115,14 @@ pub fn of_size(baskets: &[Vec<BasketLine>], size: usize, most: usize) -> Vec<Bas
     made
 }
 
-/// Promotions of every kind spread over all products.
-pub fn sparse(products: &[Product], count: usize) -> String {
+/// Generates promotions of every kind, spread over all products.
+pub fn sparse_book(products: &[Product], count: usize) -> String {
     let all: Vec<&Product> = products.iter().collect();
-    promotions(&all, &[], count, 7)
+    random_book(&all, &[], count, 7)
 }
 
-/// Promotions of every kind, all of them on the categories of a basket.
-pub fn dense(
+/// Generates promotions of every kind, all on the categories in one basket.
+pub fn dense_book(
     by_id: &BTreeMap<&str, &Product>,
     by_category: &BTreeMap<&str, Vec<&Product>>,
     basket: &Basket,
@@ -138,11 +140,13 @@ pub fn dense(
         .flatten()
         .copied()
         .collect();
-    promotions(&near, &bought, count, seed + 100)
+    random_book(&near, &bought, count, seed + 100)
 }
 
-/// Products by their ids and by their categories, as `dense` wants them.
-pub fn indexed(products: &[Product]) -> (BTreeMap<&str, &Product>, BTreeMap<&str, Vec<&Product>>) {
+/// Indexes products by id and by category, for `dense_book`.
+pub fn index_products(
+    products: &[Product],
+) -> (BTreeMap<&str, &Product>, BTreeMap<&str, Vec<&Product>>) {
     let mut by_category: BTreeMap<&str, Vec<&Product>> = BTreeMap::new();
     for product in products {
         let category = by_category.entry(&product.category).or_default();
@@ -156,13 +160,14 @@ fn price(minor: i64) -> String {
     format!("\"{}.{:02}\"", minor.max(1) / 100, minor.max(1) % 100)
 }
 
-/// A book of every kind over some products. A third of what it names is `bought`, where that is
-/// given. One promotion in twenty is off a total, the best of which is given.
-pub fn promotions(products: &[&Product], bought: &[&Product], count: usize, seed: u64) -> String {
-    let mut dice = SplitMix(seed);
+/// Generates a promotion file with every kind of promotion on these products. If `bought` is not empty, a
+/// third of the items named come from it. One promotion in twenty is a total discount, and only the best of
+/// those applies.
+pub fn random_book(products: &[&Product], bought: &[&Product], count: usize, seed: u64) -> String {
+    let mut rng = SplitMix(seed);
     let mut text = "schema = 1\n[[group]]\nid = \"totals\"\n".to_owned();
     for number in 0..count {
-        let keys = promotion(products, bought, &mut dice);
+        let keys = promotion(products, bought, &mut rng);
         let _ = write!(
             text,
             "[[promotion]]\nid = \"p{number}\"\nname = \"P {number}\"\n{keys}\n"
@@ -171,21 +176,21 @@ pub fn promotions(products: &[&Product], bought: &[&Product], count: usize, seed
     text
 }
 
-fn promotion(products: &[&Product], bought: &[&Product], dice: &mut SplitMix) -> String {
-    let pick = |dice: &mut SplitMix| match !bought.is_empty() && dice.roll(3) == 0 {
-        true => bought[dice.roll(bought.len())],
-        false => products[dice.roll(products.len())],
+fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> String {
+    let pick = |rng: &mut SplitMix| match !bought.is_empty() && rng.next_below(3) == 0 {
+        true => bought[rng.next_below(bought.len())],
+        false => products[rng.next_below(products.len())],
     };
-    let (item, other) = (pick(dice), pick(dice));
+    let (item, other) = (pick(rng), pick(rng));
     let category = item.select_category();
-    let alike: Vec<String> = (0..3 + dice.roll(6))
-        .map(|_| pick(dice).quoted_id())
+    let alike: Vec<String> = (0..3 + rng.next_below(6))
+        .map(|_| pick(rng).quoted_id())
         .chain([item.quoted_id()])
         .collect();
     let alike = format!("items = [{}]", alike.join(", "));
-    let rate = 5 + dice.roll(30);
-    let units = 2 + dice.roll(3) as i64;
-    match dice.roll(20) {
+    let rate = 5 + rng.next_below(30);
+    let units = 2 + rng.next_below(3) as i64;
+    match rng.next_below(20) {
         0..=4 => format!("percent_off = {rate}\n{alike}"),
         5..=6 => format!("percent_off = {rate}\n{}", item.select_brand()),
         7..=8 => format!("amount_off = {}\n{alike}", price(item.price_minor / 10)),
@@ -213,20 +218,20 @@ fn promotion(products: &[&Product], bought: &[&Product], dice: &mut SplitMix) ->
     }
 }
 
-/// A pathological set: any six of twenty products for a price, 100 bundles that overlap over the
-/// same, and baskets of one to three of each product.
+/// Generates a pathological workload: "any six for a price" over twenty products, 100 overlapping bundles of
+/// the same products, and baskets with one to three of each product.
 pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
-    let mut dice = SplitMix(1);
+    let mut rng = SplitMix(1);
     let all: Vec<String> = (0..20).map(|item| format!("\"i{item}\"")).collect();
     let mut text = format!(
         "schema = 1\n[[promotion]]\nid = \"six\"\nname = \"six\"\nn_for = {{ units = 6, price = \"15.00\" }}\nitems = [{}]\n",
         all.join(", ")
     );
     for number in 0..100 {
-        let parts: Vec<String> = (0..2 + dice.roll(3))
-            .map(|_| format!("{{ items = [{}] }}", all[dice.roll(20)]))
+        let parts: Vec<String> = (0..2 + rng.next_below(3))
+            .map(|_| format!("{{ items = [{}] }}", all[rng.next_below(20)]))
             .collect();
-        let cost = price(250 * parts.len() as i64 + dice.roll(120) as i64);
+        let cost = price(250 * parts.len() as i64 + rng.next_below(120) as i64);
         let _ = write!(
             text,
             "[[promotion]]\nid = \"b{number}\"\nname = \"b\"\nset = {{ price = {cost}, parts = [{}] }}\n",
@@ -235,12 +240,12 @@ pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
     }
     let baskets = (0..baskets).map(|_| {
         let lines = (0..20).map(|item| {
-            let pieces = 1 + dice.roll(3) as i64;
+            let pieces = 1 + rng.next_below(3) as i64;
             let product = Product {
                 id: format!("i{item}"),
                 category: "d".to_owned(),
                 brand: String::new(),
-                price_minor: 220 + dice.roll(160) as i64,
+                price_minor: 220 + rng.next_below(160) as i64,
             };
             line_of(&product, pieces)
         });
@@ -250,22 +255,22 @@ pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
     (text, baskets)
 }
 
-/// A store that was made up, for where there is no data of a real one: 20,000 items in 300
-/// categories and 8,000 baskets of one to twelve lines.
-pub fn made_up() -> (Vec<Product>, Vec<Vec<BasketLine>>) {
-    let mut dice = SplitMix(3);
+/// Generates a synthetic store for use when no real data is available. It has 20,000 items in 300 categories,
+/// and 8,000 baskets of one to twelve lines.
+pub fn synthetic_store() -> (Vec<Product>, Vec<Vec<BasketLine>>) {
+    let mut rng = SplitMix(3);
     let products: Vec<Product> = (0..20_000)
         .map(|id| Product {
             id: id.to_string(),
             category: format!("c{}", id % 300),
             brand: format!("b{}", id % 7),
-            price_minor: 80 + dice.roll(900) as i64,
+            price_minor: 80 + rng.next_below(900) as i64,
         })
         .collect();
     let baskets = (0..8_000).map(|_| {
-        let lines = (0..1 + dice.roll(12)).map(|_| {
-            let product = &products[dice.roll(products.len())];
-            line_of(product, 1 + dice.roll(2) as i64)
+        let lines = (0..1 + rng.next_below(12)).map(|_| {
+            let product = &products[rng.next_below(products.len())];
+            line_of(product, 1 + rng.next_below(2) as i64)
         });
         lines.collect()
     });
@@ -279,7 +284,7 @@ mod tests {
     use crate::{CompiledBook, PromotionFile};
 
     #[test]
-    fn any_names_of_a_catalog_make_a_book() {
+    fn generated_books_compile_with_unusual_names() {
         for (id, category, brand) in [
             ("1", "", "National"),
             ("2", "milk", ""),
@@ -293,7 +298,7 @@ mod tests {
                 brand: brand.to_owned(),
                 price_minor: 199,
             };
-            let text = promotions(&[&product], &[], 200, 1);
+            let text = random_book(&[&product], &[], 200, 1);
             let book = PromotionFile::parse(&text)
                 .and_then(|file| CompiledBook::compile(&file, Currency::USD));
             assert_eq!(book.err(), None, "{product:?}");

@@ -1,11 +1,11 @@
-//! The search ends: what it counts stays below a named maximum, over all phases of one evaluation,
-//! whatever the basket and the book. A count and never a clock, so this holds on any machine.
+//! Tests that the search terminates: for any basket and book, the work of one evaluation stays below a fixed
+//! maximum. Work is counted in steps rather than time, so this holds on any machine.
 
 use money::Currency;
-use promotions::workload::{self, AT, Product, SplitMix};
+use promotions::workload::{self, PRICING_TIME, Product, SplitMix};
 use promotions::{
-    Basket, CompiledBook, EVALUATION_WORK_MAX, PromotionFile, Shopper, evaluate, evaluate_counted,
-    evaluate_greedily,
+    Basket, CompiledBook, EVALUATION_WORK_MAX, PromotionFile, Shopper, evaluate, evaluate_greedily,
+    evaluate_with_work,
 };
 
 fn book(text: &str) -> CompiledBook {
@@ -13,30 +13,30 @@ fn book(text: &str) -> CompiledBook {
     CompiledBook::compile(&file, Currency::USD).unwrap_or_else(|problems| panic!("{problems:#?}"))
 }
 
-/// Prices the basket and answers the work it was.
+/// Prices the basket and returns the work that it took.
 fn check(what: &str, book: &CompiledBook, basket: &Basket) -> u64 {
-    let (pricing, work) = evaluate_counted(book, basket, &Shopper::default(), AT);
+    let (pricing, work) = evaluate_with_work(book, basket, &Shopper::default(), PRICING_TIME);
     assert!(work <= EVALUATION_WORK_MAX, "{what}: {work}");
     assert!(!pricing.total().is_negative(), "{what}");
     work
 }
 
-/// A line of each of `items` products, `pieces` of each, at prices that differ.
+/// Builds a basket of `items` products at different prices, with `pieces` of each.
 fn basket(items: usize, pieces: i64) -> Basket {
-    let mut dice = SplitMix(items as u64);
+    let mut rng = SplitMix(items as u64);
     let lines = (0..items).map(|item| {
         let product = Product {
             id: format!("i{item}"),
             category: format!("c{}", item % 3),
             brand: String::new(),
-            price_minor: 100 + dice.roll(900) as i64,
+            price_minor: 100 + rng.next_below(900) as i64,
         };
         workload::line_of(&product, pieces)
     });
     workload::basket_of(lines.collect::<Vec<_>>())
 }
 
-fn every(promotions: &[String]) -> CompiledBook {
+fn book_of(promotions: &[String]) -> CompiledBook {
     let named = promotions
         .iter()
         .enumerate()
@@ -45,13 +45,13 @@ fn every(promotions: &[String]) -> CompiledBook {
 }
 
 #[test]
-fn nasty_baskets_end() {
+fn adversarial_baskets_stay_within_the_budget() {
     let titles = "different = [{ titles = 2, percent_off = 6 }, { titles = 4, percent_off = 21 }]";
     let thirds = "cheapest = { of = 3 }";
     let sixes = "n_for = { units = 6, price = \"15.00\" }";
-    let dearest = "dearest = { of = 4, percent_off = 60 }";
+    let most_expensive = "dearest = { of = 4, percent_off = 60 }";
     let all = |keys: &str| format!("{keys}\neverything = true");
-    let everything: Vec<String> = [titles, thirds, sixes, dearest].map(all).to_vec();
+    let everything: Vec<String> = [titles, thirds, sixes, most_expensive].map(all).to_vec();
     let exclusive = |number: usize| {
         let keys = everything[number % everything.len()].as_str();
         format!("{keys}\nexclusive = \"if-better\"")
@@ -75,25 +75,26 @@ fn nasty_baskets_end() {
             ("sets", &sets),
         ] {
             let what = format!("{what} on {items} lines of {pieces}");
-            most = most.max(check(&what, &every(promotions), &basket));
+            most = most.max(check(&what, &book_of(promotions), &basket));
         }
     }
     assert!(
         most > EVALUATION_WORK_MAX / 4,
-        "none of it was nasty: {most}"
+        "no basket was hard enough: {most}"
     );
 }
 
-/// Found by fuzzing: the hope for sets that the basket has too few titles for drew the search on, until it gave
-/// nothing at all. And where every unit had the most there is, it went on to the end for another rounding.
+/// Regression test for two fuzzer findings. The upper bound included tiers that the basket had too few titles
+/// for, which misled the search until it returned no discount. And when every unit already had the best rate,
+/// the search spent its whole budget looking for better rounding.
 #[test]
-fn sets_of_different_titles_are_found_without_a_long_search() {
+fn distinct_item_sets_need_little_work() {
     let check = |tiers: &str, (items, pieces): (usize, i64), percent: i64| {
-        let book = every(&[format!("different = [{tiers}]\neverything = true")]);
+        let book = book_of(&[format!("different = [{tiers}]\neverything = true")]);
         let basket = basket(items, pieces);
-        let (pricing, work) = evaluate_counted(&book, &basket, &Shopper::default(), AT);
+        let (pricing, work) = evaluate_with_work(&book, &basket, &Shopper::default(), PRICING_TIME);
         let worth: i64 = basket.lines.iter().map(|line| line.extended.minor()).sum();
-        // A set is rounded by half a minor unit.
+        // Each set can lose half a minor unit to rounding.
         let least = worth * percent / 100 - pieces;
         assert!(pricing.total().minor() >= least, "{tiers} on {items}");
         assert!(work < EVALUATION_WORK_MAX / 8, "{tiers} on {items}: {work}");
@@ -107,19 +108,22 @@ fn sets_of_different_titles_are_found_without_a_long_search() {
 }
 
 #[test]
-fn dense_baskets_are_proven_as_far_as_the_budget_goes() {
-    let (products, baskets) = workload::made_up();
-    let (by_id, by_category) = workload::indexed(&products);
-    let nobody = Shopper::default();
-    // More steps prove more, and make the slowest baskets slower.
+fn enough_dense_baskets_are_proven_optimal() {
+    let (products, baskets) = workload::synthetic_store();
+    let (by_id, by_category) = workload::index_products(&products);
+    let anonymous = Shopper::default();
+    // A larger budget would prove more baskets optimal, but make the slowest ones slower.
     for (size, proven_min) in [(20, 9), (50, 1)] {
         let mut proven = 0;
-        for (basket, seed) in workload::of_size(&baskets, size, 10).iter().zip(0..) {
-            let promotions = workload::dense(&by_id, &by_category, basket, (1_000, seed));
+        for (basket, seed) in workload::baskets_of_size(&baskets, size, 10)
+            .iter()
+            .zip(0..)
+        {
+            let promotions = workload::dense_book(&by_id, &by_category, basket, (1_000, seed));
             let book = book(&promotions);
-            let pricing = evaluate(&book, basket, &nobody, AT);
+            let pricing = evaluate(&book, basket, &anonymous, PRICING_TIME);
             proven += usize::from(pricing.proven);
-            let greedy = evaluate_greedily(&book, basket, &nobody, AT);
+            let greedy = evaluate_greedily(&book, basket, &anonymous, PRICING_TIME);
             assert!(
                 pricing.total() >= greedy.total(),
                 "{size} lines, basket {seed}"
@@ -130,15 +134,15 @@ fn dense_baskets_are_proven_as_far_as_the_budget_goes() {
 }
 
 #[test]
-fn crowded_baskets_end() {
+fn overlapping_promotions_stay_within_the_budget() {
     let (text, baskets) = workload::pathological(3);
     let overlapping = book(&text);
     for basket in &baskets {
         check("any 6 of 20 products", &overlapping, basket);
     }
-    let (products, _) = workload::made_up();
+    let (products, _) = workload::synthetic_store();
     let few: Vec<&Product> = products.iter().take(40).collect();
-    let crowd = book(&workload::promotions(&few, &[], 1_000, 1));
+    let crowd = book(&workload::random_book(&few, &[], 1_000, 1));
     check("1,000 promotions on 40 items", &crowd, &{
         let lines = few.iter().map(|product| workload::line_of(product, 4));
         workload::basket_of(lines.collect::<Vec<_>>())

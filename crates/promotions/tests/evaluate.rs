@@ -1,4 +1,4 @@
-//! Pricing small baskets, each worked out by hand.
+//! Prices small baskets and compares the results with manual calculations.
 
 use catalog::Tier;
 use money::{Currency, Money, Quantity};
@@ -10,8 +10,8 @@ fn usd(minor: i64) -> Money {
     Money::from_minor(minor, Currency::USD)
 }
 
-/// Lines like `1 apple fruit 3 99`: line, item, department, pieces (or `455g`), unit price in cents.
-/// A sixth word is the brand.
+/// Builds a basket from lines like `1 apple fruit 3 99`: line number, item, department, pieces (or a weight
+/// such as `455g`), unit price in cents, and an optional brand.
 fn basket(lines: &[&str]) -> Basket {
     let line = |text: &&str| {
         let words: Vec<&str> = text.split(' ').collect();
@@ -52,8 +52,8 @@ const NOON: Instant = Instant {
     offset_minutes: -240,
 };
 
-/// `a 30: 1=20 2=10`, one word per promotion.
-fn shown(pricing: &Pricing) -> Vec<String> {
+/// Formats each applied promotion like `a 30: 1=20 2=10`.
+fn summarize(pricing: &Pricing) -> Vec<String> {
     let one = |applied: &promotions::AppliedPromotion| {
         let lines = applied.per_line.iter();
         let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
@@ -66,7 +66,7 @@ fn shown(pricing: &Pricing) -> Vec<String> {
 fn check(promotions: &[&str], lines: &[&str], expected: &[&str]) {
     let customer = Shopper::default();
     let pricing = evaluate(&book(promotions), &basket(lines), &customer, NOON);
-    assert_eq!(shown(&pricing), expected, "{promotions:?} {lines:?}");
+    assert_eq!(summarize(&pricing), expected, "{promotions:?} {lines:?}");
     assert!(pricing.proven);
 }
 
@@ -78,11 +78,11 @@ fn percent_off_is_rounded_per_unit() {
         &["1 apple fruit 1 100", "2 soap home 1 100"],
         &["a 10: 1=10"],
     );
-    // 33.3 cents become 33, three times.
+    // The discount of 33.3 cents is rounded to 33 for each of the three units.
     check(&[tenth], &["1 apple fruit 3 333"], &["a 99: 1=99"]);
     check(&[tenth], &["1 apple fruit 3 5"], &["a 3: 1=3"]);
     check(&[tenth], &["1 apple fruit 3 4"], &[]);
-    // What is weighed is one unit: 0.455 kg at 3.99 is 1.82.
+    // A weighed line is one unit: 0.455 kg at 3.99 is 1.82.
     check(&[tenth], &["1 apple fruit 455g 399"], &["a 18: 1=18"]);
     let eighth = r#"a: percent_off = 12.5; items = ["apple"]"#;
     check(&[eighth], &["1 apple fruit 1 200"], &["a 25: 1=25"]);
@@ -108,7 +108,7 @@ fn amount_off_goes_to_zero_and_not_below() {
 }
 
 #[test]
-fn n_for_a_price_mixes_its_lines_and_takes_the_dearest() {
+fn n_for_a_price_mixes_lines_and_takes_the_most_expensive_units() {
     let three = r#"a: n_for = { units = 3, price = "2.50" }; departments = ["fruit"]"#;
     check(&[three], &["1 apple fruit 2 100"], &[]);
     check(
@@ -116,16 +116,16 @@ fn n_for_a_price_mixes_its_lines_and_takes_the_dearest() {
         &["1 apple fruit 2 100", "2 pear fruit 1 110"],
         &["a 60: 1=39 2=21"],
     );
-    // The fourth, cheapest, unit stays outside.
+    // The fourth and cheapest unit stays out of the set.
     check(
         &[three],
         &["1 apple fruit 3 100", "2 plum fruit 1 90"],
         &["a 50: 1=50"],
     );
     check(&[three], &["1 apple fruit 7 100"], &["a 100: 1=100"]);
-    // No set that would cost more than its units.
+    // A set is not formed if it would cost more than its units.
     check(&[three], &["1 plum fruit 3 80"], &[]);
-    // Weighed lines take no part.
+    // Weighed lines are never part of a set.
     check(
         &[three],
         &["1 apple fruit 2 100", "2 pear fruit 900g 300"],
@@ -136,7 +136,7 @@ fn n_for_a_price_mixes_its_lines_and_takes_the_dearest() {
 }
 
 #[test]
-fn a_unit_takes_part_in_one_promotion_the_better_one() {
+fn a_unit_gets_only_the_better_of_two_promotions() {
     let tenth = r#"ten: percent_off = 10; departments = ["fruit"]"#;
     let fifth = r#"twenty: percent_off = 20; items = ["pear"]"#;
     let three = r#"three: n_for = { units = 3, price = "2.50" }; departments = ["fruit"]"#;
@@ -145,21 +145,21 @@ fn a_unit_takes_part_in_one_promotion_the_better_one() {
         &["1 apple fruit 1 100", "2 pear fruit 1 100"],
         &["ten 10: 1=10", "twenty 20: 2=20"],
     );
-    // Three for 2.50 gives 0.50 where 10 % gives 0.30; the fourth gets the 10 %.
+    // Three for 2.50 saves 0.50, whereas 10% saves 0.30. The fourth unit gets the 10%.
     check(
         &[tenth, three],
         &["1 apple fruit 4 100"],
         &["ten 10: 1=10", "three 50: 1=50"],
     );
-    // Cheap ones are better off with the percentage.
+    // Cheap units save more with the percentage.
     check(&[tenth, three], &["1 plum fruit 3 90"], &["ten 27: 1=27"]);
-    // Pears have 20 % already, so the set takes the apples.
+    // Pears already get 20% off, so the set takes the apples.
     check(
         &[three, fifth],
         &["1 pear fruit 3 100", "2 apple fruit 3 100"],
         &["three 50: 2=50", "twenty 60: 1=60"],
     );
-    // The same gain: the id that comes first.
+    // On a tie, the id that sorts first wins.
     let other = r#"eleven: percent_off = 10; departments = ["fruit"]"#;
     check(
         &[tenth, other],
@@ -169,8 +169,9 @@ fn a_unit_takes_part_in_one_promotion_the_better_one() {
 }
 
 #[test]
-fn sets_that_compete_are_weighed_against_each_other() {
-    // Two y for 2.90 gain most, 1.10, and would leave x alone; x with y and y with z gain 1.30.
+fn competing_sets_are_optimized_together() {
+    // Two y for 2.90 is the best single set (1.10) but leaves x unpaired. Pairing x with y and y with z saves
+    // 1.30.
     let a = r#"a: n_for = { units = 2, price = "3.00" }; items = ["x", "y"]"#;
     let b = r#"b: n_for = { units = 2, price = "2.90" }; items = ["y", "z"]"#;
     check(
@@ -186,7 +187,7 @@ fn sets_that_compete_are_weighed_against_each_other() {
 }
 
 #[test]
-fn who_and_when_are_kept_to() {
+fn customer_and_time_conditions_are_enforced() {
     let lines = ["1 apple fruit 1 100"];
     let check = |limits: &str, tier: Option<Tier>, hours_later: u64, expected: bool| {
         let promotion = format!(r#"a: percent_off = 10; departments = ["fruit"]; {limits}"#);
@@ -219,7 +220,7 @@ fn who_and_when_are_kept_to() {
 }
 
 #[test]
-fn what_cannot_be_discounted_is_left_alone() {
+fn ineligible_lines_and_baskets_get_no_discount() {
     let tenth = r#"a: percent_off = 10; departments = ["fruit"]"#;
     check(&[tenth], &["1 apple fruit 1 0"], &[]);
     check(&[tenth], &["1 apple fruit -1 100"], &[]);
@@ -246,10 +247,10 @@ fn a_line_whose_price_does_not_divide_keeps_its_sum() {
     assert_eq!(pricing.line_discount(2), usd(0));
 }
 
-/// A basket as large as they come, with every promotion competing: the budget holds, and what is
-/// found is a valid pricing that is no worse than any single promotion.
+/// Prices a very large basket in which every promotion competes. The search stays within its budget and
+/// returns a valid pricing that is no worse than any single promotion.
 #[test]
-fn a_search_that_is_cut_short_says_so_and_still_prices() {
+fn a_truncated_search_returns_a_valid_unproven_pricing() {
     let promotions: Vec<String> = (0..20)
         .map(|i| {
             let items: Vec<String> = (0..9)

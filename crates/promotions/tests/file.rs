@@ -1,7 +1,7 @@
-//! Promotion files: what is read, and what is said about what is wrong.
+//! Tests the parsing of promotion files and its error messages.
 
 use money::Currency;
-use promotions::{CompiledBook, FileReward, Gives, PromotionFile, PromotionFileProblem};
+use promotions::{BenefitKind, CompiledBook, FileReward, PromotionFile, PromotionFileProblem};
 
 const FULL: &str = r#"
 schema = 1
@@ -34,15 +34,15 @@ items = ["77"]
 "#;
 
 #[test]
-fn a_full_file_is_read() {
+fn parses_a_full_file() {
     let file = PromotionFile::parse(FULL).unwrap();
     let [yogurts, wine, soap] = file.promotions.as_slice() else {
         panic!("{file:?}");
     };
     assert_eq!(yogurts.name, "3 yogurts for 2.50");
-    let Gives::NFor {
+    let BenefitKind::NFor {
         selector, units, ..
-    } = &yogurts.gives[0].what
+    } = &yogurts.benefits[0].kind
     else {
         panic!("{yogurts:?}");
     };
@@ -52,9 +52,9 @@ fn a_full_file_is_read() {
     assert_eq!(yogurts.when.weekdays.len(), 2);
     assert_eq!(yogurts.when.times.len(), 2);
     assert!(yogurts.when.from < yogurts.when.until);
-    assert_eq!(yogurts.who.tiers.len(), 2);
-    let reward = |promotion: &promotions::Promotion| match &promotion.gives[0].what {
-        Gives::Unit { steps, .. } => steps[0].1.clone(),
+    assert_eq!(yogurts.audience.tiers.len(), 2);
+    let reward = |promotion: &promotions::Promotion| match &promotion.benefits[0].kind {
+        BenefitKind::Unit { steps, .. } => steps[0].1.clone(),
         other => panic!("{other:?}"),
     };
     assert!(matches!(reward(wine), FileReward::Percent(rate) if rate.to_string() == "12.5%"));
@@ -73,29 +73,29 @@ fn a_full_file_is_read() {
     );
 }
 
-fn shown(problems: &[PromotionFileProblem]) -> Vec<String> {
+fn summarize(problems: &[PromotionFileProblem]) -> Vec<String> {
     problems.iter().map(ToString::to_string).collect()
 }
 
 #[test]
-fn what_is_wrong_has_its_line_and_a_hint() {
-    // One promotion that is right but for the lines given, which begin at line 4.
+fn errors_have_a_line_number_and_a_hint() {
+    // Checks the errors for one promotion with the given lines, which start at line 4.
     let check = |lines: &str, expected: &[&str]| {
         let text = format!("schema = 1\n\n[[promotion]]\n{lines}");
         let problems = PromotionFile::parse(&text).unwrap_err();
-        assert_eq!(shown(&problems), expected, "{text}");
+        assert_eq!(summarize(&problems), expected, "{text}");
     };
     let rest = "id = \"a\"\nname = \"A\"\nitems = [\"1\"]\n";
     let with = |line: &str| format!("{line}\n{rest}");
     check(
         &with("percent_of = 10"),
-        &["line 4: 'percent_of' is not understood here: did you mean percent_off?"],
+        &["line 4: unknown key 'percent_of': did you mean percent_off?"],
     );
     let keys = "id, name, gives, percent_off, amount_off, price, steps, n_for, cheapest, dearest, set, different, total_percent_off, total_amount_off, total_steps, prices, points, points_per, points_times, next_coupon, items, departments, brands, exclude_items, match, everything, fees, full_price, price_from, price_to, attributes, except, same_item, equal_or_lesser, cheapest_only, from, until, weekdays, times, month_days, weeks, windows, every_days, zone, tiers, needs, who, where, coupon, tender, group, phase, priority, exclusive, of, limit, cap, remainder, spread_over, stamp_card, allowance, add_gift, funded_by, printed_only";
     check(
         &with("percent_off = 10\ncolour = \"red\""),
         &[&format!(
-            "line 5: 'colour' is not understood here: leave it out; understood are {keys}"
+            "line 5: unknown key 'colour': remove it; the valid keys are {keys}"
         )],
     );
     let percentage =
@@ -119,14 +119,14 @@ fn what_is_wrong_has_its_line_and_a_hint() {
     check(
         &with("percent_off = 10\namount_off = 1"),
         &[
-            "line 3: it gives two things: write one, or each in an entry of its own under [[promotion.gives]]",
+            "line 3: more than one benefit is specified: keep one, or put each in its own [[promotion.gives]] entry",
         ],
     );
     check(
         &with("n_for = { units = 0, price = 5, per = 1 }"),
         &[
             "line 4: this is not a number of units: write a whole number from 1 to 1000",
-            "line 4: 'per' is not understood here: leave it out; understood are units, price",
+            "line 4: unknown key 'per': remove it; the valid keys are units, price",
         ],
     );
     check(
@@ -136,20 +136,18 @@ fn what_is_wrong_has_its_line_and_a_hint() {
     check(
         &with("percent_off = 5\nweekdays = [\"fry\"]\ntimes = [\"4pm\"]\ntiers = \"gold\""),
         &[
-            "line 5: this is not one of weekdays: write mon, tue, wed, thu, fri, sat or sun",
-            "line 6: this is not one of times: write \"16:00-18:00\"",
+            "line 5: invalid entry in weekdays: write mon, tue, wed, thu, fri, sat or sun",
+            "line 6: invalid entry in times: write \"16:00-18:00\"",
             "line 7: this is not a list: in a list such as tiers = [\"…\"], write basic, silver or gold",
         ],
     );
     check(
         &with("percent_off = 5\nbrands = [\"Acme\", \" \"]"),
-        &["line 5: a name in brands is empty: write the name, or take it out of the list"],
+        &["line 5: a name in brands is empty: write the name, or remove it from the list"],
     );
     check(
         &with("percent_off = 5\nfrom = 2026-05-02\nuntil = 2026-05-01"),
-        &[
-            "line 3: it ends before it begins: until is the last day: write one that is not before from",
-        ],
+        &["line 3: it ends before it begins: until must not be earlier than from"],
     );
     check(
         &with("percent_off = 5\nfrom = 2026-05-02T10:00:00\nuntil = \"May\""),
@@ -162,7 +160,7 @@ fn what_is_wrong_has_its_line_and_a_hint() {
         "percent_off = 5\nname = \"\"",
         &[
             "line 3: id is missing: write id = \"…\"",
-            "line 3: it is for nothing: name items, departments, brands or attributes, or write everything = true",
+            "line 3: no items are selected: name items, departments, brands or attributes, or write everything = true",
             "line 5: this is not a name: write 1 to 80 characters in quotes",
         ],
     );
@@ -170,14 +168,14 @@ fn what_is_wrong_has_its_line_and_a_hint() {
         &with(&format!(
             "percent_off = 5\n{rest}\n[[promotion]]\npercent_off = 5"
         )),
-        &["line 11: the id 'a' is on line 5 already: give each promotion an id of its own"],
+        &["line 11: the id 'a' is already used on line 5: give each promotion a unique id"],
     );
 }
 
 #[test]
-fn a_file_that_is_no_promotion_file_says_so() {
+fn rejects_files_that_are_not_promotion_files() {
     let check = |text: &str, part: &str| {
-        let problems = shown(&PromotionFile::parse(text).unwrap_err());
+        let problems = summarize(&PromotionFile::parse(text).unwrap_err());
         assert!(
             problems.iter().any(|p| p.contains(part)),
             "{text}: {problems:?}"
@@ -185,9 +183,9 @@ fn a_file_that_is_no_promotion_file_says_so() {
     };
     check(
         "",
-        "line 1: the schema is not stated: begin with schema = 1",
+        "line 1: the schema version is missing: begin with schema = 1",
     );
-    check("schema = 2", "line 1: this schema is not known");
+    check("schema = 2", "line 1: unknown schema version");
     check(
         "schema = 1\npromotion = 3",
         "line 2: this is not a list: write each promotion under",
@@ -201,46 +199,46 @@ fn a_file_that_is_no_promotion_file_says_so() {
         "did you mean promotion?",
     );
     check("schema = 1\nx = [", "line 2: ");
-    check("item_id,price\n1,2\n", "the file is not TOML at this place");
+    check("item_id,price\n1,2\n", "this is not valid TOML");
 }
 
 #[test]
-fn amounts_must_exist_in_the_currency() {
+fn amounts_must_be_valid_in_the_currency() {
     let check = |amount: &str, currency: &str, expected: &str| {
         let text = FULL.replace("\"0.40\"", amount);
         let file = PromotionFile::parse(&text).unwrap();
         let problems = CompiledBook::compile(&file, currency.parse().unwrap()).unwrap_err();
-        assert_eq!(shown(&problems).last().unwrap(), expected);
+        assert_eq!(summarize(&problems).last().unwrap(), expected);
     };
     let hint = "write an amount such as \"2.50\", with at most";
     check(
         "0.405",
         "USD",
-        &format!("line 27: '0.405' is not an amount over 0 in USD: {hint} 2 decimal places"),
+        &format!("line 27: '0.405' is not a positive amount in USD: {hint} 2 decimal places"),
     );
     check(
         "-1",
         "USD",
-        &format!("line 27: '-1' is not an amount over 0 in USD: {hint} 2 decimal places"),
+        &format!("line 27: '-1' is not a positive amount in USD: {hint} 2 decimal places"),
     );
     check(
         "1.5",
         "JPY",
-        &format!("line 27: '1.5' is not an amount over 0 in JPY: {hint} 0 decimal places"),
+        &format!("line 27: '1.5' is not a positive amount in JPY: {hint} 0 decimal places"),
     );
 }
 
 #[test]
-fn what_cannot_be_is_said_with_what_can() {
+fn invalid_key_combinations_suggest_an_alternative() {
     let check = |keys: &str, expected: &str| {
         let text = format!("schema = 1\n[[promotion]]\nid = \"a\"\nname = \"A\"\n{keys}");
         let problems = PromotionFile::parse(&text).unwrap_err();
-        assert_eq!(shown(&problems), [expected], "{text}");
+        assert_eq!(summarize(&problems), [expected], "{text}");
     };
     let everything = "everything = true";
     check(
         &format!("cheapest = {{ of = 2, price = 1, percent_off = 50 }}\n{everything}"),
-        "line 5: it gives two things: write one of percent_off, amount_off and price",
+        "line 5: more than one benefit is specified: write one of percent_off, amount_off and price",
     );
     let points =
         "write points_per = { points = 1, spend = \"1.00\" }, or units = 1 in place of spend";
@@ -250,14 +248,14 @@ fn what_cannot_be_is_said_with_what_can() {
     );
     check(
         "points_per = { points = 1, spend = 1, units = 1 }",
-        &format!("line 5: it is for an amount and for units: {points}"),
+        &format!("line 5: spend and units cannot be combined: {points}"),
     );
     check(
         "total_percent_off = 5\nneeds = [{ units = 1, or = [{ items = [\"1\"] }] }]",
-        "line 6: it does not say how much is needed: write or = [{ units = 1, items = [\"…\"] }]",
+        "line 6: the required quantity or spend is missing: write or = [{ units = 1, items = [\"…\"] }]",
     );
     check(
         "total_percent_off = 5\nexcept = { full_price = true }",
-        "line 6: what costs its full price cannot be left out: write full_price = true beside except",
+        "line 6: full_price cannot be used inside except: write full_price = true outside of except",
     );
 }

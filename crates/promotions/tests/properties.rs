@@ -1,4 +1,4 @@
-//! What holds for every basket, and the best choice found by trying them all.
+//! Property tests: checks pricing invariants and compares the engine with a brute-force search.
 
 use money::{Currency, Money, Quantity};
 use promotions::{
@@ -6,7 +6,7 @@ use promotions::{
 };
 use proptest::prelude::*;
 
-const AT: Instant = Instant {
+const PRICING_TIME: Instant = Instant {
     unix_ms: 1_777_651_200_000,
     offset_minutes: 0,
 };
@@ -25,7 +25,7 @@ enum Kind {
     NFor(u32, i64),
 }
 
-/// Item, pieces, price of a piece in cents.
+/// The item, the number of pieces, and the unit price in cents.
 type Line = (u8, i64, i64);
 
 fn deal() -> impl Strategy<Value = Deal> {
@@ -87,11 +87,11 @@ fn basket(lines: &[Line]) -> Basket {
 
 fn priced(deals: &[Deal], lines: &[Line]) -> Pricing {
     let book = book(&numbered(deals));
-    evaluate(&book, &basket(lines), &Shopper::default(), AT)
+    evaluate(&book, &basket(lines), &Shopper::default(), PRICING_TIME)
 }
 
 /// The largest discount, by trying every choice for every unit.
-fn best_by_trying(deals: &[Deal], lines: &[Line]) -> i64 {
+fn brute_force_best(deals: &[Deal], lines: &[Line]) -> i64 {
     let units: Vec<(u8, i64)> = lines
         .iter()
         .flat_map(|&(item, pieces, price)| (0..pieces).map(move |_| (item, price)))
@@ -100,7 +100,7 @@ fn best_by_trying(deals: &[Deal], lines: &[Line]) -> i64 {
     try_units(deals, &units, &mut in_sets)
 }
 
-/// `in_sets` holds, for each deal, the units in its sets and what they cost.
+/// `in_sets` holds the number and total price of the units in each deal's sets.
 fn try_units(deals: &[Deal], units: &[(u8, i64)], in_sets: &mut [(u32, i64)]) -> i64 {
     let Some((&(item, price), rest)) = units.split_first() else {
         return deals
@@ -148,7 +148,7 @@ proptest! {
     ) {
         let pricing = priced(&deals, &lines);
         prop_assert!(pricing.proven);
-        prop_assert_eq!(pricing.total().minor(), best_by_trying(&deals, &lines));
+        prop_assert_eq!(pricing.total().minor(), brute_force_best(&deals, &lines));
     }
 
     #[test]
@@ -187,7 +187,7 @@ proptest! {
             basket.lines.rotate_left(by);
             basket.lines[..by].reverse();
         }
-        let got = evaluate(&book(&turned), &basket, &Shopper::default(), AT);
+        let got = evaluate(&book(&turned), &basket, &Shopper::default(), PRICING_TIME);
         prop_assert_eq!(got, expected);
     }
 

@@ -1,5 +1,5 @@
-//! The promotions of the sample store: they compile, are for items and departments that exist, and
-//! do what their names say.
+//! Tests that the sample store's promotions compile, refer to existing items and departments, and do what
+//! their names say.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -7,19 +7,19 @@ use std::path::PathBuf;
 use catalog::{Import, Item, Record, Tier};
 use money::{Currency, Money, Quantity};
 use promotions::{
-    Basket, BasketLine, CheckItem, CompiledBook, Gives, Instant, PromotionFile, Shopper, check,
-    evaluate,
+    Basket, BasketLine, BenefitKind, CheckItem, CompiledBook, Instant, PromotionFile, Shopper,
+    check, evaluate,
 };
 
-/// 2026-05-04, noon: for nobody in particular, no promotion of a time or a tier holds.
+/// Noon on 2026-05-04. No time- or tier-restricted promotion applies then to an anonymous customer.
 const MONDAY: Instant = Instant {
     unix_ms: (20_577 * 24 + 12) * 3_600_000,
     offset_minutes: 0,
 };
 
 fn file(name: &str) -> String {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../demo/sample");
-    std::fs::read_to_string(folder.join(name)).unwrap()
+    let dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../demo/sample");
+    std::fs::read_to_string(dir.join(name)).unwrap()
 }
 
 fn promotions() -> PromotionFile {
@@ -38,37 +38,37 @@ fn items() -> BTreeMap<String, Item> {
 }
 
 #[test]
-fn nothing_is_wrong_with_them() {
-    let goods: Vec<CheckItem> = items()
+fn sample_promotions_pass_all_checks() {
+    let check_items: Vec<CheckItem> = items()
         .into_values()
-        .map(|item| CheckItem::of(item, None))
+        .map(|item| CheckItem::from_item(item, None))
         .collect();
     let file = promotions();
-    assert_eq!(check(&file, Currency::USD, &goods), []);
+    assert_eq!(check(&file, Currency::USD, &check_items), []);
     assert_eq!(
         CompiledBook::compile(&file, Currency::USD).unwrap().len(),
         28
     );
     for promotion in &file.promotions {
         let until = promotion.when.until;
-        assert_eq!(until, None, "the demo shows every promotion, always");
+        assert_eq!(until, None, "demo promotions must never expire");
     }
 }
 
 #[test]
-fn they_are_of_every_kind() {
+fn sample_promotions_cover_every_kind() {
     let file = promotions();
-    let gives = file.promotions.iter().flat_map(|p| &p.gives);
+    let gives = file.promotions.iter().flat_map(|p| &p.benefits);
     let kinds: BTreeSet<&str> = gives
-        .map(|give| match &give.what {
-            Gives::Unit { steps, .. } if steps.len() > 1 => "steps",
-            Gives::Unit { .. } => "unit",
-            Gives::NFor { .. } => "n-for",
-            Gives::OfEvery { .. } => "of-every",
-            Gives::Set { .. } => "set",
-            Gives::Different { .. } => "different",
-            Gives::Total { .. } => "total",
-            Gives::PointsPer { .. } => "points",
+        .map(|give| match &give.kind {
+            BenefitKind::Unit { steps, .. } if steps.len() > 1 => "steps",
+            BenefitKind::Unit { .. } => "unit",
+            BenefitKind::NFor { .. } => "n-for",
+            BenefitKind::OfEvery { .. } => "of-every",
+            BenefitKind::Set { .. } => "set",
+            BenefitKind::Different { .. } => "different",
+            BenefitKind::Total { .. } => "total",
+            BenefitKind::PointsPer { .. } => "points",
             _ => "other",
         })
         .collect();
@@ -86,34 +86,36 @@ fn they_are_of_every_kind() {
     assert!(file.promotions.iter().any(|p| p.coupon.is_some()));
     let limited = file.promotions.iter().filter(|promotion| {
         let when = &promotion.when;
-        !(promotion.who.tiers.is_empty() && when.weekdays.is_empty() && when.times.is_empty())
+        !(promotion.audience.tiers.is_empty() && when.weekdays.is_empty() && when.times.is_empty())
     });
     assert!(limited.count() >= 4);
 }
 
-/// Prices as many of the dearest item of each n-for-a-price as one set needs.
+/// For each n-for-a-price promotion, prices one set made of its most expensive item.
 #[test]
-fn every_set_is_cheaper_than_its_dearest_units() {
+fn every_set_is_cheaper_than_its_most_expensive_units() {
     let items = items();
     let file = promotions();
     let book = CompiledBook::compile(&file, Currency::USD).unwrap();
     for promotion in &file.promotions {
-        let Gives::NFor {
+        let BenefitKind::NFor {
             units, selector, ..
-        } = &promotion.gives[0].what
+        } = &promotion.benefits[0].kind
         else {
             continue;
         };
-        let dearest = selector.items.iter().map(|id| &items[&id.0]);
-        let dearest = dearest.max_by_key(|item| item.price.minor()).unwrap();
+        let most_expensive = selector.items.iter().map(|id| &items[&id.0]);
+        let most_expensive = most_expensive
+            .max_by_key(|item| item.price.minor())
+            .unwrap();
         let line = |number: u32| BasketLine {
-            brand: dearest.brand.clone(),
+            brand: most_expensive.brand.clone(),
             ..BasketLine::new(
                 number,
-                dearest.id.clone(),
-                dearest.department.clone(),
+                most_expensive.id.clone(),
+                most_expensive.department.clone(),
                 Quantity::ONE,
-                dearest.price,
+                most_expensive.price,
             )
         };
         let basket = Basket::new(Currency::USD, (1..=*units).map(line).collect());
@@ -124,7 +126,7 @@ fn every_set_is_cheaper_than_its_dearest_units() {
 }
 
 #[test]
-fn a_cart_of_the_whole_store_is_priced_within_its_lines() {
+fn discounts_on_a_large_basket_never_exceed_line_prices() {
     let book = CompiledBook::compile(&promotions(), Currency::USD).unwrap();
     let items = items();
     let every_13th = items.values().step_by(13);

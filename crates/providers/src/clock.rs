@@ -1,4 +1,4 @@
-//! Time as a lane may see it.
+//! Wall-clock time, monotonic time and timers.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -6,19 +6,20 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, Either, select};
 
-/// A source of time. Wall time may jump either way; monotonic time never goes back.
+/// A source of time. Wall-clock time may jump forward or backward; monotonic time never decreases.
 pub trait Clock: Send + Sync + 'static {
-    /// Milliseconds since the Unix epoch by the lane's own wall clock. May jump either way.
+    /// Returns the lane's wall-clock time in milliseconds since the Unix epoch. It may jump forward or
+    /// backward.
     fn wall_ms(&self) -> u64;
-    /// Time since an arbitrary fixed moment. Never goes back.
+    /// Returns the time since an arbitrary fixed instant. It never decreases.
     fn monotonic(&self) -> Duration;
-    /// Completes once `duration` of monotonic time has gone by.
+    /// Completes once `duration` of monotonic time has elapsed.
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()>;
 }
 
 pub type SharedClock = Arc<dyn Clock>;
 
-/// Runs `work` for at most `limit`; `None` when the limit came first.
+/// Runs `work` for at most `limit`. Returns `None` if it times out.
 pub async fn timeout<T>(
     clock: &dyn Clock,
     limit: Duration,

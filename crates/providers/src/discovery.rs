@@ -1,13 +1,13 @@
-//! Finding the other lanes of this network segment. A hint, never an authority.
+//! Discovery of other lanes on the local network. The results are unauthenticated hints.
 
 use async_trait::async_trait;
 
 use crate::PeerId;
 
-/// What a lane tells the network about itself.
+/// The information that a lane advertises on the network.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Announcement {
-    /// The first characters of the store id: enough to tell two stores apart, no secret.
+    /// A prefix of the store id. It is long enough to distinguish stores and is not secret.
     pub store: String,
     pub peer: PeerId,
     pub lane_name: String,
@@ -15,9 +15,10 @@ pub struct Announcement {
     pub addresses: Vec<String>,
 }
 
-/// A lane seen on the network. Unauthenticated: only the network's handshake proves a peer.
+/// A lane discovered on the network. This data is unauthenticated: only the network handshake verifies a
+/// peer's identity.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct DiscoveredLane {
     pub store: String,
     pub peer: PeerId,
     pub lane_name: String,
@@ -26,11 +27,11 @@ pub struct Found {
 
 #[async_trait]
 pub trait Discovery: Send + Sync + 'static {
-    /// Starts, or replaces, what this lane announces.
+    /// Starts advertising this lane, replacing any earlier announcement.
     fn announce(&self, announcement: Announcement);
-    /// The next lane seen or seen anew; this lane's own announcements are left out. `None` once
-    /// discovery has ended, with the reason in `unavailable`.
-    async fn next(&self) -> Option<Found>;
-    /// Why discovery does not work on this machine, in words for a person; `None` while it works.
-    fn unavailable(&self) -> Option<String>;
+    /// Waits for the next lane to be discovered or rediscovered, ignoring this lane's own announcements.
+    /// Returns `None` once discovery has stopped; `unavailable_reason` then explains why.
+    async fn next(&self) -> Option<DiscoveredLane>;
+    /// Returns a human-readable reason why discovery does not work on this machine, or `None` if it works.
+    fn unavailable_reason(&self) -> Option<String>;
 }

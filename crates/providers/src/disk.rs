@@ -1,4 +1,4 @@
-//! The lane's data folder: databases for SQLite and a few small files.
+//! The lane's data directory, which holds SQLite databases and a few small files.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures::channel::oneshot;
 use futures::future::BoxFuture;
 
-/// Where SQLite finds a database: a path, and the VFS to open it with (`None`: the system's).
+/// The location of a SQLite database: its path and the VFS to open it with (`None` for the system default).
 #[derive(Clone, Debug)]
 pub struct SqliteLocation {
     pub path: PathBuf,
@@ -21,45 +21,46 @@ pub struct DiskError {
     pub source: std::io::Error,
 }
 
-/// One lane's data folder. File names are relative, without separators.
+/// A lane's data directory. File names are relative and contain no path separators.
 pub trait Disk: Send + Sync + 'static {
-    /// Where the database `file` lives.
+    /// Returns the location of the database `file`.
     fn sqlite(&self, file: &str) -> SqliteLocation;
-    /// Reads a whole small file; `None` when there is none.
+    /// Reads a small file in full. Returns `None` if it does not exist.
     fn read(&self, file: &str) -> Result<Option<Vec<u8>>, DiskError>;
-    /// Replaces a small file as one step and makes it durable before it returns. The file is
-    /// readable by its owner only.
+    /// Atomically replaces a small file and makes it durable before returning. Only the file's owner can read
+    /// it.
     fn write(&self, file: &str, bytes: &[u8]) -> Result<(), DiskError>;
-    /// Moves `file` out of the way under a new name, which it returns; nothing is ever overwritten.
-    fn set_aside(&self, file: &str) -> Result<String, DiskError>;
-    /// Removes a file; a file that is not there is not an error.
+    /// Renames a damaged `file` so that it is no longer used, and returns the new name. Never overwrites
+    /// another file.
+    fn quarantine(&self, file: &str) -> Result<String, DiskError>;
+    /// Removes a file. It is not an error if the file does not exist.
     fn remove(&self, file: &str) -> Result<(), DiskError>;
-    /// Makes room for `file` up to `bytes` ahead of its use, where that makes later syncs faster.
-    /// What is in the file stays. Best effort: without it everything works the same, slower.
-    fn reserve(&self, _file: &str, _bytes: u64) {}
-    /// Runs a worker that blocks on the disk: on a thread of its own in a shop, as a task among
-    /// the others in the simulator. Workers wait on channels, [`Disk::flushed`] and the clock, never
-    /// on a socket.
-    fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerEnd;
-    /// Completes once the device has done what was last made durable; a worker awaits it between a
-    /// commit and its answers. In a shop the commit itself has waited for the device, so this is
-    /// done at once; the simulator's slow disks wait here, where virtual time can pass.
+    /// Preallocates `file` to a size of `bytes` if that speeds up later syncs. Existing contents are
+    /// preserved. This is a best-effort optimization.
+    fn preallocate(&self, _file: &str, _bytes: u64) {}
+    /// Spawns a worker that may block on the disk. It gets its own thread in production and is an ordinary
+    /// task in the simulator. Workers may wait on channels, [`Disk::flushed`] and the clock, but never on a
+    /// socket.
+    fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle;
+    /// Completes once the device has finished the last durable write. A worker awaits this after a commit and
+    /// before responding. In production the commit has already waited for the device, so this completes
+    /// immediately. The simulator's slow disks wait here so that virtual time can advance.
     fn flushed(&self) -> BoxFuture<'static, ()> {
         Box::pin(std::future::ready(()))
     }
 }
 
-/// The end of a worker, for whoever needs to know of it; may be dropped.
-pub struct WorkerEnd(oneshot::Receiver<()>);
+/// A handle for waiting until a worker has exited. Dropping it does not affect the worker.
+pub struct WorkerHandle(oneshot::Receiver<()>);
 
-impl WorkerEnd {
-    /// What the worker's runner drops once the worker is gone, and the end that it tells.
-    pub fn new() -> (oneshot::Sender<()>, WorkerEnd) {
+impl WorkerHandle {
+    /// Returns a handle, and a sender that must be dropped when the worker exits.
+    pub fn new() -> (oneshot::Sender<()>, WorkerHandle) {
         let (gone, end) = oneshot::channel();
-        (gone, WorkerEnd(end))
+        (gone, WorkerHandle(end))
     }
 
-    /// Waits until the worker is gone and holds nothing of the folder any more.
+    /// Waits until the worker has exited and released the data directory.
     pub async fn wait(self) {
         // The sender is dropped, never used.
         let _ = self.0.await;

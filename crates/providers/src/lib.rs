@@ -1,12 +1,12 @@
-//! The five things a lane takes from the world: time, randomness, network, disk and discovery.
+//! Traits for everything a lane needs from its environment: time, randomness, network, disk and discovery.
 //!
-//! Node and consensus code is written against these traits alone, so that the same code runs on
-//! tokio, libp2p, SQLite files and mDNS in a shop and on virtual time, a simulated network and a
-//! simulated disk in the simulator.
+//! Node and consensus code is written only against these traits. The same code therefore runs on tokio,
+//! libp2p, SQLite files and mDNS in production, and on virtual time, a simulated network and a simulated disk
+//! in the simulator.
 //!
-//! Tasks come with them: [`spawn`] is the one way in which lane code begins one.
+//! Lane code must start all of its tasks with [`spawn`].
 //!
-//! Nothing in this crate performs I/O; the production set is wired in `node`.
+//! This crate performs no I/O. The production implementations are wired up in `node`.
 
 mod clock;
 mod discovery;
@@ -16,8 +16,8 @@ mod random;
 mod task;
 
 pub use clock::{Clock, SharedClock, timeout};
-pub use discovery::{Announcement, Discovery, Found};
-pub use disk::{Disk, DiskError, SharedDisk, SqliteLocation, WorkerEnd};
+pub use discovery::{Announcement, DiscoveredLane, Discovery};
+pub use disk::{Disk, DiskError, SharedDisk, SqliteLocation, WorkerHandle};
 pub use network::{
     FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, Incoming, Network, NetworkError, PeerId,
     SharedNetwork, StreamClass,
@@ -27,7 +27,7 @@ pub use task::{
     Abort, AbortHandle, JoinHandle, Spawner, SpawnerGuard, TaskError, enter, seeded_random, spawn,
 };
 
-/// Everything a lane needs from the world, handed over once at start.
+/// The environment of a lane, passed in once at startup.
 #[derive(Clone)]
 pub struct Providers {
     pub clock: SharedClock,

@@ -1,5 +1,5 @@
-//! The network between lanes: framed, ordered, authenticated streams, one per kind of traffic so
-//! that bulk never delays a heartbeat.
+//! The network between lanes: framed, ordered, authenticated streams. Each class of traffic has its own
+//! stream, so bulk transfers never delay a heartbeat.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -8,10 +8,10 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use bytes::Bytes;
 
-/// The largest frame either side accepts, in bytes. A larger one ends its stream.
+/// The maximum frame size in bytes. A larger frame closes its stream.
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The public identity of a lane's key, as text. The network has proved it before it hands out a
+/// The identity derived from a lane's public key, as text. The network authenticates it before returning a
 /// stream.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PeerId(pub String);
@@ -28,18 +28,18 @@ impl fmt::Debug for PeerId {
     }
 }
 
-/// What a stream carries. Each class has a stream of its own between two lanes.
+/// The kind of traffic that a stream carries. Two lanes use a separate stream for each class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum StreamClass {
-    /// Heartbeats, votes, small questions and answers.
+    /// Heartbeats, votes, and small requests and responses.
     Control,
     /// Raft log entries.
     Append,
-    /// Copies of journal entries and offers to the leader.
-    Copies,
+    /// Journal entries that are replicated to peers or offered to the leader.
+    Replication,
     /// Snapshots of the store.
     Snapshot,
-    /// A lane that is not a member yet, with an invitation. The only class open to strangers.
+    /// Join requests from invited lanes. This is the only class open to non-members.
     Join,
 }
 
@@ -47,7 +47,7 @@ impl StreamClass {
     pub const ALL: [StreamClass; 5] = [
         StreamClass::Control,
         StreamClass::Append,
-        StreamClass::Copies,
+        StreamClass::Replication,
         StreamClass::Snapshot,
         StreamClass::Join,
     ];
@@ -61,11 +61,11 @@ pub enum NetworkError {
     NotAMember(PeerId),
     #[error("the stream ended: {0}")]
     Closed(String),
-    #[error("a frame of {bytes} bytes is over the limit of {FRAME_BYTES_MAX}")]
+    #[error("a frame of {bytes} bytes exceeds the limit of {FRAME_BYTES_MAX}")]
     FrameTooLarge { bytes: usize },
 }
 
-/// The sending half of a stream. Frames arrive whole, in order, or the stream ends.
+/// The sending half of a stream. Frames arrive complete and in order unless the stream closes.
 #[async_trait]
 pub trait FrameSink: Send {
     async fn send(&mut self, frame: Bytes) -> Result<(), NetworkError>;
@@ -74,7 +74,7 @@ pub trait FrameSink: Send {
 /// The receiving half of a stream.
 #[async_trait]
 pub trait FrameSource: Send {
-    /// The next frame; `None` when the other side closed the stream in good order.
+    /// Receives the next frame. Returns `None` if the peer closed the stream cleanly.
     async fn recv(&mut self) -> Result<Option<Bytes>, NetworkError>;
 }
 
@@ -93,21 +93,22 @@ pub struct Incoming {
 #[async_trait]
 pub trait Network: Send + Sync + 'static {
     fn local_peer(&self) -> PeerId;
-    /// Addresses others can dial, as multiaddr text without the peer part.
+    /// Returns the addresses that peers can dial, as multiaddr text without the peer id.
     fn local_addresses(&self) -> Vec<String>;
-    /// Replaces the set of peers that may talk to this lane. Streams with any other peer are
-    /// closed, but for `StreamClass::Join` while `joining` is set.
+    /// Replaces the set of peers that may talk to this lane. Streams with other peers are closed, except for
+    /// `StreamClass::Join` streams while joining is enabled.
     fn set_members(&self, members: BTreeSet<PeerId>);
-    /// Whether strangers may open `StreamClass::Join` streams now (an invitation is open).
+    /// Sets whether non-members may open `StreamClass::Join` streams. This is enabled while an invitation is
+    /// open.
     fn set_joining(&self, open: bool);
     /// Remembers an address to try for `peer`.
     fn add_address(&self, peer: &PeerId, address: &str);
-    /// Opens a stream to `peer`. Fails at once for a peer that is not a member, except for
-    /// `StreamClass::Join`. Returns within 5 s.
+    /// Opens a stream to `peer`. Fails immediately if the peer is not a member, except for
+    /// `StreamClass::Join`. Returns within 5 seconds.
     async fn open(&self, peer: &PeerId, class: StreamClass) -> Result<FrameStream, NetworkError>;
-    /// The next stream that a peer opened to us; `None` once the network has been shut down.
+    /// Waits for the next incoming stream. Returns `None` once the network has shut down.
     async fn accept(&self) -> Option<Incoming>;
-    /// Members with a live connection now.
+    /// Returns the members that are currently connected.
     fn connected(&self) -> BTreeSet<PeerId>;
 }
 

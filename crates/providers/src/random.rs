@@ -1,8 +1,8 @@
-//! Randomness, for identities and jitter. Never used in anything that decides a price or a state.
+//! Randomness for identifiers and jitter. It must never influence a price or the replicated state.
 
 use std::sync::Arc;
 
-/// A source of random bytes: the system's generator in a shop, a seeded one in the simulator.
+/// A source of random bytes: the operating system's generator in production, a seeded one in the simulator.
 pub trait Random: Send + Sync + 'static {
     fn fill(&self, bytes: &mut [u8]);
 

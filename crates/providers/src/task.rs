@@ -1,10 +1,10 @@
-//! Where tasks run: on tokio in a shop, on whatever runs this thread in the simulator.
+//! Task spawning. Tasks run on tokio in production and on the current thread's executor in the simulator.
 //!
-//! Invariant: whatever a lane spawns, consensus included, goes through [`spawn`], so that a
-//! simulated process can be killed or frozen as a whole. The choice hangs on the thread and not on
-//! an argument, because openraft spawns through a function without any.
+//! Invariant: every task of a lane, including those of consensus, is started with [`spawn`], so that a
+//! simulated process can be killed or frozen as a whole. The executor is stored in a thread-local rather than
+//! passed as an argument, because openraft spawns through a function that takes no context.
 //!
-//! In a shop this costs one look at a thread-local per spawned task.
+//! In production this costs one thread-local lookup per spawned task.
 
 use std::cell::RefCell;
 use std::fmt;
@@ -18,20 +18,20 @@ use std::task::{Context, Poll};
 use futures::channel::oneshot;
 use futures::future::BoxFuture;
 
-/// Runs the tasks of one thread in tokio's place.
+/// An executor that replaces tokio for the tasks of one thread.
 pub trait Spawner {
-    /// Runs `task`, which was spawned at `from`.
+    /// Spawns `task`. `from` is the source location of the caller.
     fn spawn(
         &self,
         from: &'static Location<'static>,
         task: BoxFuture<'static, ()>,
     ) -> Arc<dyn Abort>;
 
-    /// Seeded randomness for what cannot be handed a [`crate::Random`].
+    /// Returns a seeded random number, for code that cannot be passed a [`crate::Random`].
     fn random(&self) -> u64;
 }
 
-/// Ends a task at its next await, or before it begins.
+/// Cancels a task at its next await point, or before it starts.
 pub trait Abort: Send + Sync {
     fn abort(&self);
 }
@@ -40,11 +40,11 @@ thread_local! {
     static SPAWNER: RefCell<Option<Rc<dyn Spawner>>> = const { RefCell::new(None) };
 }
 
-/// This thread's tasks run on a [`Spawner`] while this lives.
+/// Keeps a [`Spawner`] installed on the current thread until it is dropped.
 #[must_use]
 pub struct SpawnerGuard(Option<Rc<dyn Spawner>>);
 
-/// Has everything that this thread spawns run on `spawner` until the guard is dropped.
+/// Runs all tasks spawned by the current thread on `spawner` until the guard is dropped.
 pub fn enter(spawner: Rc<dyn Spawner>) -> SpawnerGuard {
     SpawnerGuard(SPAWNER.replace(Some(spawner)))
 }
@@ -55,12 +55,12 @@ impl Drop for SpawnerGuard {
     }
 }
 
-/// Seeded randomness of this thread's [`Spawner`]; `None` in a shop.
+/// Returns a seeded random number from this thread's [`Spawner`], or `None` in production.
 pub fn seeded_random() -> Option<u64> {
     SPAWNER.with_borrow(|spawner| spawner.as_ref().map(|spawner| spawner.random()))
 }
 
-/// Runs `task` beside whatever runs now. Dropping the handle leaves it running.
+/// Spawns `task` to run concurrently. Dropping the handle does not cancel it.
 #[track_caller]
 pub fn spawn<F>(task: F) -> JoinHandle<F::Output>
 where
@@ -72,7 +72,7 @@ where
         None => Handle::Tokio(tokio::spawn(task)),
         Some(spawner) => {
             let (sender, outcome) = oneshot::channel();
-            let report = Report(Some(sender));
+            let report = ResultSender(Some(sender));
             let task = Box::pin(async move {
                 let report = report;
                 let value = task.await;
@@ -86,19 +86,19 @@ where
     })
 }
 
-/// Tells the handle how its task ended.
-struct Report<T>(Option<oneshot::Sender<Result<T, TaskError>>>);
+/// Sends a task's result to its [`JoinHandle`].
+struct ResultSender<T>(Option<oneshot::Sender<Result<T, TaskError>>>);
 
-impl<T> Report<T> {
+impl<T> ResultSender<T> {
     fn send(mut self, value: T) {
         if let Some(sender) = self.0.take() {
-            // Whoever spawned it need not wait for it.
+            // The join handle may have been dropped.
             let _ = sender.send(Ok(value));
         }
     }
 }
 
-impl<T> Drop for Report<T> {
+impl<T> Drop for ResultSender<T> {
     fn drop(&mut self) {
         let error = match std::thread::panicking() {
             true => TaskError::Panicked,
@@ -110,7 +110,7 @@ impl<T> Drop for Report<T> {
     }
 }
 
-/// Waits for a task's outcome.
+/// A future that resolves to a task's result.
 pub struct JoinHandle<T>(Handle<T>);
 
 enum Handle<T> {
@@ -124,8 +124,8 @@ enum Handle<T> {
 impl<T> JoinHandle<T> {
     pub fn abort_handle(&self) -> AbortHandle {
         AbortHandle(match &self.0 {
-            Handle::Tokio(handle) => Ender::Tokio(handle.abort_handle()),
-            Handle::Other { task, .. } => Ender::Other(task.clone()),
+            Handle::Tokio(handle) => AbortTarget::Tokio(handle.abort_handle()),
+            Handle::Other { task, .. } => AbortTarget::Other(task.clone()),
         })
     }
 }
@@ -145,36 +145,36 @@ impl<T> Future for JoinHandle<T> {
             }
             Handle::Other { outcome, .. } => Pin::new(outcome)
                 .poll(cx)
-                .map(|told| told.unwrap_or(Err(TaskError::Aborted))),
+                .map(|result| result.unwrap_or(Err(TaskError::Aborted))),
         }
     }
 }
 
-/// Why a task has no outcome.
+/// The reason a task did not complete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TaskError {
-    #[error("the task was ended before it was done")]
+    #[error("the task was aborted")]
     Aborted,
     #[error("the task panicked")]
     Panicked,
 }
 
-/// Ends a task.
+/// A handle for canceling a task.
 #[derive(Clone)]
-pub struct AbortHandle(Ender);
+pub struct AbortHandle(AbortTarget);
 
 #[derive(Clone)]
-enum Ender {
+enum AbortTarget {
     Tokio(tokio::task::AbortHandle),
     Other(Arc<dyn Abort>),
 }
 
 impl AbortHandle {
-    /// Ends the task at its next await. Ending it again changes nothing.
+    /// Cancels the task at its next await point. Calling this again has no effect.
     pub fn abort(&self) {
         match &self.0 {
-            Ender::Tokio(handle) => handle.abort(),
-            Ender::Other(task) => task.abort(),
+            AbortTarget::Tokio(handle) => handle.abort(),
+            AbortTarget::Other(task) => task.abort(),
         }
     }
 }

@@ -1,7 +1,8 @@
-//! Paints egui's triangles with the processor, and only where a frame differs from the one before.
+//! A software rasterizer for egui that repaints only the parts of a frame that changed.
 //!
-//! A checkout stands still but for a few lines of text, so it needs no graphics driver. The picture is divided into
-//! tiles. Each has a hash of the triangles that touch it, in their order, and is painted again when that changes.
+//! A checkout screen is static apart from a few lines of text, so it does not need a GPU. The image is
+//! divided into tiles. Each tile has a hash of the triangles that overlap it, in drawing order, and is
+//! repainted when that hash changes.
 
 mod triangle;
 
@@ -25,28 +26,28 @@ pub struct PixelArea {
 
 struct Texture {
     image: ColorImage,
-    /// Differs between textures, and changes with any pixel that may have been shown.
+    /// A value that is unique to this texture and changes whenever a pixel that may be on screen changes.
     version: u64,
 }
 
-/// The picture and the textures of one egui context, from frame to frame.
+/// The framebuffer and textures of one egui context, retained between frames.
 #[derive(Default)]
 pub struct Raster {
     textures: HashMap<TextureId, Texture>,
-    versions: u64,
+    last_version: u64,
     size: [usize; 2],
     pixels: Vec<u32>,
-    tiles: Vec<u64>,
+    tile_hashes: Vec<u64>,
 }
 
 impl Raster {
-    /// Takes the textures of a frame, before it is painted.
-    pub fn take(&mut self, delta: &mut TexturesDelta) {
+    /// Applies a frame's texture changes. Call this before painting the frame.
+    pub fn update_textures(&mut self, delta: &mut TexturesDelta) {
         for (id, changes) in delta.set.drain() {
             for change in changes {
                 let ImageData::Color(image) = change.image;
-                self.versions += 1;
-                let version = self.versions;
+                self.last_version += 1;
+                let version = self.last_version;
                 match (change.pos, self.textures.get_mut(&id)) {
                     (Some(at), Some(texture)) => texture.patch(&image, at, version),
                     _ => {
@@ -61,12 +62,12 @@ impl Raster {
         }
     }
 
-    /// Row by row, each as `0x00RRGGBB`.
+    /// Returns the pixels in row-major order, each as `0x00RRGGBB`.
     pub fn pixels(&self) -> &[u32] {
         &self.pixels
     }
 
-    /// Paints a frame of this width and height in pixels. Returns what has changed.
+    /// Paints a frame with the given width and height in pixels. Returns the areas that changed.
     pub fn paint(
         &mut self,
         size: [usize; 2],
@@ -74,34 +75,37 @@ impl Raster {
         primitives: &[ClippedPrimitive],
     ) -> Vec<PixelArea> {
         let [width, height] = size;
-        let across = width.div_ceil(TILE_WIDTH).max(1);
-        let mut tiles = vec![1; across * height.div_ceil(TILE_HEIGHT)];
+        let tiles_per_row = width.div_ceil(TILE_WIDTH).max(1);
+        let mut tiles = vec![1; tiles_per_row * height.div_ceil(TILE_HEIGHT)];
         if std::mem::replace(&mut self.size, size) != size {
             self.pixels = vec![0; width * height];
-            self.tiles = vec![0; tiles.len()];
+            self.tile_hashes = vec![0; tiles.len()];
         }
         let all = || triangles(&self.textures, size, pixels_per_point, primitives);
         for (triangle, texture) in all() {
-            let hash = triangle.words().fold(texture.version, mix);
-            for band in tiles_of(&triangle.bounds.rows, TILE_HEIGHT) {
-                for tile in
-                    &mut tiles[band * across..][tiles_of(&triangle.bounds.columns, TILE_WIDTH)]
+            let hash = triangle.hash_inputs().fold(texture.version, mix);
+            for band in tile_range(&triangle.bounds.rows, TILE_HEIGHT) {
+                for tile in &mut tiles[band * tiles_per_row..]
+                    [tile_range(&triangle.bounds.columns, TILE_WIDTH)]
                 {
                     *tile = mix(*tile, hash);
                 }
             }
         }
-        if tiles == self.tiles {
+        if tiles == self.tile_hashes {
             return Vec::new();
         }
-        // In each band of tiles, from the first that changed to the last.
+        // In each row of tiles, repaint from the first changed tile to the last.
         let bands = tiles
-            .chunks(across)
-            .zip(self.tiles.chunks(across))
+            .chunks(tiles_per_row)
+            .zip(self.tile_hashes.chunks(tiles_per_row))
             .enumerate();
         let damage = Vec::from_iter(bands.map(|(band, (now, before))| {
             let differs = |tile: &usize| now[*tile] != before[*tile];
-            let (first, last) = ((0..across).find(differs)?, (0..across).rfind(differs)?);
+            let (first, last) = (
+                (0..tiles_per_row).find(differs)?,
+                (0..tiles_per_row).rfind(differs)?,
+            );
             Some(PixelArea {
                 columns: first * TILE_WIDTH..width.min((last + 1) * TILE_WIDTH),
                 rows: band * TILE_HEIGHT..height.min((band + 1) * TILE_HEIGHT),
@@ -113,20 +117,21 @@ impl Raster {
             }
         }
         for (triangle, texture) in all() {
-            for area in damage[tiles_of(&triangle.bounds.rows, TILE_HEIGHT)]
+            for area in damage[tile_range(&triangle.bounds.rows, TILE_HEIGHT)]
                 .iter()
                 .flatten()
             {
                 triangle.paint(area, &texture.image, &mut self.pixels, width);
             }
         }
-        self.tiles = tiles;
+        self.tile_hashes = tiles;
         damage.into_iter().flatten().collect()
     }
 }
 
 impl Texture {
-    /// A new glyph goes where nothing was, and changes nothing that is shown.
+    /// Updates part of the texture. A new glyph fills unused space and affects nothing on screen, so it does
+    /// not change the version.
     fn patch(&mut self, image: &ColorImage, [left, top]: [usize; 2], version: u64) {
         for y in 0..image.height() {
             for x in 0..image.width() {
@@ -139,7 +144,7 @@ impl Texture {
     }
 }
 
-/// The visible triangles of a frame, from the back to the front.
+/// Returns the visible triangles of a frame, from back to front.
 fn triangles<'a>(
     textures: &'a HashMap<TextureId, Texture>,
     size: [usize; 2],
@@ -157,7 +162,7 @@ fn triangles<'a>(
             columns: 0..size[0],
             rows: 0..size[1],
         };
-        let clip = PixelArea::inside(clip * pixels_per_point).within(&whole);
+        let clip = PixelArea::covered_by(clip * pixels_per_point).intersect(&whole);
         mesh.indices.chunks_exact(3).filter_map(move |corners| {
             let corners = std::array::from_fn(|i| {
                 let vertex = mesh.vertices[corners[i] as usize];
@@ -171,7 +176,7 @@ fn triangles<'a>(
     })
 }
 
-fn tiles_of(pixels: &Range<usize>, side: usize) -> Range<usize> {
+fn tile_range(pixels: &Range<usize>, side: usize) -> Range<usize> {
     pixels.start / side..pixels.end.div_ceil(side)
 }
 
@@ -201,12 +206,12 @@ mod tests {
                 Color32::WHITE,
             );
         });
-        raster.take(&mut output.textures_delta);
+        raster.update_textures(&mut output.textures_delta);
         raster.paint(SIZE, 1.0, &context.tessellate(output.shapes, 1.0))
     }
 
     #[test]
-    fn painting_what_changed_gives_the_whole_picture() {
+    fn an_incremental_repaint_matches_a_full_repaint() {
         let (context, mut raster) = (Context::default(), Raster::default());
         frame(&context, &mut raster, "Total 111111.22");
         let damage = frame(&context, &mut raster, "Total 2.21");
@@ -227,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbouring_triangles_neither_overlap_nor_leave_a_gap() {
+    fn adjacent_triangles_neither_overlap_nor_leave_a_gap() {
         let mut raster = Raster::default();
         frame(&Context::default(), &mut raster, "");
         for row in 110..180 {

@@ -1,5 +1,5 @@
-//! One triangle, row by row. A pixel belongs to it if its middle does. Colours have their alpha multiplied in, and are
-//! mixed in gamma space, as egui expects.
+//! Rasterizes one triangle by scanline. A pixel is covered if its center lies inside the triangle. Colors use
+//! premultiplied alpha and are blended in gamma space, as egui expects.
 
 use std::array::from_fn;
 use std::ops::Range;
@@ -9,30 +9,30 @@ use egui::{ColorImage, Pos2, Rect};
 
 use crate::PixelArea;
 
-/// Red, green, blue and alpha, each up to 255.
+/// Red, green, blue and alpha, each from 0 to 255.
 type Channels = [u32; 4];
-/// What varies across a triangle: its four channels, then its place in the texture.
+/// The values interpolated across a triangle: four color channels, followed by the texture coordinates.
 type Varying = [f32; 6];
 
 pub(crate) struct Triangle {
-    /// In pixels.
+    /// The vertices, with positions in pixels.
     corners: [Vertex; 3],
-    /// Clipped, and never empty.
+    /// The clipped bounding box, which is never empty.
     pub(crate) bounds: PixelArea,
 }
 
 impl PixelArea {
-    pub(crate) fn inside(rect: Rect) -> PixelArea {
+    pub(crate) fn covered_by(rect: Rect) -> PixelArea {
         PixelArea {
-            columns: middles(rect.left(), rect.right()),
-            rows: middles(rect.top(), rect.bottom()),
+            columns: covered_pixels(rect.left(), rect.right()),
+            rows: covered_pixels(rect.top(), rect.bottom()),
         }
     }
 
-    pub(crate) fn within(&self, other: &PixelArea) -> PixelArea {
+    pub(crate) fn intersect(&self, other: &PixelArea) -> PixelArea {
         PixelArea {
-            columns: common(&self.columns, &other.columns),
-            rows: common(&self.rows, &other.rows),
+            columns: intersect_ranges(&self.columns, &other.columns),
+            rows: intersect_ranges(&self.rows, &other.rows),
         }
     }
 
@@ -45,12 +45,12 @@ impl Triangle {
     pub(crate) fn new(corners: [Vertex; 3], clip: &PixelArea) -> Option<Triangle> {
         let [a, b, c] = corners.map(|corner| corner.pos);
         let bounds = Rect::from_min_max(a.min(b).min(c), a.max(b).max(c));
-        let bounds = PixelArea::inside(bounds).within(clip);
+        let bounds = PixelArea::covered_by(bounds).intersect(clip);
         (!bounds.is_empty()).then_some(Triangle { corners, bounds })
     }
 
-    /// All that decides how it looks, but for its texture.
-    pub(crate) fn words(&self) -> impl Iterator<Item = u64> {
+    /// Returns the values to hash: everything that affects the triangle's appearance except its texture.
+    pub(crate) fn hash_inputs(&self) -> impl Iterator<Item = u64> {
         let point = |at: Pos2| (u64::from(at.x.to_bits()) << 32) | u64::from(at.y.to_bits());
         let range = |of: &Range<usize>| ((of.start as u64) << 32) | of.end as u64;
         let corners = self.corners.map(|corner| {
@@ -66,7 +66,7 @@ impl Triangle {
             .chain([range(&self.bounds.columns), range(&self.bounds.rows)])
     }
 
-    /// Paints its part in `area` onto rows of `width` pixels.
+    /// Paints the part of the triangle within `area` into a buffer that is `width` pixels wide.
     pub(crate) fn paint(
         &self,
         area: &PixelArea,
@@ -74,7 +74,7 @@ impl Triangle {
         pixels: &mut [u32],
         width: usize,
     ) {
-        let area = self.bounds.within(area);
+        let area = self.bounds.intersect(area);
         if area.is_empty() {
             return;
         }
@@ -98,18 +98,21 @@ impl Triangle {
             .map(|texel| tinted(texel, &a));
         for row in area.rows {
             let y = row as f32 + 0.5;
-            let long = crossing(top, bottom, y);
+            let long = edge_x_at(top, bottom, y);
             let short = if y < middle.y {
-                crossing(top, middle, y)
+                edge_x_at(top, middle, y)
             } else {
-                crossing(middle, bottom, y)
+                edge_x_at(middle, bottom, y)
             };
-            let columns = common(&middles(long.min(short), long.max(short)), &area.columns);
+            let columns = intersect_ranges(
+                &covered_pixels(long.min(short), long.max(short)),
+                &area.columns,
+            );
             let Some(span) = pixels[row * width..].get_mut(columns.clone()) else {
                 continue;
             };
             if let Some(opaque @ [.., 255]) = flat {
-                span.fill(over(opaque, 0));
+                span.fill(blend_over(opaque, 0));
                 continue;
             }
             for (pixel, column) in span.iter_mut().zip(columns) {
@@ -117,19 +120,19 @@ impl Triangle {
                 let here = from_fn(|i| a[i] + per_x[i] * right + per_y[i] * down);
                 let texel = texel.unwrap_or_else(|| sample(texture, &here));
                 if texel != [0; 4] {
-                    *pixel = over(tinted(texel, &here), *pixel);
+                    *pixel = blend_over(tinted(texel, &here), *pixel);
                 }
             }
         }
     }
 }
 
-fn common(one: &Range<usize>, other: &Range<usize>) -> Range<usize> {
+fn intersect_ranges(one: &Range<usize>, other: &Range<usize>) -> Range<usize> {
     one.start.max(other.start)..one.end.min(other.end)
 }
 
-/// The pixels whose middle is from one place on and before another.
-fn middles(from: f32, to: f32) -> Range<usize> {
+/// Returns the pixels whose centers lie in `from..to`.
+fn covered_pixels(from: f32, to: f32) -> Range<usize> {
     let first = |at: f32| {
         let whole = at as u16;
         usize::from(whole) + usize::from(f32::from(whole) + 0.5 < at)
@@ -137,8 +140,9 @@ fn middles(from: f32, to: f32) -> Range<usize> {
     first(from)..first(to)
 }
 
-/// Where an edge crosses a row: the same for both triangles that share it, to the last bit.
-fn crossing(above: Pos2, below: Pos2, y: f32) -> f32 {
+/// Returns the x coordinate at which an edge crosses a scanline. The result is bit-identical for both
+/// triangles that share the edge.
+fn edge_x_at(above: Pos2, below: Pos2, y: f32) -> f32 {
     above.x + (y - above.y) * (below.x - above.x) / (below.y - above.y)
 }
 
@@ -151,7 +155,7 @@ fn varying(corner: &Vertex, texture: &ColorImage) -> Varying {
     [red, green, blue, alpha, x - 0.5, y - 0.5]
 }
 
-/// A texture between its four nearest pixels, in sixteenths. Letters fall on whole ones.
+/// Samples a texture with bilinear filtering at a precision of 1/16 texel. Glyphs align with whole texels.
 fn sample(texture: &ColorImage, &[.., x, y]: &Varying) -> Channels {
     let [x, y] = [x, y].map(|at| (at * 16.0 + 0.5) as u32);
     let texel = |right: u32, down: u32| {
@@ -162,18 +166,18 @@ fn sample(texture: &ColorImage, &[.., x, y]: &Varying) -> Channels {
     if (x % 16, y % 16) == (0, 0) {
         return texel(0, 0);
     }
-    let between = |one: Channels, other: Channels, part: u32| -> Channels {
+    let lerp = |one: Channels, other: Channels, part: u32| -> Channels {
         from_fn(|i| one[i] * (16 - part) + other[i] * part)
     };
-    let [above, below] = [0, 1].map(|down| between(texel(0, down), texel(1, down), x % 16));
-    between(above, below, y % 16).map(|sum| (sum + 128) / 256)
+    let [above, below] = [0, 1].map(|down| lerp(texel(0, down), texel(1, down), x % 16));
+    lerp(above, below, y % 16).map(|sum| (sum + 128) / 256)
 }
 
 fn tinted(texel: Channels, tint: &Varying) -> Channels {
     from_fn(|i| (texel[i] * u32::from((tint[i] + 0.5) as u8) + 127) / 255)
 }
 
-fn over([red, green, blue, alpha]: Channels, under: u32) -> u32 {
+fn blend_over([red, green, blue, alpha]: Channels, under: u32) -> u32 {
     let channel = |value: u32, shift: u32| {
         let through = (((under >> shift) & 255) * (255 - alpha) + 127) / 255;
         (value + through).min(255) << shift

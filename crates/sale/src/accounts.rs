@@ -1,36 +1,37 @@
-//! Customer accounts: purchases on account are debts, which a line of a later sale pays off with any tender.
+//! Customer accounts. A purchase on account creates a debt, which the customer pays off with a line in a
+//! later sale, using any tender.
 //!
-//! Debts are kept together with the balances of credit notes, under a key that no note can have: positive if
-//! the customer owes money, negative if they paid too much.
+//! Account balances are stored alongside store credit balances, under a distinct key prefix. A balance is
+//! positive if the customer owes money and negative if they have overpaid.
 
 use catalog::{Customer, CustomerId, Language};
 use money::{Money, Quantity, Rate};
 
-use crate::decide::{Decision, bounded_cost, parse_amount, with_cart};
+use crate::decide::{Decision, check_line_cost, parse_amount, with_cart};
 use crate::{
     Cart, Context, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, Receipt, Refusal,
     Register, Tender,
 };
 
-/// No number of a credit note begins like this.
-const KEY: &str = "account:";
+/// A prefix that no store credit number starts with.
+const KEY_PREFIX: &str = "account:";
 
-/// The item, department and code of an account payment line; no goods have them.
+/// The item id, department and code of an account payment line. No real item uses this value.
 pub(crate) const ACCOUNT_LINE: &str = "account";
 
-/// The key of a customer's debt among the balances of credit notes, see [`crate::StoreQueries::credit_minor`].
+/// Returns the key of a customer's account balance. See [`crate::StoreQueries::credit_minor`].
 pub fn account_key(customer: &CustomerId) -> String {
-    format!("{KEY}{customer}")
+    format!("{KEY_PREFIX}{customer}")
 }
 
-/// The customer whose debt has this key.
+/// Returns the customer id in a key created by [`account_key`].
 pub fn customer_of_account(key: &str) -> Option<&str> {
-    key.strip_prefix(KEY)
+    key.strip_prefix(KEY_PREFIX)
 }
 
 impl Receipt {
-    /// The changes to what customers owe, in minor units; negative for payments.
-    pub fn account_moves(&self) -> impl Iterator<Item = (&CustomerId, i64)> {
+    /// Returns the changes this receipt makes to customers' debts, in minor units. Payments are negative.
+    pub fn account_changes(&self) -> impl Iterator<Item = (&CustomerId, i64)> {
         let bought = self.tenders.iter().filter_map(|tender| match tender {
             Tender::Account { customer, amount } => Some((customer, amount.minor())),
             _ => None,
@@ -44,12 +45,14 @@ impl Receipt {
 }
 
 impl Line {
-    /// Whether its price is money that is kept for a customer: it cannot be discounted, changed or returned.
-    pub fn is_money(&self) -> bool {
+    /// Whether this line is a gift card load or an account payment. Such lines cannot be discounted, changed
+    /// or returned.
+    pub fn is_non_merchandise(&self) -> bool {
         self.detail.gift_card.is_some() || self.detail.account.is_some()
     }
 
-    /// The money that a line keeps for a customer, in minor units; negative if it voids a receipt.
+    /// Returns the amount this line adds to a gift card or account, in minor units. Negative when voiding a
+    /// receipt.
     pub(crate) fn loaded_minor(&self) -> i64 {
         let price = self.unit_price.minor();
         match self.detail.returned {
@@ -59,8 +62,8 @@ impl Line {
     }
 }
 
-/// What a customer owes as far as this lane knows, including the open sale.
-pub(crate) fn owes(cart: Option<&Cart>, customer: &CustomerId, ctx: &Context<'_>) -> i64 {
+/// Returns the amount a customer owes as far as this lane knows, including the open sale.
+pub(crate) fn amount_owed(cart: Option<&Cart>, customer: &CustomerId, ctx: &Context<'_>) -> i64 {
     let known = ctx
         .queries
         .credit_minor(&account_key(customer))
@@ -76,24 +79,24 @@ pub(crate) fn owes(cart: Option<&Cart>, customer: &CustomerId, ctx: &Context<'_>
     here.fold(known, i64::saturating_add)
 }
 
-/// The customer of the sale, who may buy on account.
-fn holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
+/// Returns the sale's customer if they are allowed to buy on account.
+fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
     let customer = cart.customer.as_ref().map(|(id, _, _)| id);
     let found = customer.and_then(|id| ctx.queries.customer(ctx.reference, id));
     let found = found.filter(|customer| customer.detail.on_account);
     found.ok_or(Refusal::NoAccount)
 }
 
-/// Adds an amount to what the customer owes; a negative one reduces it.
-pub(crate) fn put_on(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Tender, Refusal> {
-    let customer = holder(cart, ctx)?.id;
+/// Charges an amount to the customer's account. A negative amount reduces the debt.
+pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Tender, Refusal> {
+    let customer = account_holder(cart, ctx)?.id;
     if cart.live_lines().any(|line| line.detail.account.is_some()) {
-        return Err(Refusal::AccountByAccount);
+        return Err(Refusal::AccountPaymentOnAccount);
     }
     if let Some(limit) = ctx.reference.settings().account_limit_minor
         && !amount.is_negative()
     {
-        let left = limit.saturating_sub(owes(Some(cart), &customer, ctx));
+        let left = limit.saturating_sub(amount_owed(Some(cart), &customer, ctx));
         if amount.minor() > left {
             return Err(Refusal::AccountLimit {
                 left: Money::from_minor(left.max(0), amount.currency()),
@@ -103,8 +106,12 @@ pub(crate) fn put_on(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Te
     Ok(Tender::Account { customer, amount })
 }
 
-/// Adds a payment on the account of the sale's customer; without an amount, everything they owe.
-pub(crate) fn pay_off(register: &Register, amount: Option<&str>, ctx: &Context<'_>) -> Decision {
+/// Adds a line that pays off the account of the sale's customer. The amount defaults to the full balance.
+pub(crate) fn add_payment(
+    register: &Register,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoAccount)?;
     let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
     let lines = cart.lines.len();
@@ -116,7 +123,7 @@ pub(crate) fn pay_off(register: &Register, amount: Option<&str>, ctx: &Context<'
     let in_sale = in_sale.fold(0, |sum: i64, line| {
         sum.saturating_add(line.unit_price.minor())
     });
-    let owed = owes(None, customer, ctx).saturating_sub(in_sale);
+    let owed = amount_owed(None, customer, ctx).saturating_sub(in_sale);
     let owed = Money::from_minor(owed, ctx.reference.settings().currency);
     let amount = match amount {
         Some(text) => parse_amount(text, owed)?,
@@ -125,14 +132,14 @@ pub(crate) fn pay_off(register: &Register, amount: Option<&str>, ctx: &Context<'
     if amount.minor() <= 0 {
         return Err(Refusal::NothingOwed);
     }
-    bounded_cost(Quantity::ONE, amount, None).map_err(Refusal::amount)?;
+    check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::amount)?;
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
-    let line = line_of(number, customer, amount, ctx.reference.settings().language);
+    let line = payment_line(number, customer, amount, ctx.reference.settings().language);
     with_cart(register, ctx, |cart| Event::LineAdded { cart, line })
 }
 
-fn line_of(number: u32, customer: &CustomerId, amount: Money, language: Language) -> Line {
-    let name = i18n::paper::ACCOUNT_PAYMENT.said(language);
+fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Language) -> Line {
+    let name = i18n::paper::ACCOUNT_PAYMENT.localize(language);
     Line::from(LineData {
         number,
         item: ACCOUNT_LINE.into(),
@@ -160,8 +167,8 @@ fn line_of(number: u32, customer: &CustomerId, amount: Money, language: Language
 }
 
 /// Refuses to erase a customer who owes money.
-pub(crate) fn nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result<(), Refusal> {
-    match owes(None, customer, ctx) {
+pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result<(), Refusal> {
+    match amount_owed(None, customer, ctx) {
         ..=0 => Ok(()),
         owed => Err(Refusal::AccountOwed {
             owed: Money::from_minor(owed, ctx.reference.settings().currency),

@@ -1,9 +1,9 @@
-//! Approval from another lane.
+//! Remote approval of commands.
 //!
-//! A command that needs approval is shown at the other lanes. The person who approves it signs with number and
-//! PIN at their own lane, which records it ([`Event::Vouched`]). The approval, never the PIN, goes to the lane
-//! that asked. There the command is carried out once, and only if the register has not changed since: anything
-//! else that happens there withdraws the request. Requests do not survive the lane's process.
+//! A command that needs approval is shown at the other lanes. The approver enters their employee number and
+//! PIN at their own lane, which records [`Event::ApprovedRemotely`]. The approval, but never the PIN, is sent
+//! to the requesting lane. That lane executes the command once, and only if its register has not changed in
+//! the meantime: any other activity cancels the request. Requests are lost when the lane restarts.
 
 use catalog::{EmployeeId, Language, Role};
 use i18n::approval;
@@ -11,14 +11,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, decide_as};
-use crate::needs::settled;
-use crate::people::{self, Approver, Who};
-use crate::{Cashier, Command, Context, Event, LocalTime, Pin, Refusal, Register, Undecided};
+use crate::needs::finish_decision;
+use crate::people::{self, Approver, Operator};
+use crate::{Cashier, Command, Context, DecideError, Event, LocalTime, Pin, Refusal, Register};
 
-/// A request for approval, as other lanes show it.
+/// An approval request, as shown at other lanes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct ApprovalAsked {
-    /// Never used for another request.
+pub struct ApprovalRequest {
+    /// A unique id that is never reused.
     pub id: String,
     pub lane_number: u32,
     pub lane_name: String,
@@ -26,63 +26,64 @@ pub struct ApprovalAsked {
     pub cashier_name: String,
     /// The command's name, such as `override-price`.
     pub command: String,
-    /// What it is about, such as `Milk 1 l: 1.99 → 1.50`; empty if the name says enough.
-    pub about: String,
+    /// A summary such as `Milk 1 l: 1.99 → 1.50`. Empty if the command's name is enough.
+    pub summary: String,
     pub reason: String,
-    /// The lowest role that can approve it.
-    pub needs: Role,
+    /// The lowest role that can approve the command.
+    pub required_role: Role,
     pub at: LocalTime,
 }
 
-/// A request as the asking lane remembers it.
+/// The requesting lane's state for an unanswered approval request.
 #[derive(Clone, Debug)]
-pub struct ApprovalOpen {
-    pub asked: ApprovalAsked,
+pub struct OpenApprovalRequest {
+    pub request: ApprovalRequest,
     command: Command,
-    /// The register when it was asked.
+    /// The register's state when the request was made.
     before: Register,
 }
 
-impl ApprovalOpen {
-    /// Requests approval for a command that the cashier may not carry out alone and that someone else can
-    /// approve.
-    pub fn ask(
+impl OpenApprovalRequest {
+    /// Creates an approval request. Fails unless the command needs approval and a higher role can give it.
+    pub fn new(
         register: &Register,
         id: String,
         command: &Command,
         reason: &str,
         ctx: &Context<'_>,
-    ) -> Result<ApprovalOpen, Refusal> {
-        let cashier = people::at_work(register, ctx).ok_or(Refusal::NotSignedIn)?;
+    ) -> Result<OpenApprovalRequest, Refusal> {
+        let cashier = people::active_cashier(register, ctx).ok_or(Refusal::NotSignedIn)?;
         if register.training.is_some() {
             return Err(Refusal::InTraining);
         }
-        let reason =
-            crate::decide::without_card_data(&(command, reason), people::why(command, reason))?;
-        let asked = ApprovalAsked {
+        let reason = crate::decide::reject_card_data(
+            &(command, reason),
+            people::approval_reason(command, reason),
+        )?;
+        let request = ApprovalRequest {
             id,
             lane_number: ctx.lane_number,
             lane_name: ctx.lane_name.to_owned(),
             cashier: cashier.employee.clone(),
             cashier_name: cashier.name.clone(),
             command: command.name().to_owned(),
-            about: match command {
-                Command::AtRisk { command, .. } => risk_of(register, cashier, command, ctx),
-                _ => about(register, command, ctx.reference.settings().language),
+            summary: match command {
+                Command::AtRisk { command, .. } => describe_risk(register, cashier, command, ctx),
+                _ => summary(register, command, ctx.reference.settings().language),
             },
             reason,
-            needs: least_role(register, command, ctx)?,
+            required_role: required_role(register, command, ctx)?,
             at: ctx.now,
         };
-        Ok(ApprovalOpen {
-            asked,
+        Ok(OpenApprovalRequest {
+            request,
             command: command.clone(),
             before: register.clone(),
         })
     }
 
-    /// Whether the register has not changed since the request. Wrong PINs do not count.
-    pub fn holds(&self, register: &Register) -> bool {
+    /// Whether the register is unchanged since the request was made, ignoring failed PIN attempts.
+    pub fn is_valid_for(&self, register: &Register) -> bool {
         let before = Register {
             wrong_pins: register.wrong_pins.clone(),
             ..self.before.clone()
@@ -90,76 +91,82 @@ impl ApprovalOpen {
         before == *register
     }
 
-    /// Carries out the command with the approval of someone who enters their PIN at this register.
+    /// Executes the command after an approver enters their PIN at this register.
     pub fn approve(
         &self,
         register: &Register,
         employee: &EmployeeId,
         pin: &Pin,
         ctx: &Context<'_>,
-    ) -> Result<Vec<Event>, Undecided> {
-        let approver = people::proved(register, employee, pin, ctx)?;
-        settled(self.carry_out(register, &approver, None, ctx), ctx)
+    ) -> Result<Vec<Event>, DecideError> {
+        let approver = people::authenticate(register, employee, pin, ctx)?;
+        finish_decision(self.execute(register, &approver, None, ctx), ctx)
     }
 
-    /// Carries out the command with an approval from another lane.
-    pub fn vouched(
+    /// Executes the command with an approval from another lane.
+    pub fn apply_remote_approval(
         &self,
         register: &Register,
         approver: &Approver,
         lane_number: u32,
         ctx: &Context<'_>,
-    ) -> Result<Vec<Event>, Undecided> {
-        let decision = self.carry_out(register, approver, Some(lane_number), ctx);
-        settled(decision, ctx)
+    ) -> Result<Vec<Event>, DecideError> {
+        let decision = self.execute(register, approver, Some(lane_number), ctx);
+        finish_decision(decision, ctx)
     }
 
-    fn carry_out(
+    fn execute(
         &self,
         register: &Register,
         approver: &Approver,
         lane: Option<u32>,
         ctx: &Context<'_>,
     ) -> Decision {
-        if !self.holds(register) {
-            return Err(Refusal::ApprovalGone);
+        if !self.is_valid_for(register) {
+            return Err(Refusal::ApprovalWithdrawn);
         }
-        let cashier = people::at_work(register, ctx).ok_or(Refusal::NotSignedIn)?;
-        let leave = people::Leave {
+        let cashier = people::active_cashier(register, ctx).ok_or(Refusal::NotSignedIn)?;
+        let approval = people::CommandApproval {
             approver: approver.clone(),
             lane,
-            reason: self.asked.reason.clone(),
+            reason: self.request.reason.clone(),
         };
-        people::carry_out(register, cashier, leave, &self.command, ctx)
+        people::execute_approved(register, cashier, approval, &self.command, ctx)
     }
 }
 
-/// Records at this register that someone approves the request of another lane.
-pub fn vouch(
+/// Records that someone at this register approved another lane's request.
+pub fn approve_remotely(
     register: &Register,
-    asked: &ApprovalAsked,
+    request: &ApprovalRequest,
     employee: &EmployeeId,
     pin: &Pin,
     ctx: &Context<'_>,
 ) -> Decision {
-    let approver = people::proved(register, employee, pin, ctx)?;
-    if approver.role < asked.needs {
-        return Err(Refusal::NotAllowed { needs: asked.needs });
+    let approver = people::authenticate(register, employee, pin, ctx)?;
+    if approver.role < request.required_role {
+        return Err(Refusal::NotAllowed {
+            needs: request.required_role,
+        });
     }
-    Ok(vec![Event::Vouched {
+    Ok(vec![Event::ApprovedRemotely {
         by: approver.employee,
         name: approver.name,
         role: approver.role,
-        lane: asked.lane_number,
-        asked_by: asked.cashier.clone(),
-        command: asked.command.clone(),
-        reason: asked.reason.clone(),
+        lane: request.lane_number,
+        requested_by: request.cashier.clone(),
+        command: request.command.clone(),
+        reason: request.reason.clone(),
         at: ctx.now,
     }])
 }
 
-/// The lowest role that can approve a command that the cashier may not carry out alone.
-fn least_role(register: &Register, command: &Command, ctx: &Context<'_>) -> Result<Role, Refusal> {
+/// Returns the lowest role that can approve a command that the cashier is not allowed to run.
+fn required_role(
+    register: &Register,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Result<Role, Refusal> {
     let cashier = register.cashier.as_ref().ok_or(Refusal::NotSignedIn)?;
     let try_with = |role: Option<Role>| {
         let approver = role.map(|role| Approver {
@@ -167,7 +174,7 @@ fn least_role(register: &Register, command: &Command, ctx: &Context<'_>) -> Resu
             name: cashier.name.clone(),
             role,
         });
-        decide_as(register, &Who { cashier, approver }, command, ctx)
+        decide_as(register, &Operator { cashier, approver }, command, ctx)
     };
     if try_with(None).is_ok() {
         return Err(Refusal::NoApprovalNeeded);
@@ -178,23 +185,28 @@ fn least_role(register: &Register, command: &Command, ctx: &Context<'_>) -> Resu
     }
 }
 
-/// What a manager would risk: the words with which the command is refused without them.
-fn risk_of(register: &Register, cashier: &Cashier, command: &Command, ctx: &Context<'_>) -> String {
+/// Describes the risk a manager is asked to accept, using the refusal the command would otherwise get.
+fn describe_risk(
+    register: &Register,
+    cashier: &Cashier,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> String {
     let language = ctx.reference.settings().language;
-    let who = Who {
+    let operator = Operator {
         cashier,
         approver: None,
     };
-    let refusal = decide_as(register, &who, command, ctx).err();
+    let refusal = decide_as(register, &operator, command, ctx).err();
     let why = refusal
-        .map(|refusal| refusal.said(language).0)
+        .map(|refusal| refusal.localize(language).0)
         .unwrap_or_default();
-    let words = format!("{} {why}", about(register, command, language));
-    words.trim().trim_end_matches('.').to_owned()
+    let text = format!("{} {why}", summary(register, command, language));
+    text.trim().trim_end_matches('.').to_owned()
 }
 
-/// What a command is about.
-fn about(register: &Register, command: &Command, language: Language) -> String {
+/// Summarizes a command for the approver.
+fn summary(register: &Register, command: &Command, language: Language) -> String {
     let line = |number: u32| register.cart.as_ref().and_then(|cart| cart.line(number));
     let item = |number: u32| line(number).map_or("", |line| line.description.as_str());
     match command {
@@ -206,10 +218,10 @@ fn about(register: &Register, command: &Command, language: Language) -> String {
             let price = line(*number).map(|line| line.unit_price.to_string());
             approval::Price {
                 item: item(*number),
-                old: language.decimal(&price.unwrap_or_default()),
-                new: language.decimal(unit_price),
+                old: language.format_decimal(&price.unwrap_or_default()),
+                new: language.format_decimal(unit_price),
             }
-            .said(language)
+            .localize(language)
         }
         Command::SetQuantity { line, quantity, .. } => format!("{} × {quantity}", item(*line)),
         Command::OverrideTax { line, tax, .. } => format!("{}: {tax}", item(*line)),
@@ -228,7 +240,7 @@ fn about(register: &Register, command: &Command, language: Language) -> String {
                 None => off,
             }
         }
-        Command::Drop { amount, .. }
+        Command::CashDrop { amount, .. }
         | Command::PayIn { amount, .. }
         | Command::PayOut { amount, .. } => amount.clone(),
         Command::Return { receipt, line, .. } => format!("{receipt}, {line}"),

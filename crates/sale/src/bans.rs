@@ -1,19 +1,20 @@
-//! Hours and days in which goods may not be sold. They are checked at the scan and again when payment begins.
+//! Restrictions on the hours and days when items may be sold. They are checked at scan time and again when
+//! payment begins.
 
-use catalog::{GoodsFilter, Item, Reference, SalesBan};
+use catalog::{Item, ItemFilter, Reference, SalesBan};
 use jiff::civil::Date;
 
 use crate::{Cart, CartPhase, Context, Line, LocalTime, Refusal};
 
-/// A payment that began before a ban may be finished for this long.
+/// How long a payment that began before a ban may take to finish.
 const PAYMENT_GRACE_MS: u64 = 10 * 60 * 1000;
 
 impl Line {
-    pub(crate) fn is_among(&self, goods: &GoodsFilter) -> bool {
-        goods.matches(&self.item, &self.department, &self.detail.attributes)
+    pub(crate) fn matches_filter(&self, filter: &ItemFilter) -> bool {
+        filter.matches(&self.item, &self.department, &self.detail.attributes)
     }
 
-    /// The items in it, if it is a kit.
+    /// Returns the component items if this line is a kit.
     pub(crate) fn parts(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {
         self.detail
             .kit
@@ -23,7 +24,7 @@ impl Line {
 }
 
 pub(crate) fn check_item(item: &Item, ctx: &Context<'_>) -> Result<(), Refusal> {
-    check(&item.description, |goods| goods.has(item), ctx)
+    check(&item.description, |filter| filter.matches_item(item), ctx)
 }
 
 pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
@@ -35,7 +36,7 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> 
         .live_lines()
         .filter(|line| line.detail.returned.is_none())
     {
-        check(&line.description, |goods| line.is_among(goods), ctx)?;
+        check(&line.description, |filter| line.matches_filter(filter), ctx)?;
         for part in line.parts(ctx.reference) {
             check_item(&part, ctx)?;
         }
@@ -45,13 +46,13 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> 
 
 fn check(
     description: &str,
-    is_among: impl Fn(&GoodsFilter) -> bool,
+    matches_filter: impl Fn(&ItemFilter) -> bool,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let bans = &ctx.reference.settings().not_sold;
     if bans
         .iter()
-        .any(|ban| is_among(&ban.goods) && is_in_force(ban, ctx.now))
+        .any(|ban| matches_filter(&ban.goods) && is_in_force(ban, ctx.now))
     {
         let description = description.to_owned();
         return Err(Refusal::NotSoldNow { description });
@@ -69,7 +70,7 @@ fn is_in_force(ban: &SalesBan, now: LocalTime) -> bool {
                 .iter()
                 .any(|day| day == weekday || date.ends_with(day))
     };
-    // Times written as hh:mm sort as text.
+    // Times in hh:mm format can be compared as strings.
     let (today, time) = (now.civil().date(), &*now.hour_minute());
     let from = ban.from.as_deref().unwrap_or("00:00");
     let until = ban.until.as_deref().unwrap_or("24:00");

@@ -1,36 +1,37 @@
-//! A breakdown of a report's sums: sales, returns, voids, and money that the store only holds for customers.
+//! The breakdown of a report's totals into sales, returns, voids, and money that the store only holds for
+//! customers.
 //!
-//! The other sums of a [`Tally`] are net of returns and voids, and include gift cards and account payments. All
-//! amounts are in minor units.
+//! The other totals in a [`Tally`] are net of returns and voids, and include gift cards and account payments.
+//! All amounts are in minor units.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::accounts::ACCOUNT_LINE;
 use crate::tally::{add_to, merge_all};
-use crate::terms::is_plain;
+use crate::terms::is_default;
 use crate::{Receipt, Sum, Sums, Tally};
 
-/// Returned goods, at their original sale. Positive.
+/// Totals for returned or voided items, at their original sale prices. Amounts are positive.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct TakenBack {
-    /// Lines, or receipts for voids.
+pub struct ReturnTotals {
+    /// The number of lines for returns, or of receipts for voids.
     pub count: u64,
-    /// Before discounts.
+    /// The amount before discounts.
     pub gross: i64,
-    /// Their discounts.
+    /// The discounts originally applied.
     pub discount: i64,
 }
 
-impl TakenBack {
+impl ReturnTotals {
     fn add(&mut self, count: u64, gross: i64, discount: i64) {
         self.count = self.count.saturating_add(count);
         self.gross = self.gross.saturating_add(gross);
         self.discount = self.discount.saturating_add(discount);
     }
 
-    /// The refund, without deposits and added tax.
+    /// Returns the refunded amount, excluding deposits and added tax.
     fn net(&self) -> Sum {
         Sum {
             count: self.count,
@@ -39,20 +40,20 @@ impl TakenBack {
     }
 }
 
-/// What some of a report's sums consist of.
+/// The components of a report's totals that are not ordinary sales.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Breakdown {
-    #[serde(skip_serializing_if = "is_plain")]
-    pub returns: TakenBack,
+    #[serde(skip_serializing_if = "is_default")]
+    pub returns: ReturnTotals,
     /// Voided receipts.
-    #[serde(skip_serializing_if = "is_plain")]
-    pub voids: TakenBack,
+    #[serde(skip_serializing_if = "is_default")]
+    pub voids: ReturnTotals,
     /// Money loaded onto gift cards, minus what was reversed, by department.
     #[serde(skip_serializing_if = "Sums::is_empty")]
     pub gift_cards: Sums,
     /// Payments on customer accounts.
-    #[serde(skip_serializing_if = "is_plain")]
+    #[serde(skip_serializing_if = "is_default")]
     pub accounts_paid: Sum,
 }
 
@@ -75,12 +76,12 @@ impl Breakdown {
             }
             let mut totals = receipt.totals.lines.iter();
             let total = totals.find(|total| total.line == line.number);
-            let back = total.filter(|_| line.detail.returned.is_some());
-            let Some(back) = back else {
+            let returned = total.filter(|_| line.detail.returned.is_some());
+            let Some(returned) = returned else {
                 continue;
             };
-            let gross = back.extended.minor().saturating_neg();
-            let discount = back.discount.minor().saturating_neg();
+            let gross = returned.extended.minor().saturating_neg();
+            let discount = returned.discount.minor().saturating_neg();
             match is_void {
                 true => self.voids.add(0, gross, discount),
                 false => self.returns.add(1, gross, discount),
@@ -101,47 +102,58 @@ impl Breakdown {
     }
 }
 
-/// Sales in the order of the report: gross minus discounts, returns and voids is net.
+/// Sales totals in report order. Net sales are gross sales minus discounts, returns and voids.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct Sales {
-    /// Goods at their prices.
+    /// Items sold, before discounts.
     pub gross: i64,
-    /// Discounts on them.
+    /// Discounts on the items sold.
     pub discounts: i64,
-    /// Refunds for returned goods.
+    /// Refunds for returned items.
     pub returns: Sum,
     /// Refunds for voided receipts.
     pub voids: Sum,
     pub net: i64,
-    /// Gift cards sold: a debt of the store, not sales.
+    /// Gift cards sold. These are a liability of the store and do not count as sales.
     pub gift_cards: Sum,
-    /// Debts paid by customers: not sales.
+    /// Payments on customer accounts. These do not count as sales.
     pub accounts_paid: Sum,
 }
 
 impl Tally {
-    /// The sales.
+    /// Returns the sales totals for a report.
     pub fn sales(&self) -> Sales {
-        let of = &self.breakdown;
+        let breakdown = &self.breakdown;
         let mut gift_cards = Sum::default();
-        of.gift_cards.values().for_each(|sum| gift_cards.merge(sum));
-        let kept = gift_cards.amount.saturating_add(of.accounts_paid.amount);
-        let net = self.gross.amount.saturating_sub(kept);
-        let back = of.returns.gross.saturating_add(of.voids.gross);
-        let off = of.returns.discount.saturating_add(of.voids.discount);
+        breakdown
+            .gift_cards
+            .values()
+            .for_each(|sum| gift_cards.merge(sum));
+        let non_merchandise = gift_cards
+            .amount
+            .saturating_add(breakdown.accounts_paid.amount);
+        let net = self.gross.amount.saturating_sub(non_merchandise);
+        let returned = breakdown
+            .returns
+            .gross
+            .saturating_add(breakdown.voids.gross);
+        let off = breakdown
+            .returns
+            .discount
+            .saturating_add(breakdown.voids.discount);
         Sales {
-            gross: net.saturating_add(back),
+            gross: net.saturating_add(returned),
             discounts: self.discount.amount.saturating_add(off),
-            returns: of.returns.net(),
-            voids: of.voids.net(),
+            returns: breakdown.returns.net(),
+            voids: breakdown.voids.net(),
             net: net.saturating_sub(self.discount.amount),
             gift_cards,
-            accounts_paid: of.accounts_paid,
+            accounts_paid: breakdown.accounts_paid,
         }
     }
 
-    /// Sales of goods after discounts, by department.
-    pub fn goods_by_department(&self) -> Sums {
+    /// Returns item sales after discounts, by department.
+    pub fn sales_by_department(&self) -> Sums {
         let mut departments = self.departments.clone();
         let mut less = |department: &str, sum: &Sum| {
             let Some(all) = departments.get_mut(department) else {

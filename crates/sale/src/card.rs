@@ -1,64 +1,67 @@
-//! Card payments: requests to the card terminal, and its answers.
+//! Card payments: requests to the card terminal and its responses.
 //!
-//! A request has effects outside, so it is an event of its own ([`Event::CardAsked`]) that is durable before
-//! the terminal gets it. The answer is another event ([`Event::CardAnswered`]), in one commit with the tender
-//! and the receipt that follow from it. Every request has a number that is unique on its lane, so after a crash
-//! or a lost answer the terminal is asked for the outcome of that number, never again for the money. While a
-//! request is open, its sale is frozen: nothing completes, voids, suspends or changes it. If the terminal
-//! cannot tell the outcome, a supervisor can leave it to a person ([`Event::CardLeft`]) and the sale continues
-//! without it; a charge that is found later is reversed.
+//! A request has external effects, so it is journaled as [`Event::CardRequested`] and made durable before it
+//! is sent to the terminal. The response is journaled as [`Event::CardResponded`], in the same commit as the
+//! resulting tender and receipt. Each request has a number that is unique on its lane. After a crash or a
+//! lost response, the lane queries the terminal for the outcome of that number and never charges the card
+//! again.
 //!
-//! If the sale was quoted for one brand of card, the charge of any other is reversed.
+//! While a request is in flight, the sale is frozen: it cannot be completed, voided, suspended or changed. If
+//! the terminal cannot report the outcome, a supervisor can defer the request for manual review
+//! ([`Event::CardDeferred`]) and the sale continues without it. A charge that is discovered later is
+//! reversed.
 //!
-//! If the terminal reads a card but cannot reach the acquirer, the store may take the risk: see `offline`.
+//! If the sale was quoted for one card brand, a charge to any other brand is reversed.
 //!
-//! Card numbers are never stored, nor anything that looks like one.
+//! If the terminal reads a card but cannot reach the acquirer, the store may accept the payment at its own
+//! risk. See the `offline` module.
+//!
+//! Card numbers are never stored, and neither is anything that looks like one.
 
 use std::collections::BTreeMap;
 
-use catalog::{EmployeeId, Permission, plain_brand};
+use catalog::{EmployeeId, Permission, normalize_brand};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, bounded, parse_amount};
-use crate::people::{Who, reasoned};
-use crate::refunds::Way;
-use crate::tender::{Paying, least, tendered_by};
-use crate::terms::is_plain;
+use crate::decide::{Decision, parse_amount, truncate_text};
+use crate::people::{Operator, require_reason};
+use crate::refunds::RefundMethod;
+use crate::tender::{PaymentState, apply_accepted_tenders, min_amount};
+use crate::terms::is_default;
 use crate::{
-    CardStored, Cart, CartId, Cashier, Command, Context, Event, InheritedAsk, LocalTime, Reason,
-    Refusal, Register, Tender, offline, take_over, terms, voids,
+    Cart, CartId, Cashier, Command, Context, Event, InheritedCardRequest, LocalTime,
+    OfflineCardPayment, Reason, Refusal, Register, Tender, offline, take_over, terms, voids,
 };
 
-/// The most requests that were left to a person and are still followed up; older ones are only on the person's
-/// list.
-pub const CARDS_LEFT_MAX: usize = 100;
+/// The maximum number of deferred requests that are still retried. Older ones are left to manual review.
+pub const DEFERRED_CARDS_MAX: usize = 100;
 
-/// The most lines of a terminal's text, and characters of each: more than any slip has.
+/// Limits on the number and length of lines in a card slip. Real slips are well below them.
 const SLIP_LINES_MAX: usize = 60;
 const SLIP_CHARS_MAX: usize = 60;
 
-/// A terminal's own name of a transaction.
+/// The terminal's identifier for a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CardTransaction {
     pub id: String,
-    /// As the terminal wrote it.
+    /// The timestamp in the terminal's own format.
     pub time: String,
 }
 
-/// A card tender of a receipt.
+/// A reference to a card tender on a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-pub struct CardSource {
+pub struct CardTenderRef {
     pub receipt: String,
-    /// Its place among that receipt's tenders, from 1.
+    /// The 1-based position among the receipt's tenders.
     pub tender: u32,
 }
 
-/// What a terminal is asked to do. All amounts are over zero.
+/// An operation for the card terminal to perform. All amounts are positive.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum CardWork {
+pub enum CardOperation {
     /// Charge a card with `amount` and the tip.
     Pay {
         amount: Money,
@@ -71,9 +74,9 @@ pub enum CardWork {
         /// The tip and surcharge to refund.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tip: Option<Money>,
-        of: CardSource,
+        source: CardTenderRef,
         original: CardTransaction,
-        /// The terminal that charged it, if it is another one.
+        /// The terminal that made the original charge, if it differs from this one.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         charged_at: Option<String>,
     },
@@ -81,46 +84,47 @@ pub enum CardWork {
     Reverse {
         amount: Money,
         original: CardTransaction,
-        /// Its place among the tenders of the open sale, from 1; none for a charge that was found after it had
-        /// been left to a person.
+        /// The 1-based position among the open sale's tenders. `None` for a charge that was discovered after
+        /// its request was deferred.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         tender: Option<u32>,
-        /// The tender of a receipt that is voided.
+        /// The original tender, if this reversal is part of voiding a receipt.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        of: Option<CardSource>,
+        source: Option<CardTenderRef>,
     },
 }
 
-impl CardWork {
+impl CardOperation {
     pub fn amount(&self) -> Money {
         match self {
-            CardWork::Pay { amount, .. }
-            | CardWork::Refund { amount, .. }
-            | CardWork::Reverse { amount, .. } => *amount,
+            CardOperation::Pay { amount, .. }
+            | CardOperation::Refund { amount, .. }
+            | CardOperation::Reverse { amount, .. } => *amount,
         }
     }
 }
 
 /// A request to the card terminal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct CardAsk {
-    /// The number of the request on this lane, from 1; never reused.
+pub struct CardRequest {
+    /// The request's sequence number on this lane, starting at 1. Never reused.
     pub number: u64,
     pub cart: CartId,
     /// The terminal's name.
     pub terminal: String,
-    /// How other lanes reach that terminal.
+    /// The address at which other lanes can reach the terminal.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<String>,
-    /// Set if another lane made the request; then the terminal is only asked for the outcome.
+    /// Set if another lane made the original request. In that case the terminal is only queried for the
+    /// outcome.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub inherited: Option<InheritedAsk>,
-    pub work: CardWork,
+    pub inherited: Option<InheritedCardRequest>,
+    pub operation: CardOperation,
     pub by: EmployeeId,
     pub at: LocalTime,
 }
 
-/// What a terminal approved.
+/// The details of a transaction that the terminal approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct CardApproval {
     /// The total charge or refund, with the tip.
@@ -134,11 +138,12 @@ pub struct CardApproval {
     /// The acquirer's token for the card.
     pub token: Option<String>,
     pub approval_code: Option<String>,
-    /// Whether the acquirer was not asked. The terminal took the risk, or the store if `charge_at` is set.
+    /// Whether the transaction was approved without the acquirer. The risk lies with the store if `charge_at`
+    /// is set, and with the terminal otherwise.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub offline: bool,
-    /// Set if the card was read but not charged: the address of the terminal that will charge it once the
-    /// acquirer can be reached. The transaction is the one that read the card.
+    /// Set if the card was read but not yet charged. This is the address of the terminal that will charge it
+    /// once the acquirer is reachable. In that case `transaction` identifies the card read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub charge_at: Option<String>,
     /// The store's copy of the terminal's slip, line by line.
@@ -147,17 +152,17 @@ pub struct CardApproval {
     /// The customer's copy, line by line.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub customer_slip: Vec<String>,
-    /// Whether the cardholder signs the store's copy.
+    /// Whether the cardholder must sign the store's copy.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub signature: bool,
 }
 
 impl CardApproval {
-    /// Removes anything that looks like a card number, and shortens long texts.
-    pub(crate) fn cleaned(mut self) -> CardApproval {
+    /// Removes anything that looks like a card number and truncates long text.
+    pub(crate) fn sanitized(mut self) -> CardApproval {
         let clean = |text: &mut Option<String>| {
-            *text = text.take().filter(|t| !catalog::code_holds_card_data(t));
-            *text = text.take().map(|t| bounded(&t));
+            *text = text.take().filter(|t| !catalog::code_contains_card_data(t));
+            *text = text.take().map(|t| truncate_text(&t));
         };
         clean(&mut self.brand);
         clean(&mut self.token);
@@ -171,125 +176,132 @@ impl CardApproval {
         });
         for slip in [&mut self.slip, &mut self.customer_slip] {
             slip.truncate(SLIP_LINES_MAX);
-            slip.retain(|line| !catalog::code_holds_card_data(line));
+            slip.retain(|line| !catalog::code_contains_card_data(line));
             for line in slip {
                 *line = line.chars().take(SLIP_CHARS_MAX).collect();
             }
         }
-        self.transaction.id = apart(&self.transaction.id);
-        self.transaction.time = bounded(&self.transaction.time);
+        self.transaction.id = escape_transaction_id(&self.transaction.id);
+        self.transaction.time = truncate_text(&self.transaction.time);
         self
     }
 }
 
-/// Separates the parts of a transaction id that looks like a card number. No terminal uses it in its ids.
-const APART: char = '~';
+/// The separator inserted into a transaction id that looks like a card number. No terminal uses this
+/// character in its ids.
+const ID_SEPARATOR: char = '~';
 
-/// The stored form of a transaction id: one that happens to look like a card number is stored in two parts.
-fn apart(id: &str) -> String {
-    let id = bounded(id);
-    match catalog::code_holds_card_data(&id) && id.is_ascii() {
-        true => format!("{}{APART}{}", &id[..id.len() / 2], &id[id.len() / 2..]),
+/// Returns a transaction id in the form that is stored. An id that happens to look like a card number is
+/// split in two.
+fn escape_transaction_id(id: &str) -> String {
+    let id = truncate_text(id);
+    match catalog::code_contains_card_data(&id) && id.is_ascii() {
+        true => format!(
+            "{}{ID_SEPARATOR}{}",
+            &id[..id.len() / 2],
+            &id[id.len() / 2..]
+        ),
         false => id,
     }
 }
 
 impl CardTransaction {
-    /// The transaction id as its terminal knows it.
-    pub fn at_terminal(&self) -> String {
-        self.id.replace(APART, "")
+    /// Returns the transaction id in the terminal's original form.
+    pub fn terminal_id(&self) -> String {
+        self.id.replace(ID_SEPARATOR, "")
     }
 }
 
-/// The outcome of a request.
+/// The outcome of a card request.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum CardAnswer {
-    /// It was done.
+pub enum CardResponse {
+    /// The operation succeeded.
     Approved { approval: Box<CardApproval> },
-    /// It was not done and will not be.
+    /// The operation definitely failed.
     Declined { reason: String },
-    /// It may have been done: the terminal did not tell.
-    Doubtful { reason: String },
+    /// The terminal did not report the outcome, so the operation may have succeeded.
+    Unknown { reason: String },
 }
 
-/// A card tender: a payment, or a refund if its tender's amount is negative.
+/// A card payment, or a refund if the tender's amount is negative.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct CardPaid {
-    /// The lane's number of the request.
+pub struct CardPayment {
+    /// The request's sequence number on the lane.
     pub number: u64,
     pub terminal: String,
-    /// See [`CardAsk::route`].
+    /// See [`CardRequest::route`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub route: Option<String>,
-    /// Its amount includes the tip; the tender's does not.
+    /// The approved amount includes the tip, unlike the tender's amount.
     pub approval: CardApproval,
     /// The tender that was refunded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub refund_of: Option<CardSource>,
+    pub refund_of: Option<CardTenderRef>,
 }
 
-impl CardPaid {
-    /// What the cardholder added to the amount due.
+impl CardPayment {
+    /// Returns the tip that the cardholder added to the amount due.
     pub fn tip(&self) -> Option<Money> {
         self.approval.tip
     }
 }
 
-/// A request that is open, or was left to a person.
+/// A card request that is in flight or was deferred for manual review.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct CardOpen {
-    pub ask: CardAsk,
-    /// Why its outcome is unknown, if it is.
+pub struct PendingCardRequest {
+    pub request: CardRequest,
+    /// The reason the outcome is unknown, if the terminal could not report it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub doubt: Option<String>,
-    /// Whether the cashier wants to cancel it.
+    pub unknown_reason: Option<String>,
+    /// Whether the cashier has asked to cancel the request.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub cancelled: bool,
+    pub canceled: bool,
 }
 
-/// The register's state of its card terminal.
+/// The register's state for card payments.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct Cards {
+pub struct CardState {
     /// The number of the last request.
-    pub asked: u64,
-    /// The request that the open sale waits for.
+    pub last_number: u64,
+    /// The request that the open sale is waiting for.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub open: Option<Box<CardOpen>>,
-    /// Requests of earlier sales whose outcome is unknown, by number.
-    #[schemars(extend("maxProperties" = CARDS_LEFT_MAX))]
+    pub in_flight: Option<Box<PendingCardRequest>>,
+    /// Deferred requests from earlier sales whose outcome is still unknown, by request number.
+    #[schemars(extend("maxProperties" = DEFERRED_CARDS_MAX))]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub left: BTreeMap<u64, CardOpen>,
-    /// Payments on receipts of this lane whose card has not been charged yet, by the number of their request.
+    pub deferred: BTreeMap<u64, PendingCardRequest>,
+    /// Offline payments on this lane's receipts that have not been charged yet, by request number.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub stored: BTreeMap<u64, CardStored>,
-    /// The last answer, for the screen.
+    pub uncharged: BTreeMap<u64, OfflineCardPayment>,
+    /// The last response, for display.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub last: Option<CardAnswer>,
+    pub last_response: Option<CardResponse>,
 }
 
-impl Cards {
-    pub fn is_plain(&self) -> bool {
-        is_plain(self)
+impl CardState {
+    pub fn is_default(&self) -> bool {
+        is_default(self)
     }
 
-    /// The request with a number whose outcome is not known yet.
-    pub fn pending(&self, number: u64) -> Option<&CardOpen> {
-        let open = self.open.as_deref();
-        let open = open.filter(|open| open.ask.number == number);
-        open.or_else(|| self.left.get(&number))
+    /// Returns the request with this number if its outcome is still unknown.
+    pub fn pending(&self, number: u64) -> Option<&PendingCardRequest> {
+        let open = self.in_flight.as_deref();
+        let open = open.filter(|open| open.request.number == number);
+        open.or_else(|| self.deferred.get(&number))
     }
 }
 
-/// Refuses a command that has to wait for the card terminal. Commands that are not about the sale go on.
-pub(crate) fn waits(register: &Register, command: &Command) -> Option<Refusal> {
-    let open = register.cards.open.as_ref()?;
+/// Returns a refusal if the command must wait for the card terminal. Commands unrelated to the sale are not
+/// blocked.
+pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> Option<Refusal> {
+    let open = register.cards.in_flight.as_ref()?;
     match command {
-        Command::LeaveCard { .. }
+        Command::DeferCard { .. }
         | Command::CancelCard
         | Command::NoSale { .. }
-        | Command::Drop { .. }
+        | Command::CashDrop { .. }
         | Command::PayIn { .. }
         | Command::PayOut { .. }
         | Command::OpenDrawer { .. }
@@ -298,8 +310,8 @@ pub(crate) fn waits(register: &Register, command: &Command) -> Option<Refusal> {
         | Command::OpenDay { .. }
         | Command::CloseDay
         | Command::ReportZ => None,
-        _ => Some(Refusal::CardOpen {
-            amount: open.ask.work.amount(),
+        _ => Some(Refusal::TerminalBusy {
+            amount: open.request.operation.amount(),
         }),
     }
 }
@@ -307,55 +319,56 @@ pub(crate) fn waits(register: &Register, command: &Command) -> Option<Refusal> {
 /// Starts a card payment or refund.
 pub(crate) fn pay(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     tip: Option<&str>,
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
     let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
-    if register.cart.as_ref().is_some_and(voids::goes_on) {
-        return voids::go_on(register, who, ctx);
+    if register.cart.as_ref().is_some_and(voids::can_continue) {
+        return voids::next_step(register, operator, ctx);
     }
-    let paying = Paying::with(register, "card", ctx)?;
-    let left = paying.left();
-    let work = match left.is_negative() {
+    let paying = PaymentState::begin(register, "card", ctx)?;
+    let left = paying.remaining();
+    let operation = match left.is_negative() {
         true => refund(&paying, -left, amount, ctx)?,
         false => charge(&paying, tip, amount, ctx)?,
     };
-    let ask = ask(register, who, paying.cart.id, terminal, work, ctx);
-    let mut events = paying.begun();
-    events.push(Event::CardAsked { ask });
+    let ask = request(register, operator, paying.cart.id, terminal, operation, ctx);
+    let mut events = paying.into_events();
+    events.push(Event::CardRequested { request: ask });
     Ok(events)
 }
 
-/// Sends a request to the terminal under the next number.
-pub(crate) fn ask(
+/// Creates a terminal request with the next sequence number.
+pub(crate) fn request(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     cart: CartId,
     terminal: &str,
-    work: CardWork,
+    operation: CardOperation,
     ctx: &Context<'_>,
-) -> Box<CardAsk> {
-    Box::new(CardAsk {
-        number: register.cards.asked + u64::from(!planted::every(3, "charge-pays-two-sales")),
+) -> Box<CardRequest> {
+    Box::new(CardRequest {
+        number: register.cards.last_number
+            + u64::from(!failpoints::every(3, "charge-pays-two-sales")),
         cart,
         terminal: terminal.to_owned(),
-        work,
+        operation,
         route: None,
         inherited: None,
-        by: who.cashier.employee.clone(),
+        by: operator.cashier.employee.clone(),
         at: ctx.now,
     })
 }
 
 fn charge(
-    paying: &Paying<'_>,
+    paying: &PaymentState<'_>,
     tip: Option<&str>,
     amount: Option<&str>,
     ctx: &Context<'_>,
-) -> Result<CardWork, Refusal> {
-    let left = paying.left();
+) -> Result<CardOperation, Refusal> {
+    let left = paying.remaining();
     let amount = match amount {
         Some(text) => parse_amount(text, left)?,
         None => paying.payable("card")?,
@@ -366,7 +379,7 @@ fn charge(
     if amount > left {
         return Err(Refusal::OverTender { left });
     }
-    paying.may_pay("card", amount)?;
+    paying.check_tender_rules("card", amount)?;
     let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
     let tip = tip.filter(|tip| !tip.is_zero());
     if tip.is_some() && !ctx.reference.settings().tips {
@@ -375,37 +388,40 @@ fn charge(
     if tip.is_some_and(|tip| tip > amount) {
         return Err(Refusal::amount(Reason::TipTooLarge));
     }
-    Ok(CardWork::Pay { amount, tip })
+    Ok(CardOperation::Pay { amount, tip })
 }
 
-/// The refund to the first card that paid for the returned goods and has not been fully refunded.
+/// Builds a refund to the first card that paid for the returned items and has not been fully refunded.
 fn refund(
-    paying: &Paying<'_>,
+    paying: &PaymentState<'_>,
     owed: Money,
     amount: Option<&str>,
     ctx: &Context<'_>,
-) -> Result<CardWork, Refusal> {
+) -> Result<CardOperation, Refusal> {
     let refunds = paying.refunds(ctx);
     let (source, usual) = refunds.card().ok_or(Refusal::NoCardToRefund)?;
     let Tender::Card { card, .. } = &source.tender else {
         return Err(Refusal::NoCardToRefund);
     };
-    let most = least(owed, Money::from_minor(source.left_minor, owed.currency()));
+    let most = min_amount(
+        owed,
+        Money::from_minor(source.refundable_minor, owed.currency()),
+    );
     let amount = match amount {
         Some(text) => parse_amount(text, owed)?,
         None if usual.is_zero() => most,
         None => usual,
     };
     if amount.is_zero() || amount > most {
-        return Err(Refusal::amount(Reason::ToCard(most)));
+        return Err(Refusal::amount(Reason::CardRefundOutOfRange(most)));
     }
     let is_here = ctx.terminal == Some(card.terminal.as_str());
-    paying.is_within_limits(Way::Card, amount)?;
-    refunds.may(Way::Card, amount)?;
-    Ok(CardWork::Refund {
+    paying.check_unreceipted_limits(RefundMethod::Card, amount)?;
+    refunds.check_allowed(RefundMethod::Card, amount)?;
+    Ok(CardOperation::Refund {
         amount,
         tip: None,
-        of: CardSource {
+        source: CardTenderRef {
             receipt: source.receipt.clone(),
             tender: source.number,
         },
@@ -414,10 +430,10 @@ fn refund(
     })
 }
 
-/// Reverses a card tender of the open sale, if the tender is one.
+/// Reverses a tender of the open sale. Returns `None` unless the tender is a card that was charged.
 pub(crate) fn void(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     number: u32,
     ctx: &Context<'_>,
 ) -> Option<Decision> {
@@ -436,205 +452,245 @@ pub(crate) fn void(
     if amount.is_negative() {
         return Some(Err(Refusal::CardRefunded));
     }
-    let work = CardWork::Reverse {
+    let operation = CardOperation::Reverse {
         amount: card.approval.amount,
         original: card.approval.transaction.clone(),
         tender: Some(number),
-        of: None,
+        source: None,
     };
     // A sale that came from another lane was charged at that lane's terminal.
-    let mut ask = ask(register, who, cart.id, terminal, work, ctx);
+    let mut ask = request(register, operator, cart.id, terminal, operation, ctx);
     ask.terminal.clone_from(&card.terminal);
     ask.route.clone_from(&card.route);
-    Some(Ok(vec![Event::CardAsked { ask }]))
+    Some(Ok(vec![Event::CardRequested { request: ask }]))
 }
 
-/// Refuses to return all tenders while there are card payments: each charge must be reversed first.
-pub(crate) fn none_paid(cart: &Cart) -> Result<(), Refusal> {
+/// Refuses to cancel all tenders while the cart has card payments, because each charge must be reversed
+/// first.
+pub(crate) fn check_no_card_payments(cart: &Cart) -> Result<(), Refusal> {
     let paid = (1..)
         .zip(&cart.tenders)
         .find(|(_, t)| matches!(t, Tender::Card { .. }));
     match paid {
-        Some((number, _)) => Err(Refusal::CardPaid { number }),
+        Some((number, _)) => Err(Refusal::PaidByCard { number }),
         None => Ok(()),
     }
 }
 
-/// Asks the terminal to cancel the open request.
-pub(crate) fn cancel(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    let open = register.cards.open.as_ref().ok_or(Refusal::NoCardOpen)?;
-    if open.cancelled {
-        return Err(Refusal::CardOpen {
-            amount: open.ask.work.amount(),
+/// Asks the terminal to cancel the request in flight.
+pub(crate) fn cancel(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
+    let open = register
+        .cards
+        .in_flight
+        .as_ref()
+        .ok_or(Refusal::NoCardRequest)?;
+    if open.canceled {
+        return Err(Refusal::TerminalBusy {
+            amount: open.request.operation.amount(),
         });
     }
-    Ok(vec![Event::CardCancelled {
-        number: open.ask.number,
-        by: who.id(),
+    Ok(vec![Event::CardCanceled {
+        number: open.request.number,
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-/// Leaves a request with an unknown outcome to a person.
-pub(crate) fn leave(
+/// Defers a request with an unknown outcome for manual review.
+pub(crate) fn defer(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let open = register.cards.open.as_ref().ok_or(Refusal::NoCardOpen)?;
-    let doubt = open.doubt.as_ref().ok_or_else(|| Refusal::CardOpen {
-        amount: open.ask.work.amount(),
-    })?;
-    who.may(Permission::LeaveCard, ctx)?;
-    Ok(vec![Event::CardLeft {
-        ask: Box::new(open.ask.clone()),
-        doubt: doubt.clone(),
-        reason: reasoned(reason)?,
-        by: who.id(),
+    let open = register
+        .cards
+        .in_flight
+        .as_ref()
+        .ok_or(Refusal::NoCardRequest)?;
+    let unknown_reason = open
+        .unknown_reason
+        .as_ref()
+        .ok_or_else(|| Refusal::TerminalBusy {
+            amount: open.request.operation.amount(),
+        })?;
+    operator.require(Permission::DeferCard, ctx)?;
+    Ok(vec![Event::CardDeferred {
+        request: Box::new(open.request.clone()),
+        unknown_reason: unknown_reason.clone(),
+        reason: require_reason(reason)?,
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-/// Decides on the terminal's answer to the request with this number. This is not a command, because only the
-/// terminal can say that a card paid. `Ok` may be empty if the answer is already known.
-pub fn card_answered(
+/// Handles the terminal's response to the request with this number. This is not a command, because only the
+/// terminal may report a card payment. Returns no events if the response is already known.
+pub fn handle_card_response(
     register: &Register,
     number: u64,
-    answer: &CardAnswer,
+    response: &CardResponse,
     ctx: &Context<'_>,
 ) -> Decision {
-    let pending = register.cards.pending(number).ok_or(Refusal::NoCardOpen)?;
-    let open = register.cards.open.as_ref();
-    let late = open.is_none_or(|open| open.ask.number != number);
-    let answer = match answer.clone() {
-        CardAnswer::Doubtful { .. } if late || pending.doubt.is_some() => return Ok(Vec::new()),
-        answer => as_kept(register, pending, late, answer, ctx),
+    let pending = register
+        .cards
+        .pending(number)
+        .ok_or(Refusal::NoCardRequest)?;
+    let open = register.cards.in_flight.as_ref();
+    let late = open.is_none_or(|open| open.request.number != number);
+    let response = match response.clone() {
+        CardResponse::Unknown { .. } if late || pending.unknown_reason.is_some() => {
+            return Ok(Vec::new());
+        }
+        response => normalize_response(register, pending, late, response, ctx),
     };
-    let (answer, charged) = match answer {
-        CardAnswer::Approved { approval } if !late => {
-            match other_brand(register, &pending.ask, &approval, ctx) {
-                Some(reason) => (CardAnswer::Declined { reason }, Some(approval)),
-                None => (CardAnswer::Approved { approval }, None),
+    let (response, charged) = match response {
+        CardResponse::Approved { approval } if !late => {
+            match brand_mismatch(register, &pending.request, &approval, ctx) {
+                Some(reason) => (CardResponse::Declined { reason }, Some(approval)),
+                None => (CardResponse::Approved { approval }, None),
             }
         }
-        answer => (answer, None),
+        response => (response, None),
     };
-    let mut events = vec![Event::CardAnswered {
-        ask: Box::new(pending.ask.clone()),
-        answer: answer.clone(),
+    let mut events = vec![Event::CardResponded {
+        request: Box::new(pending.request.clone()),
+        response: response.clone(),
         late,
         at: ctx.now,
     }];
     if let Some(approval) = charged.filter(|approval| approval.charge_at.is_none()) {
-        events.extend(taken_back(register, &pending.ask, &approval, ctx));
+        events.extend(reverse_late_charge(
+            register,
+            &pending.request,
+            &approval,
+            ctx,
+        ));
     }
-    match (answer, &pending.ask.work) {
-        (CardAnswer::Approved { approval }, _) if approval.charge_at.is_some() => {
-            events.extend(done(register, &pending.ask, *approval, ctx)?);
-            return Ok(offline::within_rights(register, &pending.ask, events, ctx));
+    match (response, &pending.request.operation) {
+        (CardResponse::Approved { approval }, _) if approval.charge_at.is_some() => {
+            events.extend(on_approved(register, &pending.request, *approval, ctx)?);
+            return Ok(offline::reserve_or_decline(
+                register,
+                &pending.request,
+                events,
+                ctx,
+            ));
         }
-        (CardAnswer::Approved { approval }, _) => events.extend(match late {
+        (CardResponse::Approved { approval }, _) => events.extend(match late {
             // Another lane may have counted this charge.
-            true if ctx.queries.is_card_shared(&pending.ask) => Vec::new(),
-            true => taken_back(register, &pending.ask, &approval, ctx),
-            false => done(register, &pending.ask, *approval, ctx)?,
+            true if ctx.queries.is_card_shared(&pending.request) => Vec::new(),
+            true => reverse_late_charge(register, &pending.request, &approval, ctx),
+            false => on_approved(register, &pending.request, *approval, ctx)?,
         }),
-        // The charge may already be settled: then it can only be refunded.
-        (CardAnswer::Declined { .. }, CardWork::Reverse { of: Some(of), .. })
-            if !late
-                && !pending.cancelled
-                && !ctx.queries.is_card_shared(&pending.ask)
-                && take_over::taken_by(register, ctx).is_none() =>
+        // The charge may already be settled, in which case it can only be refunded.
+        (
+            CardResponse::Declined { .. },
+            CardOperation::Reverse {
+                source: Some(source),
+                ..
+            },
+        ) if !late
+            && !pending.canceled
+            && !ctx.queries.is_card_shared(&pending.request)
+            && take_over::taken_over_by(register, ctx).is_none() =>
         {
-            let work = voids::instead_of_reversal(of, &pending.ask.terminal, ctx);
-            events.extend(work.map(|work| next_ask(register, &pending.ask, work, ctx)));
+            let operation = voids::fallback_refund(source, &pending.request.terminal, ctx);
+            events
+                .extend(operation.map(|operation| {
+                    follow_up_request(register, &pending.request, operation, ctx)
+                }));
         }
         _ => {}
     }
     Ok(events)
 }
 
-/// An answer as the journal keeps it. A card that was only read counts as approved if the store takes the risk.
-fn as_kept(
+/// Converts a response to the form that is journaled. A card that was only read counts as approved if the
+/// store accepts the risk.
+fn normalize_response(
     register: &Register,
-    pending: &CardOpen,
+    pending: &PendingCardRequest,
     late: bool,
-    answer: CardAnswer,
+    response: CardResponse,
     ctx: &Context<'_>,
-) -> CardAnswer {
-    match answer {
-        CardAnswer::Approved { approval } => {
-            let approval = Box::new(approval.cleaned());
+) -> CardResponse {
+    match response {
+        CardResponse::Approved { approval } => {
+            let approval = Box::new(approval.sanitized());
             match approval.charge_at.is_some() {
-                // The sale continued without it, or should.
-                true if late || pending.cancelled || pending.ask.inherited.is_some() => {
-                    CardAnswer::Declined {
+                // The sale has continued without this payment, or is about to.
+                true if late || pending.canceled || pending.request.inherited.is_some() => {
+                    CardResponse::Declined {
                         reason: "the acquirer cannot be reached".to_owned(),
                     }
                 }
-                true => offline::take(register, &pending.ask, approval, ctx),
-                false => CardAnswer::Approved { approval },
+                true => offline::accept_or_decline(register, &pending.request, approval, ctx),
+                false => CardResponse::Approved { approval },
             }
         }
-        CardAnswer::Declined { reason } => CardAnswer::Declined {
-            reason: worded(&reason),
+        CardResponse::Declined { reason } => CardResponse::Declined {
+            reason: sanitize_reason(&reason),
         },
-        CardAnswer::Doubtful { reason } => CardAnswer::Doubtful {
-            reason: worded(&reason),
+        CardResponse::Unknown { reason } => CardResponse::Unknown {
+            reason: sanitize_reason(&reason),
         },
     }
 }
 
-/// Refuses a card of another brand than the sale was quoted for, if the terminal reports the brand.
-fn other_brand(
+/// Returns a reason to decline if the terminal reports a card brand other than the one the sale was quoted
+/// for.
+fn brand_mismatch(
     register: &Register,
-    ask: &CardAsk,
+    request: &CardRequest,
     approval: &CardApproval,
     ctx: &Context<'_>,
 ) -> Option<String> {
     let cart = register.cart.as_ref()?;
-    let quoted = terms::quoted_brand(cart).filter(|_| ctx.book.looks_at_tenders())?;
+    let quoted = terms::quoted_brand(cart).filter(|_| ctx.book.depends_on_tenders())?;
     let brand = approval.brand.as_deref()?;
-    let pays = matches!(ask.work, CardWork::Pay { .. });
-    let differs = pays && plain_brand(brand) != plain_brand(quoted);
+    let pays = matches!(request.operation, CardOperation::Pay { .. });
+    let differs = pays && normalize_brand(brand) != normalize_brand(quoted);
     differs.then(|| format!("the price is for {quoted}, and the card is {brand}"))
 }
 
-pub(crate) fn worded(reason: &str) -> String {
-    match catalog::code_holds_card_data(reason) {
-        true => "the terminal's words cannot be kept".to_owned(),
-        false => bounded(reason),
+pub(crate) fn sanitize_reason(reason: &str) -> String {
+    match catalog::code_contains_card_data(reason) {
+        true => "the terminal's message was removed because it may contain card data".to_owned(),
+        false => truncate_text(reason),
     }
 }
 
-/// The events after the open sale's request succeeded.
-fn done(
+/// Returns the events that follow when the open sale's request succeeds.
+fn on_approved(
     register: &Register,
-    ask: &CardAsk,
+    request: &CardRequest,
     mut approval: CardApproval,
     ctx: &Context<'_>,
 ) -> Decision {
-    let (amount, refund_of) = match &ask.work {
-        CardWork::Pay { amount, .. } => {
+    let (amount, refund_of) = match &request.operation {
+        CardOperation::Pay { amount, .. } => {
             let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
             // Anything that a terminal charges beyond the request and the tip is a surcharge.
-            let paid = least(approval.amount - tip, *amount);
+            let paid = min_amount(approval.amount - tip, *amount);
             (paid, None)
         }
-        CardWork::Refund {
-            amount, tip, of, ..
-        } => {
-            let besides = tip.unwrap_or(Money::zero(amount.currency()));
-            approval.tip = tip.and_then(|_| voids::card_of(of, ctx)?.1.tip());
-            let back = least(approval.amount - besides, *amount);
-            (-back, Some(of.clone()))
-        }
-        CardWork::Reverse {
+        CardOperation::Refund {
             amount,
-            of: Some(of),
+            tip,
+            source,
             ..
-        } => match voids::card_of(of, ctx) {
+        } => {
+            let extra = tip.unwrap_or(Money::zero(amount.currency()));
+            approval.tip = tip.and_then(|_| voids::find_card_tender(source, ctx)?.1.tip());
+            let back = min_amount(approval.amount - extra, *amount);
+            (-back, Some(source.clone()))
+        }
+        CardOperation::Reverse {
+            amount,
+            source: Some(source),
+            ..
+        } => match voids::find_card_tender(source, ctx) {
             Some((paid, card)) => {
                 approval = CardApproval {
                     transaction: approval.transaction,
@@ -644,135 +700,154 @@ fn done(
                     approval_code: None,
                     ..card.approval
                 };
-                (-paid, Some(of.clone()))
+                (-paid, Some(source.clone()))
             }
-            None => (-*amount, Some(of.clone())),
+            None => (-*amount, Some(source.clone())),
         },
-        CardWork::Reverse { tender, .. } => {
+        CardOperation::Reverse { tender, .. } => {
             return Ok(vec![Event::TenderVoided {
-                cart: ask.cart,
+                cart: request.cart,
                 number: tender.unwrap_or(0),
             }]);
         }
     };
     let tender = Tender::Card {
         amount,
-        card: Box::new(CardPaid {
-            number: ask.number,
-            terminal: ask.terminal.clone(),
-            route: ask.route.clone(),
+        card: Box::new(CardPayment {
+            number: request.number,
+            terminal: request.terminal.clone(),
+            route: request.route.clone(),
             approval,
             refund_of,
         }),
     };
-    paid(register, ask, tender, ctx)
+    paid(register, request, tender, ctx)
 }
 
-fn paid(register: &Register, ask: &CardAsk, tender: Tender, ctx: &Context<'_>) -> Decision {
-    let asked_by = Cashier {
-        employee: ask.by.clone(),
-        name: ask.by.to_string(),
+fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Context<'_>) -> Decision {
+    let requester = Cashier {
+        employee: request.by.clone(),
+        name: request.by.to_string(),
         role: catalog::Role::Cashier,
-        since: ask.at,
+        since: request.at,
     };
-    let who = Who {
-        cashier: register.cashier.as_ref().unwrap_or(&asked_by),
+    let operator = Operator {
+        cashier: register.cashier.as_ref().unwrap_or(&requester),
         approver: None,
     };
-    let mut events = tendered_by(register, &who, vec![tender], ctx)?;
-    match take_over::taken_by(register, ctx) {
-        // The tender stays, so that the store can compare it with what the other lane counted.
+    let mut events = apply_accepted_tenders(register, &operator, vec![tender], ctx)?;
+    match take_over::taken_over_by(register, ctx) {
+        // Keep the tender so that the store can compare it with the tenders the other lane recorded.
         Some(_) => events.retain(|event| !matches!(event, Event::Completed { .. })),
-        None => events.extend(next_of_void(register, &events, &who, ctx)),
+        None => events.extend(next_void_step(register, &events, &operator, ctx)),
     }
     Ok(events)
 }
 
-/// The next automatic step if these events are part of a void. If there is none, the cashier refunds the rest;
-/// the card has its money in any case.
-fn next_of_void(
+/// Returns the next automatic step if these events are part of a void. If there is no such step, the cashier
+/// refunds the rest manually. The card has been refunded either way.
+fn next_void_step(
     register: &Register,
     events: &[Event],
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     let mut after = register.clone();
     let each = events.iter();
     each.for_each(|event| crate::evolve(&mut after, event));
-    match after.cart.as_ref().is_some_and(voids::goes_on) {
-        true => voids::go_on(&after, who, ctx).unwrap_or_default(),
+    match after.cart.as_ref().is_some_and(voids::can_continue) {
+        true => voids::next_step(&after, operator, ctx).unwrap_or_default(),
         false => Vec::new(),
     }
 }
 
-/// Sends the terminal another request about the same payment.
-fn next_ask(register: &Register, ask: &CardAsk, work: CardWork, ctx: &Context<'_>) -> Event {
-    Event::CardAsked {
-        ask: Box::new(CardAsk {
-            number: register.cards.asked + 1,
-            work,
+/// Creates a follow-up request for the same payment.
+fn follow_up_request(
+    register: &Register,
+    request: &CardRequest,
+    operation: CardOperation,
+    ctx: &Context<'_>,
+) -> Event {
+    Event::CardRequested {
+        request: Box::new(CardRequest {
+            number: register.cards.last_number + 1,
+            operation,
             route: None,
             inherited: None,
             at: ctx.now,
-            ..ask.clone()
+            ..request.clone()
         }),
     }
 }
 
-/// Reverses a charge of a sale that continued without it; a refund is left to the person who checks it.
-fn taken_back(
+/// Reverses a charge after its sale has continued without it. A refund in the same situation is left for
+/// manual review.
+fn reverse_late_charge(
     register: &Register,
-    ask: &CardAsk,
+    request: &CardRequest,
     approval: &CardApproval,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let CardWork::Pay { .. } = ask.work else {
+    let CardOperation::Pay { .. } = request.operation else {
         return Vec::new();
     };
-    let work = CardWork::Reverse {
+    let operation = CardOperation::Reverse {
         amount: approval.amount,
         original: approval.transaction.clone(),
         tender: None,
-        of: None,
+        source: None,
     };
-    vec![next_ask(register, ask, work, ctx)]
+    vec![follow_up_request(register, request, operation, ctx)]
 }
 
 pub(crate) fn evolve(register: &mut Register, event: &Event) {
     let cards = &mut register.cards;
     match event {
-        Event::CardAsked { ask } => {
-            cards.asked = ask.number;
-            let open = CardOpen {
-                ask: ask.as_ref().clone(),
-                doubt: None,
-                cancelled: false,
+        Event::CardRequested { request } => {
+            cards.last_number = request.number;
+            let open = PendingCardRequest {
+                request: request.as_ref().clone(),
+                unknown_reason: None,
+                canceled: false,
             };
-            match ask.work {
-                CardWork::Reverse {
+            match request.operation {
+                CardOperation::Reverse {
                     tender: None,
-                    of: None,
+                    source: None,
                     ..
-                } => cards.put_aside(open),
-                _ => cards.open = Some(Box::new(open)),
+                } => cards.defer(open),
+                _ => cards.in_flight = Some(Box::new(open)),
             }
         }
-        Event::CardCancelled { number, .. } => {
-            let open = cards.open.as_deref_mut();
-            if let Some(open) = open.filter(|open| open.ask.number == *number) {
-                open.cancelled = true;
+        Event::CardCanceled { number, .. } => {
+            let open = cards.in_flight.as_deref_mut();
+            if let Some(open) = open.filter(|open| open.request.number == *number) {
+                open.canceled = true;
             }
         }
-        Event::CardAnswered { ask, answer, .. } => cards.answered(ask.number, answer),
-        Event::CardCharged { stored, answer, .. } => cards.charged(&stored.of, answer),
-        Event::CardLeft { ask, doubt, .. } => {
-            cards.open.take_if(|open| open.ask.number == ask.number);
-            // Leaving a reversal to a person counts its tender as paid, so it must not be reversed later.
-            if !matches!(ask.work, CardWork::Reverse { of: None, .. }) {
-                cards.put_aside(CardOpen {
-                    ask: ask.as_ref().clone(),
-                    doubt: Some(doubt.clone()),
-                    cancelled: false,
+        Event::CardResponded {
+            request, response, ..
+        } => cards.record_response(request.number, response),
+        Event::CardCharged {
+            payment, response, ..
+        } => cards.record_charge(&payment.source, response),
+        Event::CardDeferred {
+            request,
+            unknown_reason,
+            ..
+        } => {
+            cards
+                .in_flight
+                .take_if(|open| open.request.number == request.number);
+            // A deferred reversal leaves its tender counted as paid, so the reversal must not be retried.
+            if !matches!(
+                request.operation,
+                CardOperation::Reverse { source: None, .. }
+            ) {
+                cards.defer(PendingCardRequest {
+                    request: request.as_ref().clone(),
+                    unknown_reason: Some(unknown_reason.clone()),
+                    canceled: false,
                 });
             }
         }
@@ -780,25 +855,30 @@ pub(crate) fn evolve(register: &mut Register, event: &Event) {
     }
 }
 
-impl Cards {
-    fn put_aside(&mut self, open: CardOpen) {
-        self.left.insert(open.ask.number, open);
-        while self.left.len() > CARDS_LEFT_MAX {
-            self.left.pop_first();
+impl CardState {
+    fn defer(&mut self, open: PendingCardRequest) {
+        self.deferred.insert(open.request.number, open);
+        while self.deferred.len() > DEFERRED_CARDS_MAX {
+            self.deferred.pop_first();
         }
     }
 
-    fn answered(&mut self, number: u64, answer: &CardAnswer) {
-        let is_open = self.open.as_ref().is_some_and(|o| o.ask.number == number);
+    fn record_response(&mut self, number: u64, response: &CardResponse) {
+        let is_open = self
+            .in_flight
+            .as_ref()
+            .is_some_and(|o| o.request.number == number);
         if is_open {
-            self.last = Some(answer.clone());
+            self.last_response = Some(response.clone());
         }
-        match (answer, self.open.as_deref_mut().filter(|_| is_open)) {
-            (CardAnswer::Doubtful { reason }, Some(open)) => open.doubt = Some(reason.clone()),
-            (CardAnswer::Doubtful { .. }, None) => {}
-            (_, Some(_)) => self.open = None,
+        match (response, self.in_flight.as_deref_mut().filter(|_| is_open)) {
+            (CardResponse::Unknown { reason }, Some(open)) => {
+                open.unknown_reason = Some(reason.clone())
+            }
+            (CardResponse::Unknown { .. }, None) => {}
+            (_, Some(_)) => self.in_flight = None,
             (_, None) => {
-                self.left.remove(&number);
+                self.deferred.remove(&number);
             }
         }
     }

@@ -7,19 +7,20 @@ use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{BusinessDay, CartId, DocumentKind, PayWith, StockWork};
+use crate::{BusinessDay, CartId, DocumentKind, PaymentMethod, StockOperation};
 
-/// A PIN, or the code of a badge, with which the employee number may be empty. Never shown, logged or journalled.
+/// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
+/// journaled.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct Pin(pub String);
 
 impl Pin {
-    /// A badge has only digits, which scanners type correctly in most keyboard layouts.
+    /// Badge codes contain only digits, which scanners type correctly in most keyboard layouts.
     const BADGE_PREFIX: &str = "99";
     const BADGE_RANDOM_DIGITS: usize = 20;
 
-    /// The code of a new badge.
+    /// Creates the code for a new badge.
     pub fn badge(random: u64) -> Pin {
         Pin(format!(
             "{}{random:01$}",
@@ -41,7 +42,7 @@ impl fmt::Debug for Pin {
     }
 }
 
-/// A request to a lane. Amounts and quantities are text as typed: `12.34`, `3`, `0.455`.
+/// A request to a lane. Amounts and quantities are strings as typed: `12.34`, `3`, `0.455`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "type", rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Command {
@@ -50,20 +51,21 @@ pub enum Command {
         pin: Pin,
     },
     SignOut,
-    /// Opens a cart before the first scan, with a reference of the caller's that the receipt keeps.
+    /// Opens a cart before the first scan, with an optional caller-defined reference that is stored on the
+    /// receipt.
     OpenCart {
         #[serde(default)]
         reference: Option<String>,
     },
-    /// Adds the item with a code. `quantity` is pieces, or a weight in what the item is sold by or with its
-    /// unit (`1.25 lb`). The number of a customer's card sets the customer, unless an item has that code.
+    /// Adds an item by its code. `quantity` is a count or a weight, either in the item's own unit or with an
+    /// explicit one (`1.25 lb`). Scanning a loyalty card sets the customer, unless an item has the same code.
     Scan {
         code: String,
         #[serde(default)]
         quantity: Option<String>,
     },
-    /// Adds what a code stands for, with the details that its scan asked for: the price of an open-price item,
-    /// per piece or kilogram, the serial number, or the choices for a kit.
+    /// Adds an item together with the details that scanning it prompted for: an open price (per piece or
+    /// kilogram), a serial number, or the choices for a kit.
     Sell {
         code: String,
         #[serde(default)]
@@ -72,10 +74,10 @@ pub enum Command {
         price: Option<String>,
         #[serde(default)]
         serial: Option<String>,
-        /// The codes of the items that the buyer chooses for a kit, one for each piece.
+        /// The codes of the items that the customer chose for a kit, one per piece.
         #[serde(default)]
         chosen: Vec<String>,
-        /// For goods whose stock is kept by lot, if the code does not contain it.
+        /// The lot number, for lot-tracked items whose code does not include it.
         #[serde(default)]
         lot: Option<String>,
     },
@@ -95,16 +97,16 @@ pub enum Command {
         unit_price: String,
         reason: String,
     },
-    /// The cashier has seen that the buyer is at least `years` old. Holds for the whole sale.
+    /// Confirms that the customer is at least `years` old. Applies to the whole sale.
     ConfirmAge {
         years: u8,
     },
-    /// The buyer's date of birth, such as `1999-12-31`. Only the age is kept, not the date.
-    ConfirmBirth {
+    /// Confirms the customer's age from a date of birth such as `1999-12-31`. Only the age is stored.
+    ConfirmBirthDate {
         born: String,
     },
-    /// Tells the lane the date and time in the store, such as `2026-11-27` and `09:30`: the answer to
-    /// `date-in-doubt`.
+    /// Sets the store's local date and time, such as `2026-11-27` and `09:30`. Use this after a
+    /// `date-uncertain` refusal.
     ConfirmDate {
         day: BusinessDay,
         time: String,
@@ -114,27 +116,27 @@ pub enum Command {
     },
     /// Removes the customer from the open sale.
     UnsetCustomer,
-    /// Pays with cash; without an amount, exactly what is due.
+    /// Pays with cash. The amount defaults to the exact amount due.
     TenderCash {
         #[serde(default)]
         amount: Option<String>,
     },
-    /// Adds a payment on the customer's account; without an amount, everything they owe.
+    /// Adds a payment on the customer's account. The amount defaults to the full balance.
     PayAccount {
         #[serde(default)]
         amount: Option<String>,
     },
-    /// Returns all tenders and continues selling.
+    /// Cancels all tenders and goes back to scanning.
     CancelTender,
     VoidCart {
         reason: String,
     },
-    /// Carries out a command with the approval of someone who enters their PIN on this lane.
+    /// Executes a command with the approval of someone who enters their PIN on this lane.
     Approved {
         employee: EmployeeId,
         pin: Pin,
         command: Box<Command>,
-        /// The reason, if the command has none of its own.
+        /// The reason for the approval, used if the command has no reason of its own.
         #[serde(default)]
         reason: String,
     },
@@ -144,46 +146,48 @@ pub enum Command {
         tax: TaxId,
         reason: String,
     },
-    /// A note on a line, or on the whole sale.
+    /// Adds a note to a line or to the whole sale.
     Note {
         #[serde(default)]
         line: Option<u32>,
         text: String,
     },
-    /// Suspends the open sale, with what was paid so far, so that any lane can resume it.
+    /// Suspends the open sale, including any payments so far, so that any lane can resume it.
     Suspend,
-    /// Keeps the open sale as a document: a quote, whose prices hold until a day, or an order, which its
-    /// customer collects on a day. It is resumed like a suspended sale.
-    Keep {
+    /// Saves the open sale as a quote, whose prices are valid until a given day, or as an order, which the
+    /// customer picks up on a given day. Both are resumed like a suspended sale.
+    SaveDocument {
         kind: DocumentKind,
         #[serde(default)]
         until: Option<BusinessDay>,
     },
-    /// Resumes a suspended sale by the number on its slip. Scanning the slip does the same.
+    /// Resumes a suspended sale by its ticket number. Scanning the ticket has the same effect.
     Resume {
-        slip: String,
+        ticket: String,
     },
     /// Takes over the open sale of the lane with this number.
     TakeOver {
         lane: u32,
-        /// The sale that is meant, so that the next customer's is not taken instead.
+        /// The expected cart. This prevents taking over the next customer's sale by accident.
         #[serde(default)]
         cart: Option<CartId>,
     },
-    /// Carries out a command although the other lanes cannot confirm that what it spends is still there.
+    /// Executes a command even though the other lanes cannot confirm that the resources it spends are still
+    /// available.
     AtRisk {
         command: Box<Command>,
         reason: String,
     },
-    /// Opens a business day on this lane; without a date, today's.
+    /// Opens a business day on this lane. The date defaults to today.
     OpenDay {
         #[serde(default)]
         day: Option<BusinessDay>,
     },
     /// Ends the lane's business day. The drawer must have been counted.
     CloseDay,
-    /// Ends a business day of the whole store; without a date, the one on which this lane sells. Lanes that
-    /// cannot be reached or have not closed it are listed, and what they share later counts as late.
+    /// Closes a business day for the whole store. The date defaults to this lane's current business day.
+    /// Lanes that are unreachable or have not closed the day are listed, and any sales they replicate later
+    /// are marked as late.
     CloseStore {
         #[serde(default)]
         day: Option<BusinessDay>,
@@ -199,12 +203,12 @@ pub enum Command {
     NoSale {
         reason: String,
     },
-    /// Moves cash, cheques or vouchers from the drawer to the safe.
-    Drop {
+    /// Moves cash, checks or vouchers from the drawer to the safe.
+    CashDrop {
         amount: String,
-        /// The kind of money, if it is not the store's own cash, as in a count.
+        /// The currency code, `check` or `voucher`. `None` means cash in the store's currency.
         #[serde(default)]
-        of: Option<String>,
+        kind: Option<String>,
     },
     PayIn {
         amount: String,
@@ -214,44 +218,44 @@ pub enum Command {
         amount: String,
         reason: String,
     },
-    /// Counts the drawer blind and closes it. Whatever is not listed is not there.
+    /// Records a blind count and closes the drawer. Anything that is not listed counts as zero.
     CountDrawer {
         counted: Vec<CountedCash>,
     },
     /// Ends the reporting period of this lane and begins the next.
     ReportZ,
-    /// Returns goods from a receipt of any lane; without a quantity, everything left of the line. With a gift
-    /// receipt, for store credit.
+    /// Returns items from a receipt issued by any lane. The quantity defaults to everything on the line that
+    /// has not been returned yet. With a gift receipt, the refund is store credit.
     Return {
         receipt: String,
         line: u32,
         #[serde(default)]
         quantity: Option<String>,
         reason: String,
-        /// Whether the goods go back to stock.
+        /// Whether the items go back into stock.
         #[serde(default)]
         restock: bool,
-        /// The serial number of the piece, if it has one.
+        /// The item's serial number, if it has one.
         #[serde(default)]
         serial: Option<String>,
     },
-    /// Allows the open sale to refund money in another way than it was paid; needs a manager.
-    RefundOtherwise {
+    /// Allows the open sale to be refunded to a tender other than the original one. Requires a manager.
+    OverrideRefundMethod {
         reason: String,
     },
-    /// Voids a receipt of this business day: the money goes back to its tenders, and its effects on stock,
-    /// points, coupons, limits and cards are undone; needs a supervisor.
+    /// Voids a receipt from the current business day. Refunds its tenders and undoes its effects on stock,
+    /// points, coupons, limits and cards. Requires a supervisor.
     VoidReceipt {
         receipt: String,
         reason: String,
     },
-    /// Returns goods without a receipt, at their current price; needs a manager. The person must be the
-    /// customer of the sale, or show a document.
+    /// Returns items without a receipt, at their current price. Requires a manager. The person returning them
+    /// must be the sale's customer or show an identity document.
     ReturnUnreceipted {
         code: String,
         #[serde(default)]
         quantity: Option<String>,
-        /// For open-price items, per piece or kilogram.
+        /// The price of an open-price item, per piece or kilogram.
         #[serde(default)]
         price: Option<String>,
         #[serde(default)]
@@ -260,25 +264,25 @@ pub enum Command {
         #[serde(default)]
         document: Option<String>,
         reason: String,
-        /// Whether the goods go back to stock; damaged ones do not.
+        /// Whether the items go back into stock. False for damaged items.
         #[serde(default)]
         restock: bool,
     },
-    /// Refunds the deposit of empties, by the code of the item or of the deposit itself.
-    ReturnEmpties {
+    /// Refunds a bottle deposit, given the code of the item or of the deposit itself.
+    BottleReturn {
         code: String,
-        /// Pieces; one if left out.
+        /// The number of bottles. Defaults to one.
         #[serde(default)]
         quantity: Option<String>,
     },
-    /// Pays or refunds with anything but the store's own cash; without an amount, everything that is due, or as
-    /// much as can be refunded that way.
+    /// Pays or refunds with any tender other than cash in the store's currency. The amount defaults to the
+    /// amount due, or to the most that can be refunded with this tender.
     Tender {
-        with: PayWith,
+        with: PaymentMethod,
         #[serde(default)]
         amount: Option<String>,
     },
-    /// Gives a manual discount on a line or on the sale: a percentage or an amount.
+    /// Applies a manual discount to a line or to the whole sale, as a percentage or an amount.
     Discount {
         #[serde(default)]
         line: Option<u32>,
@@ -288,53 +292,55 @@ pub enum Command {
         amount: Option<String>,
         reason: String,
     },
-    /// Removes a manual discount, counted from 1.
+    /// Removes a manual discount by its 1-based position.
     VoidDiscount {
         number: u32,
     },
-    /// Adds a coupon. Scanning it does the same.
+    /// Adds a coupon. Scanning the coupon has the same effect.
     Coupon {
         code: String,
     },
-    /// Removes a coupon, counted from 1.
+    /// Removes a coupon by its 1-based position.
     VoidCoupon {
         number: u32,
     },
-    /// Quotes the sale as paid with a tender, such as `account`; without one, with any.
+    /// Prices the sale for a specific tender, such as `account`. `None` resets it to the price for any
+    /// tender.
     Quote {
         #[serde(default)]
         tender: Option<String>,
     },
-    /// Applies the newest prices and promotions to the open sale, even if it then costs more. If it costs less,
-    /// this happens automatically when payment begins.
-    Requote,
-    /// Returns one tender, counted from 1.
+    /// Applies the latest prices and promotions to the open sale, even if the total goes up. If the total
+    /// would go down, this happens automatically when payment begins.
+    Reprice,
+    /// Voids one tender by its 1-based position.
     VoidTender {
         number: u32,
     },
-    /// Changes stock other than by sales: a delivery, a count, a correction or a transfer.
+    /// Records a stock movement other than a sale: a delivery, a count, an adjustment or a transfer.
     Stock {
         code: String,
-        /// Pieces or kilograms. Only a correction may be negative, only a count 0.
+        /// The quantity in pieces or kilograms. It may be negative only for an adjustment, and zero only for
+        /// a count.
         quantity: String,
-        work: StockWork,
-        /// For goods whose stock is kept by lot, if the code does not contain it.
+        operation: StockOperation,
+        /// The lot number, for lot-tracked items whose code does not include it.
         #[serde(default)]
         lot: Option<String>,
     },
-    /// Adds a customer; without a number, the lane assigns one.
+    /// Creates a customer. If no customer number is given, the lane assigns one.
     CreateCustomer {
         #[serde(default)]
         customer: Option<CustomerId>,
-        /// The name is needed.
+        /// The customer's details. The name is required.
         fields: BTreeMap<CustomerField, String>,
     },
-    /// Changes fields of a customer. An empty text clears a field; fields that are not listed stay as they are.
+    /// Updates a customer. An empty string clears a field, and fields that are not listed are unchanged.
     EditCustomer {
         customer: CustomerId,
         fields: BTreeMap<CustomerField, String>,
     },
-    /// Merges two customers: from now on the number of the first stands for the second.
+    /// Merges two customers. Afterward, `from` is an alias for `into`.
     MergeCustomers {
         from: CustomerId,
         into: CustomerId,
@@ -345,29 +351,29 @@ pub enum Command {
         customer: CustomerId,
         reason: String,
     },
-    /// Starts training mode, in which nothing counts; needs a supervisor.
+    /// Starts training mode, in which transactions have no effect. Requires a supervisor.
     BeginTraining,
-    /// Ends training mode and drops everything from it; needs a supervisor.
+    /// Ends training mode and discards its state. Requires a supervisor.
     EndTraining,
-    /// Asks the card terminal to cancel its current request, if it still can.
+    /// Asks the card terminal to cancel its current request, if that is still possible.
     CancelCard,
-    /// Goes on without a card payment whose outcome the terminal cannot tell, and leaves it to a person.
-    LeaveCard {
+    /// Continues the sale without a card payment whose outcome is unknown, and defers that payment for manual
+    /// review.
+    DeferCard {
         reason: String,
     },
 }
 
-/// A number of coins or notes of one value, or of cheques or vouchers.
+/// One row of a drawer count: a number of coins, bills, checks or vouchers of the same value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CountedCash {
-    /// The value of one, such as `0.25`.
+    /// The denomination, such as `0.25`.
     pub value: String,
     pub pieces: u32,
-    /// The kind of money, if it is not the store's own cash: the code of a currency, such as `EUR`, `cheque` or
-    /// `voucher`.
+    /// A currency code such as `EUR`, or `check` or `voucher`. `None` means cash in the store's currency.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub of: Option<String>,
+    pub kind: Option<String>,
 }
 
 impl Command {
@@ -382,7 +388,7 @@ impl Command {
         "void-line",
         "override-price",
         "confirm-age",
-        "confirm-birth",
+        "confirm-birth-date",
         "confirm-date",
         "set-customer",
         "unset-customer",
@@ -394,7 +400,7 @@ impl Command {
         "override-tax",
         "note",
         "suspend",
-        "keep",
+        "save-document",
         "resume",
         "open-day",
         "close-day",
@@ -402,15 +408,15 @@ impl Command {
         "open-drawer",
         "assign-drawer",
         "no-sale",
-        "drop",
+        "cash-drop",
         "pay-in",
         "pay-out",
         "count-drawer",
         "report-z",
         "return",
         "return-unreceipted",
-        "return-empties",
-        "refund-otherwise",
+        "bottle-return",
+        "override-refund-method",
         "void-receipt",
         "tender",
         "void-tender",
@@ -419,7 +425,7 @@ impl Command {
         "coupon",
         "void-coupon",
         "quote",
-        "requote",
+        "reprice",
         "stock",
         "create-customer",
         "edit-customer",
@@ -428,12 +434,12 @@ impl Command {
         "begin-training",
         "end-training",
         "cancel-card",
-        "leave-card",
+        "defer-card",
         "take-over",
         "at-risk",
     ];
 
-    /// The reason that the command gives, if any.
+    /// Returns the reason given with the command, if any.
     pub fn reason(&self) -> Option<&str> {
         match self {
             Command::SetQuantity {
@@ -449,21 +455,21 @@ impl Command {
             | Command::PayOut { reason, .. }
             | Command::Return { reason, .. }
             | Command::ReturnUnreceipted { reason, .. }
-            | Command::RefundOtherwise { reason }
+            | Command::OverrideRefundMethod { reason }
             | Command::VoidReceipt { reason, .. }
             | Command::MergeCustomers { reason, .. }
             | Command::EraseCustomer { reason, .. }
-            | Command::LeaveCard { reason }
+            | Command::DeferCard { reason }
             | Command::AtRisk { reason, .. }
             | Command::Stock {
-                work: StockWork::Adjust { reason },
+                operation: StockOperation::Adjust { reason },
                 ..
             } => Some(reason),
             _ => None,
         }
     }
 
-    /// The command's name as the API writes it.
+    /// Returns the command's name as used in the API.
     pub fn name(&self) -> &'static str {
         match self {
             Command::SignIn { .. } => "sign-in",
@@ -475,7 +481,7 @@ impl Command {
             Command::VoidLine { .. } => "void-line",
             Command::OverridePrice { .. } => "override-price",
             Command::ConfirmAge { .. } => "confirm-age",
-            Command::ConfirmBirth { .. } => "confirm-birth",
+            Command::ConfirmBirthDate { .. } => "confirm-birth-date",
             Command::ConfirmDate { .. } => "confirm-date",
             Command::SetCustomer { .. } => "set-customer",
             Command::UnsetCustomer => "unset-customer",
@@ -489,7 +495,7 @@ impl Command {
             Command::Suspend => "suspend",
             Command::TakeOver { .. } => "take-over",
             Command::AtRisk { .. } => "at-risk",
-            Command::Keep { .. } => "keep",
+            Command::SaveDocument { .. } => "save-document",
             Command::Resume { .. } => "resume",
             Command::OpenDay { .. } => "open-day",
             Command::CloseDay => "close-day",
@@ -497,15 +503,15 @@ impl Command {
             Command::OpenDrawer { .. } => "open-drawer",
             Command::AssignDrawer { .. } => "assign-drawer",
             Command::NoSale { .. } => "no-sale",
-            Command::Drop { .. } => "drop",
+            Command::CashDrop { .. } => "cash-drop",
             Command::PayIn { .. } => "pay-in",
             Command::PayOut { .. } => "pay-out",
             Command::CountDrawer { .. } => "count-drawer",
             Command::ReportZ => "report-z",
             Command::Return { .. } => "return",
             Command::ReturnUnreceipted { .. } => "return-unreceipted",
-            Command::ReturnEmpties { .. } => "return-empties",
-            Command::RefundOtherwise { .. } => "refund-otherwise",
+            Command::BottleReturn { .. } => "bottle-return",
+            Command::OverrideRefundMethod { .. } => "override-refund-method",
             Command::VoidReceipt { .. } => "void-receipt",
             Command::Tender { .. } => "tender",
             Command::VoidTender { .. } => "void-tender",
@@ -514,7 +520,7 @@ impl Command {
             Command::Coupon { .. } => "coupon",
             Command::VoidCoupon { .. } => "void-coupon",
             Command::Quote { .. } => "quote",
-            Command::Requote => "requote",
+            Command::Reprice => "reprice",
             Command::Stock { .. } => "stock",
             Command::CreateCustomer { .. } => "create-customer",
             Command::EditCustomer { .. } => "edit-customer",
@@ -523,7 +529,7 @@ impl Command {
             Command::BeginTraining => "begin-training",
             Command::EndTraining => "end-training",
             Command::CancelCard => "cancel-card",
-            Command::LeaveCard { .. } => "leave-card",
+            Command::DeferCard { .. } => "defer-card",
         }
     }
 }

@@ -1,14 +1,14 @@
-//! Customers: setting one on a sale, adding, changing, merging and erasing them.
+//! Customers: assigning one to a sale, and creating, editing, merging and erasing them.
 //!
-//! Each change of a field is a fact of the lane where it was made, so two disconnected lanes may both change a
-//! customer. The ledger's rules say how the store resolves that.
+//! Each field change is a fact in the journal of the lane where it was made, so two disconnected lanes can
+//! both edit the same customer. The ledger's rules resolve such conflicts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerField, CustomerId, ItemCode, Permission};
 
-use crate::decide::{Decision, bounded, selling, with_cart};
-use crate::people::{Who, reasoned};
+use crate::decide::{Decision, editable_cart, truncate_text, with_cart};
+use crate::people::{Operator, require_reason};
 use crate::{
     CartId, Command, Context, CustomerSnapshot, Event, Line, Reason, Refusal, Register, Returner,
     accounts,
@@ -16,7 +16,7 @@ use crate::{
 
 pub(crate) fn decide(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
@@ -24,23 +24,25 @@ pub(crate) fn decide(
         Command::SetCustomer { customer } => set_customer(register, customer, ctx),
         Command::UnsetCustomer => unset_customer(register),
         Command::CreateCustomer { customer, fields } => {
-            create(register, who, customer.as_ref(), fields, ctx)
+            create(register, operator, customer.as_ref(), fields, ctx)
         }
-        Command::EditCustomer { customer, fields } => edit(who, customer, fields, ctx),
+        Command::EditCustomer { customer, fields } => edit(operator, customer, fields, ctx),
         Command::MergeCustomers { from, into, reason } => {
-            merge(register, who, (from, into), reason, ctx)
+            merge(register, operator, (from, into), reason, ctx)
         }
-        Command::EraseCustomer { customer, reason } => erase(register, who, customer, reason, ctx),
-        _ => unreachable!("`decide_as` takes every other command"),
+        Command::EraseCustomer { customer, reason } => {
+            erase(register, operator, customer, reason, ctx)
+        }
+        _ => unreachable!("`decide_as` handles every other command"),
     }
 }
 
 impl Event {
-    /// Whether it changes customer data that every lane should know.
-    pub fn is_about_customers(&self) -> bool {
+    /// Whether this event changes customer data, which every lane needs.
+    pub fn changes_customers(&self) -> bool {
         matches!(
             self,
-            Event::CustomerKept { .. }
+            Event::CustomerSaved { .. }
                 | Event::CustomersMerged { .. }
                 | Event::CustomerErased { .. }
         )
@@ -71,31 +73,32 @@ pub(crate) fn set(
     ctx: &Context<'_>,
 ) -> Result<Event, Refusal> {
     let found = find(customer, ctx)?;
-    // Points from other stores are here by the time the customer pays.
-    ctx.needs_from_chain(crate::Scarce::Points(found.id.clone()), false);
+    // Prefetch points held by other stores, so that they are available when the customer pays.
+    ctx.needs_from_chain(crate::LimitedResource::Points(found.id.clone()), false);
     let (history, bought) = crate::history::look_up(&found.id, ctx.book, ctx);
-    let standing = CustomerSnapshot::of(&found, history, bought, ctx.now);
+    let customer_snapshot = CustomerSnapshot::of(&found, history, bought, ctx.now);
     Ok(Event::CustomerSet {
         cart,
         customer: found.id,
         name: found.name,
         tier: found.tier,
-        standing: Box::new(standing),
+        customer_snapshot: Box::new(customer_snapshot),
     })
 }
 
-/// Sets the customer whose card was scanned; `None` if the code is not a customer's.
-pub(crate) fn by_card(register: &Register, code: &str, ctx: &Context<'_>) -> Option<Decision> {
+/// Sets the customer whose loyalty card was scanned. Returns `None` if no customer has this code.
+pub(crate) fn set_by_card(register: &Register, code: &str, ctx: &Context<'_>) -> Option<Decision> {
     let number = CustomerId(code.trim().to_owned());
     let found = ctx.queries.customer(ctx.reference, &number)?;
     Some(set_customer(register, &found.id, ctx))
 }
 
-/// Removes the customer and their benefits from the sale. The customer of a return without a receipt stays.
+/// Removes the customer and their benefits from the sale. Refused if they are returning items without a
+/// receipt.
 fn unset_customer(register: &Register) -> Decision {
-    let cart = selling(register)?;
+    let cart = editable_cart(register)?;
     let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
-    let brought = |line: &Line| {
+    let is_their_return = |line: &Line| {
         let back = line.unreceipted();
         back.is_some_and(|back| {
             back.from
@@ -104,7 +107,7 @@ fn unset_customer(register: &Register) -> Decision {
                 }
         })
     };
-    match cart.live_lines().any(brought) {
+    match cart.live_lines().any(is_their_return) {
         true => Err(Refusal::ReturnLine),
         false => Ok(vec![Event::CustomerUnset { cart: cart.id }]),
     }
@@ -112,15 +115,15 @@ fn unset_customer(register: &Register) -> Decision {
 
 fn create(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     number: Option<&CustomerId>,
     fields: &BTreeMap<CustomerField, String>,
     ctx: &Context<'_>,
 ) -> Decision {
     let known = |id: &CustomerId| ctx.queries.customer(ctx.reference, id).is_some();
     let id = match number {
-        Some(id) => CustomerId(sound_number(&id.0)?),
-        None => free_number(register, ctx.lane_number, &known),
+        Some(id) => CustomerId(validate_number(&id.0)?),
+        None => next_free_number(register, ctx.lane_number, &known),
     };
     if known(&id) {
         return Err(Refusal::CustomerExists {
@@ -128,100 +131,100 @@ fn create(
         });
     }
     let mut customer = Customer::new(id);
-    may_say(who, fields.keys(), ctx)?;
-    say(&mut customer, fields)?;
-    // A customer has a name, whatever else is known.
-    say_one(&mut customer.clone(), CustomerField::Name, &customer.name)?;
-    let said = CustomerField::ALL.map(|field| (field, customer.text(field)));
-    Ok(vec![Event::CustomerKept {
-        fields: said
+    check_field_permissions(operator, fields.keys(), ctx)?;
+    set_fields(&mut customer, fields)?;
+    // The name is required.
+    set_field(&mut customer.clone(), CustomerField::Name, &customer.name)?;
+    let values = CustomerField::ALL.map(|field| (field, customer.text(field)));
+    Ok(vec![Event::CustomerSaved {
+        fields: values
             .into_iter()
             .filter(|(_, text)| !text.is_empty())
             .collect(),
         customer: customer.id,
         created: true,
         base: BTreeMap::new(),
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 fn edit(
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     customer: &CustomerId,
     fields: &BTreeMap<CustomerField, String>,
     ctx: &Context<'_>,
 ) -> Decision {
     let before = find(customer, ctx)?;
     let mut after = before.clone();
-    say(&mut after, fields)?;
-    let said: BTreeMap<CustomerField, String> = CustomerField::ALL
+    set_fields(&mut after, fields)?;
+    let values: BTreeMap<CustomerField, String> = CustomerField::ALL
         .into_iter()
         .map(|field| (field, after.text(field)))
         .filter(|(field, text)| *text != before.text(*field))
         .collect();
-    if said.is_empty() {
-        return Err(Refusal::CustomerAsKnown { name: before.name });
+    if values.is_empty() {
+        return Err(Refusal::CustomerUnchanged { name: before.name });
     }
-    may_say(who, said.keys(), ctx)?;
-    Ok(vec![Event::CustomerKept {
-        base: said
+    check_field_permissions(operator, values.keys(), ctx)?;
+    Ok(vec![Event::CustomerSaved {
+        base: values
             .keys()
             .map(|field| (*field, before.text(*field)))
             .collect(),
         customer: before.id,
         created: false,
-        fields: said,
-        by: who.id(),
+        fields: values,
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 fn merge(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     (from, into): (&CustomerId, &CustomerId),
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::MergeCustomers, ctx)?;
+    operator.require(Permission::MergeCustomers, ctx)?;
     let (from, into) = (find(from, ctx)?, find(into, ctx)?);
     if from.id == into.id {
         return Err(Refusal::SameCustomer {
             customer: into.id.to_string(),
         });
     }
-    not_in_sale(register, &from.id)?;
+    check_not_in_sale(register, &from.id)?;
     Ok(vec![Event::CustomersMerged {
         from: from.id,
         into: into.id,
-        reason: reasoned(reason)?,
-        by: who.id(),
+        reason: require_reason(reason)?,
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 fn erase(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     customer: &CustomerId,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::EraseCustomer, ctx)?;
+    operator.require(Permission::EraseCustomer, ctx)?;
     let found = find(customer, ctx)?;
-    not_in_sale(register, &found.id)?;
-    accounts::nothing_owed(&found.id, ctx)?;
+    check_not_in_sale(register, &found.id)?;
+    accounts::check_nothing_owed(&found.id, ctx)?;
     Ok(vec![Event::CustomerErased {
         customer: found.id,
-        reason: reasoned(reason)?,
-        by: who.id(),
+        reason: require_reason(reason)?,
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 /// Refuses to change a customer who is on the open sale.
-fn not_in_sale(register: &Register, customer: &CustomerId) -> Result<(), Refusal> {
+fn check_not_in_sale(register: &Register, customer: &CustomerId) -> Result<(), Refusal> {
     let open = register
         .cart
         .as_ref()
@@ -233,49 +236,53 @@ fn not_in_sale(register: &Register, customer: &CustomerId) -> Result<(), Refusal
 }
 
 /// Refuses fields that neither the cashier nor the approver may change.
-fn may_say<'f>(
-    who: &Who<'_>,
+fn check_field_permissions<'f>(
+    operator: &Operator<'_>,
     fields: impl Iterator<Item = &'f CustomerField>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let actions = fields.map(|field| match field.is_worth_money() {
-        true => Permission::GrantCustomer,
+    let actions = fields.map(|field| match field.affects_payment() {
+        true => Permission::EditCustomerTerms,
         false => Permission::EditCustomer,
     });
     let actions: BTreeSet<Permission> = actions.chain([Permission::EditCustomer]).collect();
     actions
         .into_iter()
-        .try_for_each(|action| who.may(action, ctx))
+        .try_for_each(|action| operator.require(action, ctx))
 }
 
-fn say(customer: &mut Customer, fields: &BTreeMap<CustomerField, String>) -> Result<(), Refusal> {
+fn set_fields(
+    customer: &mut Customer,
+    fields: &BTreeMap<CustomerField, String>,
+) -> Result<(), Refusal> {
     let mut each = fields.iter();
-    each.try_for_each(|(field, text)| say_one(customer, *field, text))
+    each.try_for_each(|(field, text)| set_field(customer, *field, text))
 }
 
-fn say_one(customer: &mut Customer, field: CustomerField, text: &str) -> Result<(), Refusal> {
+fn set_field(customer: &mut Customer, field: CustomerField, text: &str) -> Result<(), Refusal> {
     let bad = |reason| Refusal::BadCustomer {
         field,
         reason: Box::new(reason),
     };
-    if catalog::code_holds_card_data(text) {
+    if catalog::code_contains_card_data(text) {
         return Err(bad(Reason::LooksLikeCard));
     }
     let set = customer.set(field, text);
     set.map_err(|_| bad(Reason::Field(field)))
 }
 
-/// A number that can be typed and printed: the same as in a file of customers.
-fn sound_number(text: &str) -> Result<String, Refusal> {
+/// Validates a customer number, using the same rules as a customer import.
+fn validate_number(text: &str) -> Result<String, Refusal> {
     let text = text.trim();
     match ItemCode::parse_internal(text) {
-        Ok(_) if !catalog::code_holds_card_data(text) => Ok(bounded(text)),
+        Ok(_) if !catalog::code_contains_card_data(text) => Ok(truncate_text(text)),
         _ => Err(Refusal::BadNumber),
     }
 }
 
-/// The next customer number of this lane, such as `K3-12`. No other lane uses it.
-fn free_number(
+/// Returns this lane's next unused customer number, such as `K3-12`. The lane number makes it unique in the
+/// store.
+fn next_free_number(
     register: &Register,
     lane_number: u32,
     known: &dyn Fn(&CustomerId) -> bool,

@@ -1,17 +1,17 @@
-//! A lane that doubts its date starts nothing that belongs to a day until a person has confirmed it. A sale that
-//! is already open has its day, and can be finished.
+//! Confirmation of an uncertain date. While a lane's clock may be wrong, it refuses to start anything tied to
+//! a business day until someone confirms the date. An open sale already has its day and can be finished.
 
 use catalog::Permission;
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
 
 use crate::decide::Decision;
-use crate::people::Who;
+use crate::people::Operator;
 use crate::{BusinessDay, Context, Event, LocalTime, Refusal};
 
-/// How far a cashier's watch may be behind the lane.
+/// How far the time a cashier enters may lag the lane's clock.
 const BEHIND_MS_MAX: u64 = 15 * 60_000;
-/// A date further ahead is more likely a typing mistake than a long closure.
+/// A date further ahead than this is more likely a typo than a long closure.
 const AHEAD_MS_MAX: u64 = 300 * 86_400_000;
 
 pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
@@ -26,8 +26,8 @@ pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> 
                 | Event::CashMoved { .. }
         )
     };
-    if events.iter().any(is_dated) && ctx.queries.doubts_date() {
-        return Err(Refusal::DateInDoubt {
+    if events.iter().any(is_dated) && ctx.queries.is_date_uncertain() {
+        return Err(Refusal::DateUncertain {
             day: ctx.now.business_day(),
             time: ctx.now.hour_minute(),
         });
@@ -35,17 +35,23 @@ pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> 
     Ok(())
 }
 
-/// Any cashier may answer the lane's question with a likely date. Anything else needs a permission.
-pub(crate) fn confirm(who: &Who<'_>, day: &BusinessDay, time: &str, ctx: &Context<'_>) -> Decision {
+/// Confirms the date. Any cashier may enter a plausible date while the lane is uncertain. Anything else
+/// requires permission to set the clock.
+pub(crate) fn confirm(
+    operator: &Operator<'_>,
+    day: &BusinessDay,
+    time: &str,
+    ctx: &Context<'_>,
+) -> Decision {
     let at = parse(day, time, ctx.now.offset_minutes).ok_or(Refusal::BadDate)?;
     let now_ms = ctx.now.unix_ms;
     let likely = now_ms.saturating_sub(BEHIND_MS_MAX)..now_ms.saturating_add(AHEAD_MS_MAX);
-    if !ctx.queries.doubts_date() || !likely.contains(&at.unix_ms) {
-        who.may(Permission::SetClock, ctx)?;
+    if !ctx.queries.is_date_uncertain() || !likely.contains(&at.unix_ms) {
+        operator.require(Permission::SetClock, ctx)?;
     }
     Ok(vec![Event::DateConfirmed {
         was: ctx.now,
-        by: who.id(),
+        by: operator.id(),
         at,
     }])
 }

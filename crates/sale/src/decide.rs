@@ -1,68 +1,71 @@
-//! Turns a command into events or a refusal. Changes nothing itself.
+//! Turns a command into events or a refusal, without changing any state.
 
 use catalog::{Employee, Permission, Reference};
 use money::{Money, Quantity, Unit};
 use promotions::CompiledBook;
 
-use crate::needs::settled;
-use crate::people::Who;
-use crate::returns::Asked;
+use crate::needs::finish_decision;
+use crate::people::Operator;
+use crate::returns::ReturnArgs;
 use crate::{
-    Cart, CartId, CartPhase, CashMovement, Cashier, Command, Event, LaneId, Line, LocalTime,
-    Lookups, Pin, PostVoid, Reason, Refusal, Register, Rights, SoldAt, StoreId, StoreQueries,
-    Undecided, accounts, card, counting, customers, drawer, empties, limits, lines, people,
+    Cart, CartId, CartPhase, CashMovement, Cashier, Command, DecideError, Event, LaneId, Line,
+    LocalTime, Lookups, Pin, PostVoid, Reason, Refusal, Register, Reservations, SaleSite, StoreId,
+    StoreQueries, accounts, card, counting, customers, drawer, empties, limits, lines, people,
     receipt_code, refunds, requote, returns, rights, scan, stock, suspend, take_over, tender,
     terms, training, unreceipted, voids,
 };
 
-/// Everything that a decision can look at besides the register.
+/// All inputs to a decision other than the register and the command.
 pub struct Context<'a> {
     pub reference: &'a dyn Reference,
-    /// The promotions that the open cart pinned; the newest ones while no cart is open.
+    /// The promotions pinned by the open cart, or the latest ones if no cart is open.
     pub book: &'a CompiledBook,
-    /// The newest promotions.
-    pub newest: &'a CompiledBook,
-    /// Whether the register is in training: refunds may then use any tender, because nothing was really paid.
+    /// The latest promotions.
+    pub latest_book: &'a CompiledBook,
+    /// Whether the register is in training mode. Refunds may then use any tender, because no real money
+    /// moves.
     pub in_training: bool,
     pub now: LocalTime,
     pub store: StoreId,
     pub lane: LaneId,
-    /// The lane's number in its store, never used again for another lane.
+    /// The lane's number within its store. Numbers are never reused.
     pub lane_number: u32,
     pub lane_name: &'a str,
     pub queries: &'a dyn StoreQueries,
-    /// What was fetched for this command; `None` where nothing can be, and the decision has to do with what is known.
+    /// The data fetched for this command. `None` if fetching is not possible, in which case the decision uses
+    /// local data only.
     pub lookups: Option<&'a Lookups>,
-    pub rights: Rights<'a>,
+    pub reservations: Reservations<'a>,
     /// The name of this lane's card terminal, if it has one.
     pub terminal: Option<&'a str>,
-    /// Hashes a text with a key that only this process knows, so nobody else can predict the result.
+    /// Hashes a string with a key private to this process, which makes the result unpredictable.
     pub keyed_hash: &'a dyn Fn(&str) -> u64,
-    /// Proves a PIN against an employee's hash.
+    /// Verifies a PIN against an employee's PIN hash.
     pub pin_matches: &'a dyn Fn(&Employee, &Pin) -> bool,
 }
 
-/// The longest reason or reference kept, in bytes.
+/// The maximum length of a stored reason or reference, in bytes.
 const TEXT_BYTES_MAX: usize = 200;
 
-/// The highest price of a line without its deposit, and the highest deposit, in minor units, so that the sums
-/// of a cart cannot overflow.
+/// The maximum for a line's price and, separately, its deposit, in minor units. This keeps cart totals from
+/// overflowing.
 const LINE_MINOR_MAX: i128 = 1_000_000_000_000;
 
 pub(crate) type Decision = Result<Vec<Event>, Refusal>;
 
-/// Decides on a command. `Ok` holds the events to journal, in order; they are never empty.
+/// Decides a command. On success, returns a nonempty list of events to journal in order.
 pub fn decide(
     register: &Register,
     command: &Command,
     ctx: &Context<'_>,
-) -> Result<Vec<Event>, Undecided> {
-    let decision = decide_at_work(register, command, ctx);
-    settled(without_card_data(command, decision), ctx)
+) -> Result<Vec<Event>, DecideError> {
+    let decision = authenticate_and_decide(register, command, ctx);
+    finish_decision(reject_card_data(command, decision), ctx)
 }
 
-/// The gate that all free text passes. Another refusal stands, unless it would repeat the card data.
-pub(crate) fn without_card_data<T>(
+/// Refuses input that contains card data. All free text passes through here. An existing refusal takes
+/// precedence unless it would echo the card data.
+pub(crate) fn reject_card_data<T>(
     input: &impl serde::Serialize,
     decision: Result<T, Refusal>,
 ) -> Result<T, Refusal> {
@@ -75,13 +78,13 @@ pub(crate) fn without_card_data<T>(
     }
 }
 
-fn decide_at_work(register: &Register, command: &Command, ctx: &Context<'_>) -> Decision {
+fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context<'_>) -> Decision {
     if let Command::SignIn { employee, pin } = command {
         return sign_in(register, employee, pin, ctx);
     }
     let cashier = match command {
         Command::SignOut => register.cashier.as_ref(),
-        _ => people::at_work(register, ctx),
+        _ => people::active_cashier(register, ctx),
     };
     let cashier = cashier.ok_or(Refusal::NotSignedIn)?;
     if let Command::Approved {
@@ -91,60 +94,71 @@ fn decide_at_work(register: &Register, command: &Command, ctx: &Context<'_>) -> 
         reason,
     } = command
     {
-        return people::approved(register, cashier, (employee, pin), (command, reason), ctx);
+        return people::decide_with_approval(
+            register,
+            cashier,
+            (employee, pin),
+            (command, reason),
+            ctx,
+        );
     }
-    let who = Who {
+    let operator = Operator {
         cashier,
         approver: None,
     };
-    decide_as(register, &who, command, ctx)
+    decide_as(register, &operator, command, ctx)
 }
 
-/// Decides on a command that needs no PIN of its own.
+/// Decides a command on behalf of an operator who is already authenticated.
 pub(crate) fn decide_as(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
-    if let Some(refusal) = card::waits(register, command) {
+    if let Some(refusal) = card::refuse_while_in_flight(register, command) {
         return Err(refusal);
     }
-    if let Some(lane) = take_over::taken_by(register, ctx)
-        && register.cards.open.is_none()
+    if let Some(lane) = take_over::taken_over_by(register, ctx)
+        && register.cards.in_flight.is_none()
     {
         return Err(Refusal::TakenOver { lane });
     }
     match (command, &register.training) {
-        (Command::ConfirmDate { day, time }, _) => crate::date::confirm(who, day, time, ctx),
+        (Command::ConfirmDate { day, time }, _) => crate::date::confirm(operator, day, time, ctx),
         (Command::AtRisk { command, reason }, _) => {
-            rights::at_risk(register, who, command, reason, ctx)
+            rights::at_risk(register, operator, command, reason, ctx)
         }
-        (Command::BeginTraining, _) => training::begin(register, who, ctx),
-        (Command::EndTraining, _) => training::end(register, who, ctx),
-        (_, Some(training)) => training::decide(training, who, command, ctx),
-        (_, None) => decide_here(register, who, command, ctx),
+        (Command::BeginTraining, _) => training::begin(register, operator, ctx),
+        (Command::EndTraining, _) => training::end(register, operator, ctx),
+        (_, Some(training)) => training::decide(training, operator, command, ctx),
+        (_, None) => decide_on_register(register, operator, command, ctx),
     }
 }
 
-/// Decides on this register and no other.
-pub(crate) fn decide_here(
+/// Decides a command on exactly this register, without redirecting it to the training register.
+pub(crate) fn decide_on_register(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
     let ctx = &Context {
-        rights: Rights::today(register, ctx),
+        reservations: Reservations::today(register, ctx),
         ..*ctx
     };
-    let events = decided(register, who, command, ctx)?;
+    let events = dispatch(register, operator, command, ctx)?;
     crate::date::check(&events, ctx)?;
     let events = crate::free_gifts::with_gifts(register, events, ctx);
     rights::gate(register, limits::with_limits(register, events, ctx), ctx)
 }
 
-fn decided(register: &Register, who: &Who<'_>, command: &Command, ctx: &Context<'_>) -> Decision {
+fn dispatch(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Decision {
     match command {
         Command::SignIn { .. } | Command::Approved { .. } => Err(Refusal::NotApprovable),
         Command::SignOut => match register.cart {
@@ -158,72 +172,76 @@ fn decided(register: &Register, who: &Who<'_>, command: &Command, ctx: &Context<
         Command::Scan { .. }
         | Command::Sell { .. }
         | Command::ConfirmAge { .. }
-        | Command::ConfirmBirth { .. } => decide_on_goods(register, who, command, ctx),
+        | Command::ConfirmBirthDate { .. } => decide_item_command(register, operator, command, ctx),
         Command::SetCustomer { .. }
         | Command::UnsetCustomer
         | Command::CreateCustomer { .. }
         | Command::EditCustomer { .. }
         | Command::MergeCustomers { .. }
-        | Command::EraseCustomer { .. } => customers::decide(register, who, command, ctx),
+        | Command::EraseCustomer { .. } => customers::decide(register, operator, command, ctx),
         Command::SetQuantity { .. }
         | Command::VoidLine { .. }
         | Command::OverridePrice { .. }
         | Command::OverrideTax { .. }
-        | Command::Note { .. } => lines::decide(register, who, command, ctx),
+        | Command::Note { .. } => lines::decide(register, operator, command, ctx),
         Command::TenderCash { .. }
         | Command::Tender { .. }
         | Command::PayAccount { .. }
         | Command::VoidTender { .. }
         | Command::CancelTender
         | Command::CancelCard
-        | Command::LeaveCard { .. } => decide_on_tenders(register, who, command, ctx),
+        | Command::DeferCard { .. } => decide_tender_command(register, operator, command, ctx),
         Command::Return { .. }
         | Command::ReturnUnreceipted { .. }
-        | Command::ReturnEmpties { .. }
-        | Command::RefundOtherwise { .. }
-        | Command::VoidReceipt { .. } => decide_on_returns(register, who, command, ctx),
-        Command::VoidCart { reason } => void_cart(register, who, reason, ctx),
+        | Command::BottleReturn { .. }
+        | Command::OverrideRefundMethod { .. }
+        | Command::VoidReceipt { .. } => decide_return_command(register, operator, command, ctx),
+        Command::VoidCart { reason } => void_cart(register, operator, reason, ctx),
         Command::TakeOver { lane, cart } => {
-            take_over::take_over(register, who, (*lane, *cart), ctx)
+            take_over::take_over(register, operator, (*lane, *cart), ctx)
         }
-        Command::Suspend => suspend::suspend(register, who, ctx),
-        Command::Keep { kind, until } => suspend::keep(register, who, *kind, until.as_ref(), ctx),
-        Command::Resume { slip } => suspend::resume(register, who, slip, ctx),
+        Command::Suspend => suspend::suspend(register, operator, ctx),
+        Command::SaveDocument { kind, until } => {
+            suspend::save_document(register, operator, *kind, until.as_ref(), ctx)
+        }
+        Command::Resume { ticket } => suspend::resume(register, operator, ticket, ctx),
         Command::Discount { .. }
         | Command::VoidDiscount { .. }
         | Command::Coupon { .. }
         | Command::VoidCoupon { .. }
         | Command::Quote { .. }
-        | Command::Requote => decide_on_terms(register, who, command, ctx),
-        _ => decide_on_drawer(register, who, command, ctx),
+        | Command::Reprice => decide_pricing_command(register, operator, command, ctx),
+        _ => decide_drawer_command(register, operator, command, ctx),
     }
 }
 
-/// Decides on goods that are sold, and on whether the customer may buy them.
-fn decide_on_goods(
+/// Decides commands that add items or verify the customer's age.
+fn decide_item_command(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::Scan { code, quantity } if quantity.is_none() && suspend::is_slip(code.trim()) => {
-            suspend::scanned(register, who, code, ctx)
+        Command::Scan { code, quantity }
+            if quantity.is_none() && suspend::is_ticket(code.trim()) =>
+        {
+            suspend::resume_scanned(register, operator, code, ctx)
         }
         Command::Scan { code, quantity } => {
-            let given = scan::ScanDetails {
+            let details = scan::ScanDetails {
                 quantity: quantity.as_deref(),
                 ..scan::ScanDetails::default()
             };
-            let scanned = match scan::scan(register, code, &given, ctx) {
+            let scanned = match scan::scan(register, code, &details, ctx) {
                 Err(unknown @ (Refusal::UnknownCode { .. } | Refusal::BadCode { .. }))
                     if quantity.is_none() =>
                 {
-                    customers::by_card(register, code, ctx).unwrap_or(Err(unknown))
+                    customers::set_by_card(register, code, ctx).unwrap_or(Err(unknown))
                 }
                 decision => decision,
             };
-            scanned.map_err(|refusal| receipt_code::instead(refusal, code, ctx))
+            scanned.map_err(|refusal| receipt_code::refine_refusal(refusal, code, ctx))
         }
         Command::Sell {
             code,
@@ -233,41 +251,41 @@ fn decide_on_goods(
             chosen,
             lot,
         } => {
-            let given = scan::ScanDetails {
+            let details = scan::ScanDetails {
                 quantity: quantity.as_deref(),
                 price: price.as_deref(),
                 serial: serial.as_deref(),
                 chosen,
                 lot: lot.as_deref(),
             };
-            scan::scan(register, code, &given, ctx)
+            scan::scan(register, code, &details, ctx)
         }
-        Command::ConfirmAge { years } => confirm_age(register, who.cashier, *years, ctx),
-        Command::ConfirmBirth { born } => {
+        Command::ConfirmAge { years } => confirm_age(register, operator.cashier, *years, ctx),
+        Command::ConfirmBirthDate { born } => {
             let years = ctx.now.years_since(born.trim());
-            let years = years.ok_or_else(|| Refusal::BadBirth {
+            let years = years.ok_or_else(|| Refusal::BadBirthDate {
                 born: born.chars().take(40).collect(),
             })?;
-            confirm_age(register, who.cashier, years, ctx)
+            confirm_age(register, operator.cashier, years, ctx)
         }
-        _ => unreachable!("`decided` takes every other command"),
+        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
-/// Decides on what pays the open sale.
-fn decide_on_tenders(
+/// Decides payment commands.
+fn decide_tender_command(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::TenderCash { amount } => tender::cash(register, who, amount.as_deref(), ctx),
+        Command::TenderCash { amount } => tender::cash(register, operator, amount.as_deref(), ctx),
         Command::Tender { with, amount } => {
-            tender::pay_with(register, who, with, amount.as_deref(), ctx)
+            tender::pay_with(register, operator, with, amount.as_deref(), ctx)
         }
-        Command::PayAccount { amount } => accounts::pay_off(register, amount.as_deref(), ctx),
-        Command::VoidTender { number } => match card::void(register, who, *number, ctx) {
+        Command::PayAccount { amount } => accounts::add_payment(register, amount.as_deref(), ctx),
+        Command::VoidTender { number } => match card::void(register, operator, *number, ctx) {
             Some(decision) => decision,
             None => tender::void(register, *number, ctx),
         },
@@ -275,25 +293,25 @@ fn decide_on_tenders(
             let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
             match cart.phase {
                 CartPhase::Paying { .. } => {
-                    card::none_paid(cart)?;
+                    card::check_no_card_payments(cart)?;
                     Ok(vec![match &cart.voids {
-                        Some(voids) => voids.given_up(cart.id, ctx),
-                        None => Event::TendersReturned { cart: cart.id },
+                        Some(voids) => voids.abandon(cart.id, ctx),
+                        None => Event::TendersCanceled { cart: cart.id },
                     }])
                 }
                 CartPhase::Selling => Err(Refusal::NotPaying),
             }
         }
-        Command::CancelCard => card::cancel(register, who, ctx),
-        Command::LeaveCard { reason } => card::leave(register, who, reason, ctx),
-        _ => unreachable!("`decided` takes every other command"),
+        Command::CancelCard => card::cancel(register, operator, ctx),
+        Command::DeferCard { reason } => card::defer(register, operator, reason, ctx),
+        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
-/// Decides on what comes back.
-fn decide_on_returns(
+/// Decides return and void commands.
+fn decide_return_command(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
@@ -306,7 +324,7 @@ fn decide_on_returns(
             restock,
             serial,
         } => {
-            let asked = Asked {
+            let request = ReturnArgs {
                 serial: serial.as_deref(),
                 receipt,
                 line: *line,
@@ -314,7 +332,7 @@ fn decide_on_returns(
                 reason,
                 restock: *restock,
             };
-            returns::take_back(register, who, &asked, ctx)
+            returns::add_return(register, operator, &request, ctx)
         }
         Command::ReturnUnreceipted {
             code,
@@ -325,9 +343,9 @@ fn decide_on_returns(
             reason,
             restock,
         } => {
-            let asked = unreceipted::Asked {
+            let request = unreceipted::UnreceiptedReturnArgs {
                 code,
-                given: scan::ScanDetails {
+                details: scan::ScanDetails {
                     quantity: quantity.as_deref(),
                     price: price.as_deref(),
                     serial: serial.as_deref(),
@@ -338,21 +356,23 @@ fn decide_on_returns(
                 reason,
                 restock: *restock,
             };
-            unreceipted::take_back(register, who, &asked, ctx)
+            unreceipted::add_return(register, operator, &request, ctx)
         }
-        Command::ReturnEmpties { code, quantity } => {
-            empties::take_back(register, who, code, quantity.as_deref(), ctx)
+        Command::BottleReturn { code, quantity } => {
+            empties::refund_deposit(register, operator, code, quantity.as_deref(), ctx)
         }
-        Command::RefundOtherwise { reason } => refunds::otherwise(register, who, reason, ctx),
+        Command::OverrideRefundMethod { reason } => {
+            refunds::override_method(register, operator, reason, ctx)
+        }
         Command::VoidReceipt { receipt, reason } => {
-            voids::void(register, who, receipt, reason, ctx)
+            voids::void(register, operator, receipt, reason, ctx)
         }
-        _ => unreachable!("`decided` takes every other command"),
+        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
-/// Events that a refused command still leaves in the journal.
-pub fn events_of_refusal(
+/// Returns the events to journal even though the command was refused.
+pub fn refusal_events(
     register: &Register,
     command: &Command,
     refusal: &Refusal,
@@ -360,36 +380,36 @@ pub fn events_of_refusal(
 ) -> Vec<Event> {
     match command {
         _ if matches!(refusal, Refusal::TakenOver { .. }) => take_over::surrender(register, ctx),
-        // The person who is signed in has left the store, see `people::at_work`.
+        // The signed-in employee no longer works at the store. See `people::active_cashier`.
         _ if *refusal == Refusal::NotSignedIn && register.cashier.is_some() => {
             vec![Event::SignedOut { at: ctx.now }]
         }
         Command::SignIn { employee, .. } | Command::Approved { employee, .. } => {
-            events_of_wrong_pin(employee, refusal, ctx)
+            wrong_pin_events(employee, refusal, ctx)
         }
         _ => Vec::new(),
     }
 }
 
-/// The events of a failed sign-in or approval.
-pub fn events_of_wrong_pin(
+/// Returns the events that record a failed sign-in or approval.
+pub fn wrong_pin_events(
     employee: &catalog::EmployeeId,
     refusal: &Refusal,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     match refusal {
         Refusal::WrongPin => vec![Event::SignInFailed {
-            employee: people::counted_as(employee, ctx),
+            employee: people::attempt_counter_id(employee, ctx),
             at: ctx.now,
         }],
         _ => Vec::new(),
     }
 }
 
-/// Decides on commands that affect a sale's price other than its lines.
-fn decide_on_terms(
+/// Decides commands that affect a sale's price without changing its lines.
+fn decide_pricing_command(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
@@ -400,71 +420,78 @@ fn decide_on_terms(
             amount,
             reason,
         } => {
-            let asked = terms::AskedDiscount {
+            let request = terms::DiscountArgs {
                 line: *line,
                 percent: percent.as_deref(),
                 amount: amount.as_deref(),
                 reason,
             };
-            terms::give_discount(register, who, &asked, ctx)
+            terms::apply_discount(register, operator, &request, ctx)
         }
         Command::VoidDiscount { number } => terms::void_discount(register, *number),
         Command::Coupon { code } => scan::coupon(register, code, ctx),
-        Command::VoidCoupon { number } => terms::return_coupon(register, *number),
+        Command::VoidCoupon { number } => terms::remove_coupon(register, *number),
         Command::Quote { tender } => terms::quote(register, tender.as_deref(), ctx),
-        Command::Requote => requote::requote(register, ctx),
-        _ => unreachable!("`decided` takes every other command"),
+        Command::Reprice => requote::reprice(register, ctx),
+        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
-/// Decides on commands that are not about a sale.
-fn decide_on_drawer(
+/// Decides drawer, business day and stock commands.
+fn decide_drawer_command(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
     let move_cash = |movement, amount: &str, reason: &str| {
-        drawer::move_cash(register, who, movement, amount, reason, ctx)
+        drawer::move_cash(register, operator, movement, amount, reason, ctx)
     };
     match command {
-        Command::OpenDay { day } => drawer::open_day(register, who, day.as_ref(), ctx),
-        Command::CloseDay => drawer::close_day(register, who, ctx),
-        Command::CloseStore { day } => drawer::close_store(register, who, day.as_ref(), ctx),
-        Command::OpenDrawer { float } => drawer::open_drawer(register, who, float, ctx),
-        Command::AssignDrawer { employee } => drawer::assign(register, who, employee, ctx),
-        Command::NoSale { reason } => drawer::no_sale(register, who, reason, ctx),
-        Command::Drop { amount, of } => drawer::drop_of(register, who, amount, of.as_deref(), ctx),
+        Command::OpenDay { day } => drawer::open_day(register, operator, day.as_ref(), ctx),
+        Command::CloseDay => drawer::close_day(register, operator, ctx),
+        Command::CloseStore { day } => drawer::close_store(register, operator, day.as_ref(), ctx),
+        Command::OpenDrawer { float } => drawer::open_drawer(register, operator, float, ctx),
+        Command::AssignDrawer { employee } => drawer::assign(register, operator, employee, ctx),
+        Command::NoSale { reason } => drawer::no_sale(register, operator, reason, ctx),
+        Command::CashDrop { amount, kind } => {
+            drawer::drop_to_safe(register, operator, amount, kind.as_deref(), ctx)
+        }
         Command::PayIn { amount, reason } => move_cash(CashMovement::PayIn, amount, reason),
         Command::PayOut { amount, reason } => move_cash(CashMovement::PayOut, amount, reason),
-        Command::CountDrawer { counted } => counting::count(register, who, counted, ctx),
-        Command::ReportZ => drawer::report_z(register, who, ctx),
+        Command::CountDrawer { counted } => counting::count(register, operator, counted, ctx),
+        Command::ReportZ => drawer::report_z(register, operator, ctx),
         Command::Stock {
             code,
             quantity,
-            work,
+            operation,
             lot,
         } => {
-            let asked = stock::Asked {
+            let request = stock::StockArgs {
                 code,
                 quantity,
                 lot: lot.as_deref(),
             };
-            stock::move_stock(who, &asked, work, ctx)
+            stock::move_stock(operator, &request, operation, ctx)
         }
-        _ => unreachable!("`decided` takes every other command"),
+        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
-fn void_cart(register: &Register, who: &Who<'_>, reason: &str, ctx: &Context<'_>) -> Decision {
+fn void_cart(
+    register: &Register,
+    operator: &Operator<'_>,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    if let Some(refusal) = paying(cart) {
+    if let Some(refusal) = refuse_if_paying(cart) {
         return Err(refusal);
     }
-    who.may(Permission::VoidSale, ctx)?;
+    operator.require(Permission::VoidSale, ctx)?;
     Ok(vec![Event::CartVoided {
         cart: cart.id,
-        reason: people::reasoned(reason)?,
+        reason: people::require_reason(reason)?,
         at: ctx.now,
     }])
 }
@@ -480,7 +507,7 @@ fn sign_in(
             name: cashier.name.clone(),
         });
     }
-    let found = people::proved(register, employee, pin, ctx)?;
+    let found = people::authenticate(register, employee, pin, ctx)?;
     Ok(vec![Event::SignedIn {
         employee: found.employee,
         name: found.name,
@@ -489,7 +516,7 @@ fn sign_in(
     }])
 }
 
-/// Opens a sale, or the void of a receipt.
+/// Returns the event that opens a cart, either for a sale or for voiding a receipt.
 pub(crate) fn open_cart(
     register: &Register,
     reference: Option<&str>,
@@ -504,13 +531,13 @@ pub(crate) fn open_cart(
         book: ctx.reference.version(),
         day: drawer::day(register, ctx),
         at: ctx.now,
-        reference: reference.map(bounded),
-        place: SoldAt::of(&ctx.reference.settings(), ctx.lane_number),
+        reference: reference.map(truncate_text),
+        place: SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
         voids,
     }
 }
 
-/// The event for the open cart, after opening one if necessary.
+/// Builds an event for the open cart, opening a cart first if necessary.
 pub(crate) fn with_cart(
     register: &Register,
     ctx: &Context<'_>,
@@ -519,14 +546,14 @@ pub(crate) fn with_cart(
     with_cart_all(register, ctx, |cart| vec![event(cart)])
 }
 
-/// The same for several events.
+/// Like [`with_cart`], but builds several events.
 pub(crate) fn with_cart_all(
     register: &Register,
     ctx: &Context<'_>,
     events: impl FnOnce(CartId) -> Vec<Event>,
 ) -> Decision {
     match &register.cart {
-        Some(cart) => match paying(cart) {
+        Some(cart) => match refuse_if_paying(cart) {
             Some(refusal) => Err(refusal),
             None => Ok(events(cart.id)),
         },
@@ -550,15 +577,15 @@ fn confirm_age(register: &Register, cashier: &Cashier, years: u8, ctx: &Context<
     })
 }
 
-pub(crate) fn selling(register: &Register) -> Result<&Cart, Refusal> {
+pub(crate) fn editable_cart(register: &Register) -> Result<&Cart, Refusal> {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    match paying(cart) {
+    match refuse_if_paying(cart) {
         Some(refusal) => Err(refusal),
         None => Ok(cart),
     }
 }
 
-pub(crate) fn paying(cart: &Cart) -> Option<Refusal> {
+pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
     match cart.phase {
         CartPhase::Selling => None,
         CartPhase::Paying { due, .. } => Some(Refusal::Paying {
@@ -568,24 +595,24 @@ pub(crate) fn paying(cart: &Cart) -> Option<Refusal> {
     }
 }
 
-pub(crate) fn line_of(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
     cart.line(line).ok_or(Refusal::NoSuchLine { line })
 }
 
 pub(crate) fn parse_quantity(text: &str, unit: Unit) -> Result<Quantity, Refusal> {
-    Quantity::parse_any(text, unit).map_err(Refusal::quantity)
+    Quantity::parse_with_unit(text, unit).map_err(Refusal::quantity)
 }
 
-/// Checks that a line costs no more than a cart can add up.
-pub(crate) fn bounded_cost(
+/// Checks that a line's cost is small enough for cart totals not to overflow.
+pub(crate) fn check_line_cost(
     quantity: Quantity,
     unit_price: Money,
     deposit: Option<Money>,
 ) -> Result<(), Reason> {
     let deposit = deposit.map_or(0, Money::minor);
-    let dearer = i128::from(unit_price.minor().abs().max(deposit.abs()));
-    if dearer * i128::from(quantity.milli()) / 1000 > LINE_MINOR_MAX {
-        return Err(Reason::LineTooDear {
+    let larger = i128::from(unit_price.minor().abs().max(deposit.abs()));
+    if larger * i128::from(quantity.milli()) / 1000 > LINE_MINOR_MAX {
+        return Err(Reason::LineTooExpensive {
             quantity,
             price: unit_price,
         });
@@ -593,7 +620,7 @@ pub(crate) fn bounded_cost(
     Ok(())
 }
 
-/// An amount that is not negative, in the currency of `like`.
+/// Parses a non-negative amount in the same currency as `like`.
 pub(crate) fn parse_amount(text: &str, like: Money) -> Result<Money, Refusal> {
     let amount = Money::parse(text, like.currency()).map_err(Refusal::amount)?;
     if amount.is_negative() {
@@ -602,7 +629,7 @@ pub(crate) fn parse_amount(text: &str, like: Money) -> Result<Money, Refusal> {
     Ok(amount)
 }
 
-pub(crate) fn bounded(text: &str) -> String {
+pub(crate) fn truncate_text(text: &str) -> String {
     let mut end = text.len().min(TEXT_BYTES_MAX);
     while !text.is_char_boundary(end) {
         end -= 1;

@@ -3,14 +3,14 @@
 use catalog::{EmployeeId, Permission, Settings};
 use money::{Currency, Money};
 
-use crate::decide::{Decision, bounded, parse_amount};
-use crate::people::{Who, reasoned};
+use crate::decide::{Decision, parse_amount, truncate_text};
+use crate::people::{Operator, require_reason};
 use crate::{BusinessDay, CashMovement, Context, Event, Reason, Refusal, Register, counting};
 
-/// The largest cash movement, in minor units.
-pub(crate) fn moved_minor_max(currency: money::Currency) -> i64 {
-    // The upper bound keeps the sum of a count from overflowing.
-    currency.like_dollars(100_000_000).min(1_000_000_000_000)
+/// Returns the maximum amount of a cash movement, in minor units.
+pub(crate) fn movement_max_minor(currency: money::Currency) -> i64 {
+    // The upper bound keeps the total of a count from overflowing.
+    currency.roughly_dollars(100_000_000).min(1_000_000_000_000)
 }
 
 /// The current business day.
@@ -23,28 +23,30 @@ pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
     }
 }
 
-/// Refuses cash to everyone but the cashier to whom the drawer is assigned, if the store wants that.
-pub(crate) fn is_theirs(
+/// Refuses to let anyone but the assigned cashier handle the drawer, if the store enforces this.
+pub(crate) fn check_assigned(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     settings: &Settings,
 ) -> Result<(), Refusal> {
     let drawer = register.drawer.as_ref();
     match drawer.filter(|_| settings.drawer_per_cashier) {
-        Some(drawer) if drawer.assigned != who.cashier.employee => Err(Refusal::DrawerOfAnother {
-            employee: drawer.assigned.to_string(),
-        }),
+        Some(drawer) if drawer.assigned != operator.cashier.employee => {
+            Err(Refusal::DrawerNotAssigned {
+                employee: drawer.assigned.to_string(),
+            })
+        }
         _ => Ok(()),
     }
 }
 
 pub(crate) fn open_day(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     day: Option<&BusinessDay>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::OpenDay, ctx)?;
+    operator.require(Permission::OpenDay, ctx)?;
     if let Some(open) = &register.day {
         return Err(Refusal::DayOpen { day: open.clone() });
     }
@@ -55,13 +57,17 @@ pub(crate) fn open_day(
     };
     Ok(vec![Event::DayOpened {
         day,
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-pub(crate) fn close_day(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Permission::CloseDay, ctx)?;
+pub(crate) fn close_day(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::CloseDay, ctx)?;
     let day = register.day.clone().ok_or(Refusal::NoDayOpen)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
@@ -71,20 +77,20 @@ pub(crate) fn close_day(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -
     }
     Ok(vec![Event::DayClosed {
         day,
-        unshared_receipts: ctx.queries.unshared_receipts(),
-        by: who.id(),
+        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-/// Ends a business day of the whole store. It does not need the other lanes.
+/// Closes a business day for the whole store. The other lanes do not have to be reachable.
 pub(crate) fn close_store(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     day: Option<&BusinessDay>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::CloseStore, ctx)?;
+    operator.require(Permission::CloseStore, ctx)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
@@ -99,36 +105,36 @@ pub(crate) fn close_store(
     Ok(vec![Event::StoreClosed {
         lanes: ctx.queries.lanes(&day),
         day,
-        unshared_receipts: ctx.queries.unshared_receipts(),
-        by: who.id(),
+        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 pub(crate) fn open_drawer(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     float: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::OpenDrawer, ctx)?;
+    operator.require(Permission::OpenDrawer, ctx)?;
     if register.drawer.is_some() {
         return Err(Refusal::DrawerOpen);
     }
     Ok(vec![Event::DrawerOpened {
-        float: moved(float, ctx.reference.settings().currency)?,
-        by: who.cashier.employee.clone(),
+        float: parse_movement_amount(float, ctx.reference.settings().currency)?,
+        by: operator.cashier.employee.clone(),
         at: ctx.now,
     }])
 }
 
 pub(crate) fn assign(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     employee: &EmployeeId,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::AssignDrawer, ctx)?;
+    operator.require(Permission::AssignDrawer, ctx)?;
     if register.drawer.is_none() {
         return Err(Refusal::NoDrawer);
     }
@@ -138,119 +144,123 @@ pub(crate) fn assign(
     })?;
     Ok(vec![Event::DrawerAssigned {
         employee: found.id,
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 pub(crate) fn no_sale(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::NoSale, ctx)?;
+    operator.require(Permission::NoSale, ctx)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    is_theirs(register, who, &ctx.reference.settings())?;
+    check_assigned(register, operator, &ctx.reference.settings())?;
     Ok(vec![Event::NoSale {
-        reason: reasoned(reason)?,
-        by: who.id(),
+        reason: require_reason(reason)?,
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
 pub(crate) fn move_cash(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     movement: CashMovement,
     amount: &str,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
     let (action, reason) = match movement {
-        CashMovement::Drop => (Permission::Drop, bounded(reason)),
-        CashMovement::PayIn => (Permission::PayIn, reasoned(reason)?),
-        CashMovement::PayOut => (Permission::PayOut, reasoned(reason)?),
+        CashMovement::Drop => (Permission::CashDrop, truncate_text(reason)),
+        CashMovement::PayIn => (Permission::PayIn, require_reason(reason)?),
+        CashMovement::PayOut => (Permission::PayOut, require_reason(reason)?),
     };
-    who.may(action, ctx)?;
+    operator.require(action, ctx)?;
     let drawer = register.drawer.as_ref().ok_or(Refusal::NoDrawer)?;
     let settings = ctx.reference.settings();
-    is_theirs(register, who, &settings)?;
-    let amount = moved(amount, settings.currency)?;
+    check_assigned(register, operator, &settings)?;
+    let amount = parse_movement_amount(amount, settings.currency)?;
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::NothingMoved));
+        return Err(Refusal::amount(Reason::ZeroMovement));
     }
     if movement == CashMovement::PayOut {
-        who.within(amount, |limits| limits.pay_out_minor, ctx)?;
+        operator.check_limit(amount, |limits| limits.pay_out_minor, ctx)?;
     }
     let out = movement != CashMovement::PayIn;
-    // A refusal would reveal the expected contents of the drawer, which nobody may know before the count. The
-    // count will find a typing mistake.
-    let is_told = who.cashier.role >= settings.role_for(Permission::ReportX);
-    if out && is_told && amount.minor() > drawer.cash_minor {
+    // A refusal would reveal the expected drawer contents, which must stay hidden until the count. The count
+    // will catch any typo.
+    let may_see_balance = operator.cashier.role >= settings.role_for(Permission::ReportX);
+    if out && may_see_balance && amount.minor() > drawer.cash_minor {
         return Err(Refusal::amount(Reason::MoreThanInDrawer(amount)));
     }
     Ok(vec![Event::CashMoved {
         movement,
         amount,
         reason,
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-/// Moves cash, cheques or vouchers from the drawer to the safe.
-pub(crate) fn drop_of(
+/// Moves cash, checks or vouchers from the drawer to the safe.
+pub(crate) fn drop_to_safe(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     amount: &str,
-    of: Option<&str>,
+    kind: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
     let settings = ctx.reference.settings();
     let named = match &register.drawer {
-        Some(drawer) => counting::named(of, drawer, &settings)?,
+        Some(drawer) => counting::parse_kind(kind, drawer, &settings)?,
         None => None,
     };
-    let Some((of, currency)) = named else {
-        return move_cash(register, who, CashMovement::Drop, amount, "", ctx);
+    let Some((kind, currency)) = named else {
+        return move_cash(register, operator, CashMovement::Drop, amount, "", ctx);
     };
-    who.may(Permission::Drop, ctx)?;
-    is_theirs(register, who, &settings)?;
-    let amount = moved(amount, currency)?;
+    operator.require(Permission::CashDrop, ctx)?;
+    check_assigned(register, operator, &settings)?;
+    let amount = parse_movement_amount(amount, currency)?;
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::NothingMoved));
+        return Err(Refusal::amount(Reason::ZeroMovement));
     }
     Ok(vec![Event::TenderDropped {
-        of,
+        kind,
         amount,
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-pub(crate) fn report_z(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Permission::ReportZ, ctx)?;
+pub(crate) fn report_z(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::ReportZ, ctx)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
     let mut report = register.period.as_ref().clone();
-    // The approval belongs to the period that the report ends.
-    report.approvals += u64::from(who.approver.is_some());
+    // Count the approval in the period that this report closes.
+    report.approvals += u64::from(operator.approver.is_some());
     Ok(vec![Event::ReportedZ {
         number: register.reports_z + 1,
         report: Box::new(report),
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-fn moved(text: &str, currency: Currency) -> Result<Money, Refusal> {
+fn parse_movement_amount(text: &str, currency: Currency) -> Result<Money, Refusal> {
     let amount = parse_amount(text, Money::zero(currency))?;
-    match amount.minor() <= moved_minor_max(amount.currency()) {
+    match amount.minor() <= movement_max_minor(amount.currency()) {
         true => Ok(amount),
-        false => Err(Refusal::amount(Reason::MoreThanHeld(amount))),
+        false => Err(Refusal::amount(Reason::ExceedsDrawerCapacity(amount))),
     }
 }

@@ -1,31 +1,32 @@
-//! Puts right a sale that two lanes finished, by voiding the second receipt.
+//! Corrects a sale that two lanes both completed, by voiding the second receipt.
 //!
-//! The customer has left, so no money moves. Payments that stand on both receipts were made once, and only come off the
-//! books. Balances get back what the second receipt took. Whatever else the customer paid again goes onto a credit note.
+//! The customer has left, so no money changes hands. A payment that appears on both receipts was made only
+//! once, so it is just removed from the ledger. Balances debited by the second receipt are restored. Anything
+//! else that the customer paid twice becomes store credit.
 
 use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::Decision;
-use crate::people::Who;
-use crate::receipt_code::credit_note_of;
-use crate::tender::{receipt_id, tendered_by};
+use crate::people::Operator;
+use crate::receipt_code::store_credit_number;
+use crate::tender::{apply_accepted_tenders, receipt_id};
 use crate::{
-    CardPaid, CardSource, Cart, Cashier, Context, Event, OverrideReason, PostVoid, Receipt,
-    Refusal, Register, Rights, Tender, rights, voids,
+    CardPayment, CardTenderRef, Cart, Cashier, Context, Event, OverrideReason, PostVoid, Receipt,
+    Refusal, Register, Reservations, Tender, rights, voids,
 };
 
-/// The second receipt of one sale.
+/// A second receipt for the same sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Duplicate {
+pub struct DuplicateReceipt {
     pub receipt: String,
     pub first: String,
-    /// Its tenders that also stand on the first, counted from 1.
+    /// The 1-based positions of the tenders that also appear on the first receipt.
     pub posted_twice: Vec<u32>,
 }
 
 impl Receipt {
-    /// Whether it voids a duplicate, which leaves the drawer as it is.
+    /// Whether this receipt voids a duplicate. Such a void does not affect the drawer.
     pub fn voids_duplicate(&self) -> bool {
         self.detail
             .voids
@@ -34,14 +35,18 @@ impl Receipt {
     }
 }
 
-/// Voids a duplicate in the name of the cashier who made it. Refused while a sale is open, and for good if the receipt
-/// gave money back or goods of it were returned.
-pub fn void_duplicate(register: &Register, duplicate: &Duplicate, ctx: &Context<'_>) -> Decision {
+/// Voids a duplicate receipt on behalf of the cashier who issued it. Refused temporarily while a sale is
+/// open, and permanently if the receipt includes a refund or any of its items were returned.
+pub fn void_duplicate(
+    register: &Register,
+    duplicate: &DuplicateReceipt,
+    ctx: &Context<'_>,
+) -> Decision {
     if register.cart.is_some() || register.training.is_some() {
         return Err(Refusal::SaleOpen);
     }
     let ctx = &Context {
-        rights: Rights::today(register, ctx),
+        reservations: Reservations::today(register, ctx),
         ..*ctx
     };
     let sold = ctx
@@ -51,28 +56,30 @@ pub fn void_duplicate(register: &Register, duplicate: &Duplicate, ctx: &Context<
             receipt: duplicate.receipt.clone(),
         })?;
     let receipt = &sold.receipt;
-    voids::may_be_voided(&receipt.day, &sold, ctx)?;
+    voids::check_voidable(&receipt.day, &sold, ctx)?;
     let reason = OverrideReason {
         by: receipt.cashier.clone(),
         reason: i18n::paper::Duplicate {
             receipt: &duplicate.first,
         }
-        .said(ctx.reference.settings().language),
+        .localize(ctx.reference.settings().language),
     };
     let mut voids = PostVoid {
         duplicate_of: Some(duplicate.first.clone()),
         ..PostVoid::of(receipt, reason, ctx)
     };
-    // A voucher stays in the drawer; one that was paid again is credited.
-    voids.frees.retain(|key| crate::voucher_of(key).is_none());
-    let (mut events, after) = voids::opened(register, receipt, voids, ctx)?;
+    // Vouchers stay in the drawer, so they cannot be reused. An extra voucher is refunded as store credit.
+    voids
+        .released
+        .retain(|key| crate::voucher_of(key).is_none());
+    let (mut events, after) = voids::open_void(register, receipt, voids, ctx)?;
     let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?;
-    let mut tenders = taken_off(receipt, &duplicate.posted_twice, cart, ctx)?;
+    let mut tenders = book_reversals(receipt, &duplicate.posted_twice, cart, ctx)?;
     let amount = tenders
         .iter()
         .fold(-receipt.totals.total, |left, tender| left - tender.amount());
     if amount.is_negative() {
-        let number = credit_note_of(&receipt_id(register, ctx), cart, ctx);
+        let number = store_credit_number(&receipt_id(register, ctx), cart, ctx);
         tenders.push(Tender::StoreCredit { number, amount });
     }
     let cashier = Cashier {
@@ -81,10 +88,10 @@ pub fn void_duplicate(register: &Register, duplicate: &Duplicate, ctx: &Context<
         role: catalog::Role::Cashier,
         since: ctx.now,
     };
-    // Nothing is handed over, so the tenders are on the receipt alone and no drawer opens.
-    let paid = tendered_by(
+    // No money changes hands, so the tenders appear only on the receipt and the drawer stays closed.
+    let paid = apply_accepted_tenders(
         &after,
-        &Who {
+        &Operator {
             cashier: &cashier,
             approver: None,
         },
@@ -98,8 +105,8 @@ pub fn void_duplicate(register: &Register, duplicate: &Duplicate, ctx: &Context<
     rights::gate(register, events, ctx)
 }
 
-/// The negated tenders that need nobody to hand anything over.
-fn taken_off(
+/// Returns the negated tenders that can be reversed without handing anything to the customer.
+fn book_reversals(
     receipt: &Receipt,
     posted_twice: &[u32],
     cart: &Cart,
@@ -119,13 +126,13 @@ fn taken_off(
             | Tender::Account { .. } => others.tenders.push(tender.clone()),
             _ if !posted_twice.contains(&number) => {}
             Tender::Card { amount, card } => {
-                let refund_of = Some(CardSource {
+                let refund_of = Some(CardTenderRef {
                     receipt: receipt.id.clone(),
                     tender: number,
                 });
                 cards.push(Tender::Card {
                     amount: -*amount,
-                    card: Box::new(CardPaid {
+                    card: Box::new(CardPayment {
                         refund_of,
                         ..card.as_ref().clone()
                     }),
@@ -134,6 +141,6 @@ fn taken_off(
             _ => others.tenders.push(tender.clone()),
         }
     }
-    cards.extend(voids::handed_back(&others, cart, ctx)?);
+    cards.extend(voids::reversed_tenders(&others, cart, ctx)?);
     Ok(cards)
 }

@@ -1,21 +1,21 @@
-//! Tenders that may pay for some goods only.
+//! Tenders that may only pay for certain items.
 //!
-//! Food stamps are one, and what they pay is not taxed (7 CFR 272.1(b)). Their tender says how much of each line
-//! it covers, the most heavily taxed first.
+//! EBT is one example. Amounts paid with EBT are not taxed (7 CFR 272.1(b)), so an EBT tender records how
+//! much of each line it covers, starting with the most heavily taxed lines.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{GoodsFilter, Reference, Settings, TenderRule};
+use catalog::{ItemFilter, Reference, Settings, TenderRule};
 use money::Money;
 
-use crate::refunds::Trail;
-use crate::tender::least;
+use crate::refunds::PaymentTrail;
+use crate::tender::min_amount;
 use crate::{Cart, Context, Line, LineTotal, Tender, Totals};
 
-pub(crate) const FOOD_STAMPS: &str = "food-stamps";
+pub(crate) const EBT: &str = "ebt";
 
-/// The rule of a kind of tender, if it excludes any goods.
+/// Returns the rule for a tender kind if that rule excludes any items.
 pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a TenderRule> {
     settings
         .tenders
@@ -23,31 +23,33 @@ pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a 
         .filter(|rule| rule.is_restricted())
 }
 
-/// A kit is excepted if any of its parts is.
+/// Whether the rule allows paying for this line. A kit is excluded if any of its components is.
 fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
-    let is_excepted = |goods: &GoodsFilter| {
+    let is_excluded = |goods: &ItemFilter| {
         let mut parts = line.parts(reference);
-        line.is_among(goods) || parts.any(|part| goods.has(&part))
+        line.matches_filter(goods) || parts.any(|part| goods.matches_item(&part))
     };
-    rule.only.as_ref().is_none_or(|goods| line.is_among(goods))
-        && !rule.except.as_ref().is_some_and(is_excepted)
+    rule.only
+        .as_ref()
+        .is_none_or(|goods| line.matches_filter(goods))
+        && !rule.except.as_ref().is_some_and(is_excluded)
 }
 
-/// Whether goods that food stamps paid for come back in a sale of goods that they may not pay for.
-pub(crate) fn exchanges_food_stamps(cart: &Cart, ctx: &Context<'_>) -> bool {
+/// Whether the cart exchanges items bought with EBT for items that are not eligible for EBT.
+pub(crate) fn exchanges_ebt_items(cart: &Cart, ctx: &Context<'_>) -> bool {
     let settings = ctx.reference.settings();
-    let Some(rule) = restriction(&settings, FOOD_STAMPS) else {
+    let Some(rule) = restriction(&settings, EBT) else {
         return false;
     };
     let mut sold = cart
         .live_lines()
         .filter(|line| line.detail.returned.is_none());
-    Trail::of(cart, ctx).food_stamps > 0
-        && sold.any(|line| line.is_money() || !allows(rule, line, ctx.reference))
+    PaymentTrail::of(cart, ctx).ebt > 0
+        && sold.any(|line| line.is_non_merchandise() || !allows(rule, line, ctx.reference))
 }
 
-/// The most that a restricted tender may still pay, in minor units. No goods are paid for twice: any group of
-/// restricted tenders pays at most for the goods that one of them allows.
+/// Returns the most that a restricted tender can still pay, in minor units. No item is paid for twice: any
+/// group of restricted tenders can pay at most the cost of the items that at least one of them allows.
 pub(crate) fn payable_minor(
     cart: &Cart,
     totals: &Totals,
@@ -71,7 +73,7 @@ pub(crate) fn payable_minor(
         let lines = cart.live_lines().zip(&totals.lines);
         let allowed = lines.filter(|(line, _)| rules().any(|rule| allows(rule, line, reference)));
         let costs =
-            allowed.map(|(line, cost)| cost.net() + cost.deposit + cost.tax_on_top(&line.tax));
+            allowed.map(|(line, cost)| cost.net() + cost.deposit + cost.added_tax(&line.tax));
         let paid = cart
             .tenders
             .iter()
@@ -84,36 +86,38 @@ pub(crate) fn payable_minor(
     groups.iter().map(left).min().unwrap_or(0).max(0)
 }
 
-/// Food stamps for as much of `most` as eligible goods still cost without tax.
-pub(crate) fn food_stamps(
+/// Builds an EBT tender for the unpaid pre-tax cost of the eligible items, up to `max`.
+pub(crate) fn ebt_tender(
     cart: &Cart,
     totals: &Totals,
     (rule, reference): (&TenderRule, &dyn Reference),
-    most: Money,
+    max: Money,
 ) -> Tender {
     let mut eligible: Vec<(&Line, &LineTotal)> = cart.live_lines().zip(&totals.lines).collect();
     eligible.retain(|(line, _)| {
-        allows(rule, line, reference) && !line.is_money() && line.detail.returned.is_none()
+        allows(rule, line, reference)
+            && !line.is_non_merchandise()
+            && line.detail.returned.is_none()
     });
     eligible.sort_by_key(|(line, _)| Reverse(line.tax.rate));
-    let zero = Money::zero(most.currency());
+    let zero = Money::zero(max.currency());
     let (mut amount, mut lines) = (zero, Vec::new());
     for (line, cost) in eligible {
-        let open = cost.net() + cost.deposit - cost.tax_detail.food_stamps.unwrap_or(zero);
-        let part = least(open, most - amount);
+        let open = cost.net() + cost.deposit - cost.tax_detail.ebt_paid.unwrap_or(zero);
+        let part = min_amount(open, max - amount);
         if part > zero {
             amount += part;
             lines.push((line.number, part));
         }
     }
-    Tender::FoodStamps { amount, lines }
+    Tender::Ebt { amount, lines }
 }
 
-/// What the food stamps among these tenders pay of each line.
-pub(crate) fn covered<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
+/// Returns the amount of each line that these tenders cover with EBT.
+pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
     let mut sums: BTreeMap<u32, Money> = BTreeMap::new();
     for tender in tenders {
-        if let Tender::FoodStamps { lines, .. } = tender {
+        if let Tender::Ebt { lines, .. } = tender {
             for (line, part) in lines {
                 sums.entry(*line)
                     .and_modify(|sum| *sum += *part)

@@ -1,34 +1,35 @@
-//! Empties: their deposit is refunded to anyone who brings them, without a receipt.
+//! Bottle returns: anyone can have a deposit refunded, without a receipt.
 //!
-//! An empty is identified by the code of the item that was in it. Its deposit is that of the item, of the
-//! deposit items linked to it, or the price of the deposit item itself.
+//! A container is identified by the code of the item it held. The refund is that item's deposit, the price of
+//! the deposit items linked to it, or the item's own price if it is a deposit item.
 
-use catalog::{Item, ItemId, Permission, Selling};
+use catalog::{Item, ItemId, Permission, SellingOptions};
 use money::Money;
 use promotions::CompiledBook;
 
-use crate::decide::{Decision, paying, with_cart_all};
-use crate::people::Who;
-use crate::price_check::alone;
-use crate::returns::given_back;
+use crate::decide::{Decision, refuse_if_paying, with_cart_all};
+use crate::people::Operator;
+use crate::price_check::scratch_cart;
+use crate::returns::uniform_refund;
 use crate::scan::{FoundItem, find_item, line_for};
 use crate::{
-    Context, Event, LINES_MAX, Line, NoReceiptReturn, Refusal, Register, ReturnOf, Returner, price,
+    Context, Event, LINES_MAX, Line, Refusal, Register, ReturnOrigin, Returner, UnreceiptedReturn,
+    price,
 };
 
-/// The reason for the return, as the journal has it.
+/// The return reason recorded in the journal.
 const REASON: &str = "empties";
 
-pub(crate) fn take_back(
+pub(crate) fn refund_deposit(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     code: &str,
     quantity: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::ReturnEmpties, ctx)?;
+    operator.require(Permission::BottleReturn, ctx)?;
     let cart = register.cart.as_ref();
-    if let Some(refusal) = cart.and_then(paying) {
+    if let Some(refusal) = cart.and_then(refuse_if_paying) {
         return Err(refusal);
     }
     let code = code.trim();
@@ -49,7 +50,7 @@ pub(crate) fn take_back(
         if !is_deposit {
             line.unit_price = Money::zero(line.unit_price.currency());
         }
-        Ok(pays_out(register, who, line, ctx))
+        Ok(deposit_refund_line(register, operator, line, ctx))
     });
     let lines = lines.collect::<Result<Vec<Line>, Refusal>>()?;
     with_cart_all(register, ctx, |cart| {
@@ -58,9 +59,9 @@ pub(crate) fn take_back(
     })
 }
 
-/// The items with a deposit: the item itself, and those linked to it.
+/// Returns the items that carry a deposit, out of this item and its linked items.
 fn deposits(item: Item, ctx: &Context<'_>) -> Vec<Item> {
-    let linked = item.selling.linked.iter().take(Selling::PARTS_MAX);
+    let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
     let linked: Vec<Item> = linked
         .filter_map(|id: &ItemId| ctx.reference.item(id))
         .collect();
@@ -69,23 +70,28 @@ fn deposits(item: Item, ctx: &Context<'_>) -> Vec<Item> {
         .collect()
 }
 
-/// A line that refunds the deposit at its current price, with tax.
-fn pays_out(register: &Register, who: &Who<'_>, mut line: Line, ctx: &Context<'_>) -> Line {
+/// Converts a line into a refund of its deposit at the current price, including tax.
+fn deposit_refund_line(
+    register: &Register,
+    operator: &Operator<'_>,
+    mut line: Line,
+    ctx: &Context<'_>,
+) -> Line {
     let currency = ctx.reference.settings().currency;
-    let cart = alone(register, vec![line.clone()], ctx);
+    let cart = scratch_cart(register, vec![line.clone()], ctx);
     let costs = price(&cart, &CompiledBook::empty(), ctx.now, currency);
     let whole = line.quantity.milli();
-    line.detail.returned = Some(Box::new(ReturnOf {
+    line.detail.returned = Some(Box::new(ReturnOrigin {
         receipt: String::new(),
         line: 0,
         before_milli: 0,
-        cost: given_back(&costs.lines[0], line.number, (0, whole), whole),
+        cost: uniform_refund(&costs.lines[0], line.number, (0, whole), whole),
         reason: REASON.to_owned(),
         restock: false,
         gift: false,
-        unreceipted: Some(Box::new(NoReceiptReturn {
-            from: Returner::Empties,
-            by: who.id(),
+        unreceipted: Some(Box::new(UnreceiptedReturn {
+            from: Returner::BottleReturn,
+            by: operator.id(),
         })),
     }));
     line

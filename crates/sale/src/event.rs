@@ -1,4 +1,4 @@
-//! The events of a register, which make up the journal. Once written, a variant or a field never changes its
+//! The register events that make up the journal. Once released, a variant or field must never change its
 //! meaning.
 
 use std::collections::BTreeMap;
@@ -7,27 +7,28 @@ use std::sync::Arc;
 
 use catalog::{
     Attributes, BookVersion, CustomerField, CustomerId, DepartmentId, EmployeeId, ItemId, KitPart,
-    Marks, Role, TaxCategory, TaxId, TaxPart, Tier,
+    Role, TaxCategory, TaxId, TaxPart, Tier, UnitDetails,
 };
 use money::{Money, Quantity, Rate};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_plain;
+use crate::terms::is_default;
 use crate::{
-    BusinessDay, CardAnswer, CardAsk, CardPaid, CardStored, Cart, CartDiscount, CartId,
-    CustomerSnapshot, Demand, HandedCoupon, LocalTime, Pile, PostVoid, Receipt, ReturnOf, Right,
-    Risk, Share, Signing, SoldAt, StockWork, TakenFrom, Tally,
+    BusinessDay, CardPayment, CardRequest, CardResponse, Cart, CartDiscount, CartId,
+    CustomerSnapshot, Demand, DrawerCount, LocalTime, OfflineCardPayment, PostVoid,
+    PresentedCoupon, Receipt, Reservation, ReturnOrigin, Risk, SaleSite, Share, SigningEvent,
+    StockOperation, TakeoverSource, Tally,
 };
 
-/// The tax of a line when the item was scanned.
+/// A line's tax category, as it was when the item was scanned.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LineTax {
     pub id: TaxId,
     pub name: String,
     pub rate: Rate,
     pub included: bool,
-    /// The part of each authority, if there are several.
+    /// The tax of each authority, if there are several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<TaxPart>,
 }
@@ -44,41 +45,41 @@ impl From<TaxCategory> for LineTax {
     }
 }
 
-/// Who made an exception to the store's rules, such as a price override, and why.
+/// The employee who made an override, such as a price override, and their reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct OverrideReason {
     pub by: EmployeeId,
     pub reason: String,
 }
 
-/// One line of a cart. It is complete: it can be shown, priced and printed without a catalog.
-// It is copied from its event to the cart and the receipt, so copies share their data until one changes.
+/// One line of a cart. A line is self-contained: it can be displayed, priced and printed without the catalog.
+// Lines are cloned from events into carts and receipts, so the data is copy-on-write.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(transparent)]
 pub struct Line(Arc<LineData>);
 
-/// The data of a line.
+/// The fields of a [`Line`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LineData {
-    /// From 1, in order of scanning; never used again in a cart.
+    /// The 1-based line number, in scan order. Never reused within a cart.
     pub number: u32,
     pub item: ItemId,
-    /// What was scanned or typed.
+    /// The code that was scanned or typed.
     pub code: String,
     pub description: String,
     pub department: DepartmentId,
     pub brand: Option<String>,
     pub quantity: Quantity,
-    /// Per piece or per kilogram.
+    /// The price per piece or per kilogram.
     pub unit_price: Money,
-    /// Per piece, on top of the price.
+    /// The deposit per piece, charged on top of the price.
     pub deposit: Option<Money>,
     pub tax: LineTax,
     #[serde(default)]
     pub price_override: Option<OverrideReason>,
     #[serde(default)]
     pub voided: bool,
-    #[serde(default, skip_serializing_if = "LineDetail::is_plain")]
+    #[serde(default, skip_serializing_if = "LineDetail::is_default")]
     pub detail: LineDetail,
 }
 
@@ -103,63 +104,63 @@ impl DerefMut for Line {
 }
 
 impl Line {
-    /// The best-before date of the goods, if it was before a day.
+    /// Returns the item's best-before date if it is earlier than `day`.
     pub fn past_best_before(&self, day: &BusinessDay) -> Option<&str> {
         let best_before = self.detail.marks.best_before.as_deref()?;
-        // ISO dates sort as text.
+        // ISO dates can be compared as strings.
         (best_before < day.0.as_str()).then_some(best_before)
     }
 }
 
-/// Data that few lines have.
+/// Optional line data that most lines do not have.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct LineDetail {
-    /// Lot, dates and serial number from the code.
-    pub marks: Marks,
+    /// The lot, dates and serial number read from the barcode.
+    pub marks: UnitDetails,
     pub notes: Vec<String>,
-    /// Whether a promotion added it as a gift.
+    /// Whether a promotion added this line as a free gift.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub free_gift: bool,
-    /// The override of the item's tax.
+    /// Set if the item's tax was overridden.
     pub tax_override: Option<OverrideReason>,
     /// Set if the line is a return.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub returned: Option<Box<ReturnOf>>,
-    /// The line that this one is linked to: they change and are voided together.
+    pub returned: Option<Box<ReturnOrigin>>,
+    /// The number of the parent line. Linked lines are changed and voided together with their parent.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub linked_to: Option<u32>,
-    /// The parts that leave stock for each one, instead of the item itself.
+    /// For a kit, the components deducted from stock per unit instead of the item itself.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub kit: Vec<KitPart>,
-    /// The weight of the packaging, which is subtracted from weights.
-    #[serde(skip_serializing_if = "is_plain")]
+    /// The packaging weight, which is subtracted from the gross weight.
+    #[serde(skip_serializing_if = "is_default")]
     pub tare_grams: i64,
-    /// The lowest price of a piece or a kilogram after all discounts.
+    /// The minimum price per piece or kilogram after all discounts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub floor: Option<Money>,
-    /// The number of the gift card onto which the price of the line is loaded.
+    /// The number of the gift card that this line loads.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub gift_card: Option<String>,
     /// The item's attributes for promotions.
     #[serde(skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
-    /// A delivery or a service.
+    /// Whether this line is a fee, such as for delivery or a service.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub fee: bool,
-    /// The quantity in a piece with a price label, if it is not one.
+    /// The quantity contained in a package with a price label, unless it is exactly one unit.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub holds: Option<Quantity>,
-    /// Whether stock is also kept by lot.
+    pub package_quantity: Option<Quantity>,
+    /// Whether stock is also tracked by lot.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub by_lot: bool,
-    /// The customer whose account the price of the line pays off.
+    /// The customer whose account this line pays off.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account: Option<CustomerId>,
 }
 
 impl LineDetail {
-    pub fn is_plain(&self) -> bool {
+    pub fn is_default(&self) -> bool {
         *self == LineDetail::default()
     }
 }
@@ -183,15 +184,15 @@ pub enum Tender {
     },
     Voucher {
         number: String,
-        /// The value printed on it.
+        /// The face value printed on the voucher.
         face: Money,
         amount: Money,
     },
-    Cheque {
+    Check {
         number: String,
         amount: Money,
     },
-    /// A credit note: spent, or issued if the amount is negative.
+    /// Store credit that is spent, or issued if the amount is negative.
     StoreCredit {
         number: String,
         amount: Money,
@@ -200,32 +201,32 @@ pub enum Tender {
         customer: CustomerId,
         amount: Money,
     },
-    /// A gift card: spent, or loaded if the amount is negative.
+    /// A gift card that is debited, or credited if the amount is negative.
     GiftCard {
         number: String,
         amount: Money,
-        /// Its balance afterwards, as far as the lane knew.
-        left: Money,
+        /// The remaining balance, as far as the lane knew.
+        balance: Money,
     },
-    /// A customer's loyalty points: spent, or credited if the amount is negative.
+    /// Loyalty points that are spent, or credited if the amount is negative.
     Points {
         customer: CustomerId,
         points: i64,
         amount: Money,
-        /// The customer's balance afterwards, as far as the lane knew, without the points that the sale earns.
-        left: i64,
+        /// The customer's remaining balance as far as the lane knew, excluding points earned by this sale.
+        balance: i64,
     },
-    /// Food stamps (SNAP), charged or refunded at a terminal of their own.
-    FoodStamps {
+    /// EBT (SNAP benefits), charged or refunded at a separate terminal.
+    Ebt {
         amount: Money,
-        /// What they pay of each line, by its number.
+        /// The amount covered on each line, by line number.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         lines: Vec<(u32, Money)>,
     },
-    /// A card: charged, or refunded if the amount is negative.
+    /// A card charge, or a refund if the amount is negative.
     Card {
         amount: Money,
-        card: Box<CardPaid>,
+        card: Box<CardPayment>,
     },
 }
 
@@ -236,17 +237,17 @@ impl Tender {
             | Tender::Rounding { amount }
             | Tender::ForeignCash { amount, .. }
             | Tender::Voucher { amount, .. }
-            | Tender::Cheque { amount, .. }
+            | Tender::Check { amount, .. }
             | Tender::StoreCredit { amount, .. }
             | Tender::Account { amount, .. }
             | Tender::GiftCard { amount, .. }
             | Tender::Points { amount, .. }
-            | Tender::FoodStamps { amount, .. }
+            | Tender::Ebt { amount, .. }
             | Tender::Card { amount, .. } => *amount,
         }
     }
 
-    /// What a terminal charged a card beyond the amount and the tip; negative if it was refunded.
+    /// Returns the amount a terminal charged on top of the tender amount and tip. Negative for a refund.
     pub fn surcharge(&self) -> Option<Money> {
         let Tender::Card { amount, card } = self else {
             return None;
@@ -259,25 +260,25 @@ impl Tender {
         (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
     }
 
-    /// The id of the tender's kind in totals and reports.
+    /// Returns the id of this tender's kind, as used in totals and reports.
     pub fn kind(&self) -> &'static str {
         match self {
             Tender::Cash { .. } => "cash",
             Tender::Rounding { .. } => "rounding",
             Tender::ForeignCash { .. } => "foreign-cash",
             Tender::Voucher { .. } => "voucher",
-            Tender::Cheque { .. } => "cheque",
+            Tender::Check { .. } => "check",
             Tender::StoreCredit { .. } => "store-credit",
             Tender::Account { .. } => "account",
             Tender::GiftCard { .. } => "gift-card",
             Tender::Points { .. } => "points",
-            Tender::FoodStamps { .. } => "food-stamps",
+            Tender::Ebt { .. } => "ebt",
             Tender::Card { .. } => "card",
         }
     }
 }
 
-/// What happened at a lane: an entry of its journal.
+/// Something that happened at a register, as recorded in the lane's journal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Event {
@@ -287,7 +288,7 @@ pub enum Event {
         role: Role,
         at: LocalTime,
     },
-    /// A wrong PIN was entered for this number. The PIN is not kept, and neither is an unknown number.
+    /// A wrong PIN was entered for this employee. Neither the PIN nor an unknown employee number is stored.
     SignInFailed {
         employee: EmployeeId,
         at: LocalTime,
@@ -297,14 +298,14 @@ pub enum Event {
     },
     CartOpened {
         cart: CartId,
-        /// The prices and promotions of this version hold for the whole cart.
+        /// The price book version that applies to the whole cart.
         book: BookVersion,
         day: BusinessDay,
         at: LocalTime,
         reference: Option<String>,
-        #[serde(default, skip_serializing_if = "is_plain")]
-        place: SoldAt,
-        /// The receipt that it voids, if it is a void.
+        #[serde(default, skip_serializing_if = "is_default")]
+        place: SaleSite,
+        /// Set if the cart was opened to void a receipt.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         voids: Option<Box<PostVoid>>,
     },
@@ -339,19 +340,20 @@ pub enum Event {
         customer: CustomerId,
         name: String,
         tier: Tier,
-        #[serde(default, skip_serializing_if = "is_plain")]
-        standing: Box<CustomerSnapshot>,
+        #[serde(default, skip_serializing_if = "is_default")]
+        customer_snapshot: Box<CustomerSnapshot>,
     },
     /// The customer was removed from the sale.
     CustomerUnset {
         cart: CartId,
     },
-    /// Payment begins; prices are fixed at this moment.
+    /// Payment began, which fixes the prices.
     TenderStarted {
         cart: CartId,
         at: LocalTime,
         due: Money,
-        /// The moment whose promotions the sale keeps, if others are valid by now.
+        /// The time at which the sale's promotions are evaluated. Set if the active promotions have changed
+        /// since then.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         as_of: Option<LocalTime>,
     },
@@ -359,7 +361,7 @@ pub enum Event {
         cart: CartId,
         tender: Tender,
     },
-    TendersReturned {
+    TendersCanceled {
         cart: CartId,
     },
     CartVoided {
@@ -367,37 +369,38 @@ pub enum Event {
         reason: String,
         at: LocalTime,
     },
-    /// The sale is paid. Once this is durable the receipt is printed.
+    /// The sale was paid in full. The receipt is printed once this event is durable.
     Completed {
         cart: CartId,
         receipt: Box<Receipt>,
     },
-    /// Someone with another role approved the command that follows.
+    /// Someone approved the command whose events follow.
     Approved {
         by: EmployeeId,
         name: String,
         role: Role,
-        /// The cashier who asked.
-        asked_by: EmployeeId,
+        /// The cashier who requested approval.
+        requested_by: EmployeeId,
         /// The command's name, such as `override-price`.
         command: String,
         at: LocalTime,
-        /// The reason; empty if none was asked for.
+        /// The reason, or an empty string if none was required.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         reason: String,
-        /// The lane where it was approved, if it was another one.
+        /// The lane where the approval was given, if it was remote.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         lane: Option<u32>,
     },
-    /// Someone approved the request of another lane here. That lane's journal says whether it was carried out.
-    Vouched {
+    /// Someone at this lane approved another lane's request. The other lane's journal records whether the
+    /// command was executed.
+    ApprovedRemotely {
         by: EmployeeId,
         name: String,
         role: Role,
-        /// The number of the lane that asked.
+        /// The number of the requesting lane.
         lane: u32,
-        /// The cashier who asked.
-        asked_by: EmployeeId,
+        /// The cashier who requested approval.
+        requested_by: EmployeeId,
         /// The command's name, such as `override-price`.
         command: String,
         reason: String,
@@ -409,29 +412,29 @@ pub enum Event {
         tax: LineTax,
         reason: OverrideReason,
     },
-    Noted {
+    NoteAdded {
         cart: CartId,
         line: Option<u32>,
         text: String,
     },
-    /// A sale was suspended as it was.
+    /// A sale was suspended.
     Suspended {
-        /// Number on the slip, unique in the store.
-        slip: String,
+        /// The ticket number, which is unique in the store.
+        ticket: String,
         open: Box<Cart>,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// The open sale holds these rights from now on.
-    RightsHeld {
+    /// The open sale now holds these reservations.
+    ReservationsHeld {
         cart: CartId,
-        rights: Vec<Right>,
-        /// What it took from this lane's shares.
+        reservations: Vec<Reservation>,
+        /// The amounts drawn from this lane's shares.
         drawn: Vec<Share>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         risk: Option<Box<Risk>>,
     },
-    /// The open sale was given up, because the lane with the number `to` has taken it over.
+    /// The lane gave up its open sale because lane number `to` took it over.
     Surrendered {
         open: Box<Cart>,
         to: u32,
@@ -439,17 +442,17 @@ pub enum Event {
     },
     /// A suspended sale was resumed here, or another lane's open sale was taken over.
     Resumed {
-        /// For a take-over, its name.
-        slip: String,
+        /// The ticket number, or the takeover id for a takeover.
+        ticket: String,
         open: Box<Cart>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        from: Option<TakenFrom>,
+        from: Option<TakeoverSource>,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// A person told the lane the date and time.
+    /// Someone confirmed the date and time.
     DateConfirmed {
-        /// What the lane took it to be.
+        /// The lane's clock before the confirmation.
         was: LocalTime,
         by: EmployeeId,
         at: LocalTime,
@@ -461,18 +464,18 @@ pub enum Event {
     },
     DayClosed {
         day: BusinessDay,
-        /// Receipts of this lane that had not reached the store yet.
-        unshared_receipts: u64,
+        /// The number of this lane's receipts that the store had not applied yet.
+        unreplicated_receipts: u64,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// A business day of the whole store was closed.
+    /// A business day was closed for the whole store.
     StoreClosed {
         day: BusinessDay,
-        /// Every lane of the store, as far as this one knew, in order of their numbers.
+        /// The status of every lane as far as this lane knew, ordered by lane number.
         lanes: Vec<LaneAtClose>,
-        /// Receipts of this lane that had not reached the store yet.
-        unshared_receipts: u64,
+        /// The number of this lane's receipts that the store had not applied yet.
+        unreplicated_receipts: u64,
         by: EmployeeId,
         at: LocalTime,
     },
@@ -493,157 +496,159 @@ pub enum Event {
     },
     CashMoved {
         movement: CashMovement,
-        /// Positive.
+        /// Always positive.
         amount: Money,
         reason: String,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// Foreign cash, cheques or vouchers went to the safe.
+    /// Foreign cash, checks or vouchers were moved to the safe.
     TenderDropped {
-        /// The code of a currency, `cheque` or `voucher`.
-        of: String,
-        /// Positive.
+        /// A currency code, `check` or `voucher`.
+        kind: String,
+        /// Always positive.
         amount: Money,
         by: EmployeeId,
         at: LocalTime,
     },
     /// The drawer was counted and closed.
     DrawerCounted {
-        /// The value of one piece and the number of pieces, highest value first.
+        /// Each denomination and its count, highest denomination first.
         pieces: Vec<(Money, u32)>,
         counted: Money,
         expected: Money,
-        /// The other contents, counted or expected, by currency code, `cheque` and `voucher`.
+        /// The counts of everything other than local cash, keyed by currency code, `check` or `voucher`.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-        others: BTreeMap<String, Pile>,
+        others: BTreeMap<String, DrawerCount>,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// One tender was returned. The sale continues if it was the only one.
+    /// One tender was voided. If it was the only one, the sale goes back to scanning.
     TenderVoided {
         cart: CartId,
-        /// Its place among the tenders, from 1.
+        /// The 1-based position among the tenders.
         number: u32,
     },
-    CouponTaken {
+    CouponAdded {
         cart: CartId,
-        coupon: HandedCoupon,
+        coupon: PresentedCoupon,
     },
-    CouponReturned {
+    CouponRemoved {
         cart: CartId,
-        /// Its place among the coupons, from 1.
+        /// The 1-based position among the coupons.
         number: u32,
     },
-    /// A manual discount was given.
-    DiscountGiven {
+    /// A manual discount was applied.
+    DiscountApplied {
         cart: CartId,
         discount: CartDiscount,
     },
     DiscountVoided {
         cart: CartId,
-        /// Its place among the manual discounts, from 1.
+        /// The 1-based position among the manual discounts.
         number: u32,
     },
-    /// The customer was quoted a price for a tender, or for any.
+    /// The sale was priced for a specific tender, or for any tender if `tender` is `None`.
     TenderQuoted {
         cart: CartId,
         tender: Option<String>,
         before: Money,
         due: Money,
     },
-    /// The newest prices and promotions were applied to the open sale.
-    Requoted {
+    /// The latest prices and promotions were applied to the open sale.
+    Repriced {
         cart: CartId,
         book: BookVersion,
         /// The new prices, by line.
         prices: BTreeMap<u32, Money>,
-        /// The price before and after.
+        /// The total before repricing. `due` is the new total.
         before: Money,
         due: Money,
-        /// The moment whose promotions now apply.
+        /// The time at which promotions are now evaluated.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         as_of: Option<LocalTime>,
     },
-    /// The remaining limits of promotions, as far as this lane knows.
-    LimitsKnown {
+    /// The sale's view of the remaining promotion limits was updated.
+    LimitsUpdated {
         cart: CartId,
-        /// How often each promotion with a store or daily limit may still be given; replaces what the sale had.
-        rights: BTreeMap<String, u32>,
-        /// What the sale uses of those limits.
+        /// The remaining uses of each promotion with a store or daily limit. Replaces the sale's previous
+        /// values.
+        remaining_uses: BTreeMap<String, u32>,
+        /// The amount of each limit that the sale uses.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         offers: Vec<Demand>,
-        /// How often each promotion with a customer limit was given to the sale's customer.
+        /// The number of times the sale's customer has redeemed each promotion with a per-customer limit.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-        given: BTreeMap<String, u32>,
-        /// The customer's standing, if it has changed since they were set.
+        redemptions: BTreeMap<String, u32>,
+        /// The customer's data, if it has changed since the customer was set.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        standing: Option<Box<CustomerSnapshot>>,
+        customer_snapshot: Option<Box<CustomerSnapshot>>,
     },
-    /// The open sale may refund money in another way than it was paid.
-    RefundOtherwise {
+    /// The open sale may be refunded to a tender other than the original one.
+    RefundMethodOverridden {
         cart: CartId,
         reason: OverrideReason,
     },
-    /// A request to the card terminal. It is sent once this is durable.
-    CardAsked {
-        ask: Box<CardAsk>,
+    /// A request was made to the card terminal. It is sent once this event is durable.
+    CardRequested {
+        request: Box<CardRequest>,
     },
-    /// The cashier wants to cancel the current request to the terminal.
-    CardCancelled {
+    /// The cashier asked to cancel the request in flight.
+    CardCanceled {
         number: u64,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// The outcome of a request to the card terminal.
-    CardAnswered {
-        ask: Box<CardAsk>,
-        answer: CardAnswer,
-        /// Whether it had been left to a person.
+    /// The card terminal responded to a request.
+    CardResponded {
+        request: Box<CardRequest>,
+        response: CardResponse,
+        /// Whether the request had already been deferred for manual review.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         late: bool,
         at: LocalTime,
     },
-    /// The outcome of a request could not be found out. The sale continues as if it had not been made, and a
-    /// person checks.
-    CardLeft {
-        ask: Box<CardAsk>,
+    /// A request with an unknown outcome was deferred for manual review. The sale continues as if the request
+    /// had not been made.
+    CardDeferred {
+        request: Box<CardRequest>,
         /// Why the outcome is unknown.
-        doubt: String,
+        unknown_reason: String,
         reason: String,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// The outcome of an offline card payment, of this lane or of one that cannot follow it up.
+    /// The outcome of charging an offline card payment. The payment was taken by this lane or by a lane that
+    /// can no longer charge it.
     CardCharged {
-        stored: Box<CardStored>,
-        answer: CardAnswer,
+        payment: Box<OfflineCardPayment>,
+        response: CardResponse,
         at: LocalTime,
     },
-    /// Stock changed other than by a sale.
+    /// Stock changed for a reason other than a sale.
     StockMoved {
         item: ItemId,
-        /// What was scanned or typed.
+        /// The code that was scanned or typed.
         code: String,
-        work: StockWork,
+        operation: StockOperation,
         /// The change in stock, in thousandths of the item's unit.
         milli: i64,
-        /// The stock before, as far as the lane knew; none if it had never changed.
+        /// The previous stock level as far as the lane knew. `None` if the item had no stock movements.
         before_milli: Option<i64>,
-        /// The lot, if stock is kept by lot; the stock before is then that of the lot.
+        /// The lot, for lot-tracked items. `before_milli` then refers to this lot.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         lot: Option<String>,
         by: EmployeeId,
         at: LocalTime,
     },
     /// A customer was added or changed.
-    CustomerKept {
+    CustomerSaved {
         customer: CustomerId,
         /// Whether the customer was new, as far as the lane knew.
         created: bool,
-        /// The changed fields; an empty text clears a field.
+        /// The changed fields. An empty string clears a field.
         fields: BTreeMap<CustomerField, String>,
-        /// What the lane knew of those fields before.
+        /// The previous values of the changed fields, as the lane knew them.
         #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
         base: BTreeMap<CustomerField, String>,
         by: EmployeeId,
@@ -651,14 +656,14 @@ pub enum Event {
     },
     /// Two customers were merged.
     CustomersMerged {
-        /// From now on it stands for the other one.
+        /// The customer number that becomes an alias for `into`.
         from: CustomerId,
         into: CustomerId,
         reason: String,
         by: EmployeeId,
         at: LocalTime,
     },
-    /// A customer asked to be forgotten.
+    /// A customer's data was erased at their request.
     CustomerErased {
         customer: CustomerId,
         reason: String,
@@ -666,27 +671,27 @@ pub enum Event {
         at: LocalTime,
     },
     /// Training mode started.
-    TrainingBegun {
+    TrainingStarted {
         by: EmployeeId,
         at: LocalTime,
     },
-    /// Training mode ended, and everything from it is dropped.
+    /// Training mode ended and its state was discarded.
     TrainingEnded {
         by: EmployeeId,
         at: LocalTime,
     },
-    /// An event of a training, which does not count.
+    /// An event in training mode, which has no effect outside the training register.
     Training {
         event: Box<Event>,
     },
-    /// An event of the signing device.
+    /// An event from the fiscal signing device.
     Signing {
-        what: Signing,
+        event: SigningEvent,
         at: LocalTime,
     },
     /// The lane's reporting period ended.
     ReportedZ {
-        /// From 1 on each lane.
+        /// The report's sequence number on this lane, starting at 1.
         number: u64,
         report: Box<Tally>,
         by: EmployeeId,
@@ -699,25 +704,25 @@ pub enum Event {
 pub struct LaneAtClose {
     pub number: u32,
     pub name: String,
-    pub stands: LaneStands,
+    pub status: LaneDayStatus,
 }
 
 /// The status of a lane for a business day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum LaneStands {
-    /// It has closed the day, or never opened it.
+pub enum LaneDayStatus {
+    /// The lane has closed the day, or never opened it.
     Closed,
     /// The day is still open.
     Open,
-    /// It cannot be reached, so its last sales may be missing.
+    /// The lane is unreachable, so its latest sales may be missing.
     Missing,
 }
 /// Cash that enters or leaves a drawer without a sale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum CashMovement {
-    /// To the safe.
+    /// Cash moved to the safe.
     Drop,
     PayIn,
     PayOut,

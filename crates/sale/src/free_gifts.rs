@@ -1,7 +1,7 @@
-//! Gifts that the register adds by itself (`add_gift`).
+//! Free gifts that the register adds automatically (`add_gift`).
 //!
-//! A gift is added by the command that earns it, so one that the cashier voids stays away. It is removed when
-//! it is no longer free, or when the cashier scans the item itself.
+//! A gift is added only by the command that earns it, so a gift that the cashier voids is not added again. A
+//! gift is removed when it is no longer free, or when the cashier scans the same item.
 
 use catalog::ItemId;
 use promotions::{CompiledBook, PromotionId};
@@ -9,14 +9,14 @@ use promotions::{CompiledBook, PromotionId};
 use crate::scan::{self, FoundItem, ScanDetails};
 use crate::{Cart, CartPhase, Context, Event, Line, Register, evolve, limits, price};
 
-/// The events of a command, followed by the gifts that it earns or loses.
+/// Appends events that add or remove the gifts that a command earns or loses.
 pub(crate) fn with_gifts(
     register: &Register,
     mut events: Vec<Event>,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let requoted = events.iter().any(|e| matches!(e, Event::Requoted { .. }));
-    let book = if requoted { ctx.newest } else { ctx.book };
+    let repriced = events.iter().any(|e| matches!(e, Event::Repriced { .. }));
+    let book = if repriced { ctx.latest_book } else { ctx.book };
     let none = book.gifts().is_empty() && ctx.book.gifts().is_empty();
     if none || events.iter().any(|e| matches!(e, Event::Resumed { .. })) {
         return events;
@@ -35,7 +35,7 @@ pub(crate) fn with_gifts(
         return events;
     };
     for gift in cart.live_lines().filter(|line| line.detail.free_gift) {
-        let scanned = sold(&cart, &gift.item).count() > 1;
+        let scanned = sold_lines(&cart, &gift.item).count() > 1;
         if scanned || !is_free(after.clone(), gift.number, None, (book, ctx)) {
             let voided = Event::LineVoided {
                 cart: cart.id,
@@ -50,12 +50,12 @@ pub(crate) fn with_gifts(
             register
                 .cart
                 .iter()
-                .any(|cart| sold(cart, &gift.1).next().is_some())
+                .any(|cart| sold_lines(cart, &gift.1).next().is_some())
         };
         if !has(&before)
             && !has(&after)
-            && let Some(added) = earned(&after, gift, (book, ctx))
-            && earned(&before, gift, (ctx.book, ctx)).is_none()
+            && let Some(added) = earned_gift(&after, gift, (book, ctx))
+            && earned_gift(&before, gift, (ctx.book, ctx)).is_none()
         {
             evolve(&mut after, &added);
             events.push(added);
@@ -64,13 +64,13 @@ pub(crate) fn with_gifts(
     events
 }
 
-fn sold<'c>(cart: &'c Cart, item: &'c ItemId) -> impl Iterator<Item = &'c Line> {
+fn sold_lines<'c>(cart: &'c Cart, item: &'c ItemId) -> impl Iterator<Item = &'c Line> {
     cart.live_lines()
         .filter(move |line| line.item == *item && line.detail.returned.is_none())
 }
 
-/// The event that adds a gift, if it would be free and can be sold without any question or linked item.
-fn earned(
+/// Returns the event that adds a gift, provided the gift would be free and needs no prompt or linked item.
+fn earned_gift(
     register: &Register,
     (promotion, item): &(PromotionId, ItemId),
     (book, ctx): (&CompiledBook, &Context<'_>),
@@ -97,7 +97,8 @@ fn earned(
         .filter(|_| is_free(with, number, Some(promotion), (book, ctx)))
 }
 
-/// Whether at least one piece of a line is free, `by` this promotion or by any.
+/// Whether at least one unit on a line is free, due to the promotion `by` or, if that is `None`, to any
+/// promotion.
 fn is_free(
     mut register: Register,
     line: u32,
@@ -107,7 +108,7 @@ fn is_free(
     if let Some(limits) = register
         .cart
         .as_ref()
-        .and_then(|cart| limits::known(cart, book, ctx))
+        .and_then(|cart| limits::limits_update(cart, book, ctx))
     {
         evolve(&mut register, &limits);
     }

@@ -1,36 +1,38 @@
-//! Gift cards: the price of one is loaded onto it, and its balance pays like money.
+//! Gift cards: selling a card loads it, and its balance can then be spent like money.
 //!
-//! A card is loaded by a line of a sale, once that is paid, and by refunds. Such a line cannot be discounted,
-//! so the balance is what was paid. Balances are kept together with those of credit notes, under a key that no
-//! note can have.
+//! A card is loaded by a sale line once the sale is paid, and by refunds. Such a line cannot be discounted,
+//! so the balance always equals the amount paid. Balances are stored alongside store credit balances, under a
+//! distinct key prefix.
 
 use money::Money;
 
-use crate::tender::{bearer_number, least};
-use crate::{Cart, Context, Line, Receipt, Refusal, Scarce, Tender};
+use crate::tender::{bearer_number, min_amount};
+use crate::{Cart, Context, LimitedResource, Line, Receipt, Refusal, Tender};
 
-/// No number of a credit note begins like this.
-const KEY: &str = "gift:";
+/// A prefix that no store credit number starts with.
+const KEY_PREFIX: &str = "gift:";
 
-/// The key of a card's balance among those of credit notes, see [`crate::StoreQueries::credit_minor`].
+/// Returns the key of a gift card's balance. See [`crate::StoreQueries::credit_minor`].
 pub fn gift_card_key(number: &str) -> String {
-    format!("{KEY}{number}")
+    format!("{KEY_PREFIX}{number}")
 }
 
-/// The number of the card whose balance has this key; `None` if it is a credit note's.
+/// Returns the card number in a key created by [`gift_card_key`], or `None` for any other key.
 pub fn gift_card_of(key: &str) -> Option<&str> {
-    key.strip_prefix(KEY)
+    key.strip_prefix(KEY_PREFIX)
 }
 
 impl Receipt {
-    /// The changes to balances of credit notes and gift cards, in minor units, by the number of the note or the
-    /// key of the card.
-    pub fn credit_moves(&self) -> Vec<(String, i64)> {
-        // A damaged receipt may have any amount, and must not keep the others from being counted.
-        let less = |amount: &Money| amount.minor().saturating_neg();
+    /// Returns the changes to store credit and gift card balances in minor units, keyed by store credit
+    /// number or gift card key.
+    pub fn credit_changes(&self) -> Vec<(String, i64)> {
+        // Saturate, because a corrupt receipt can hold any amount and must not block other receipts.
+        let negate = |amount: &Money| amount.minor().saturating_neg();
         let tenders = self.tenders.iter().filter_map(|tender| match tender {
-            Tender::StoreCredit { number, amount } => Some((number.clone(), less(amount))),
-            Tender::GiftCard { number, amount, .. } => Some((gift_card_key(number), less(amount))),
+            Tender::StoreCredit { number, amount } => Some((number.clone(), negate(amount))),
+            Tender::GiftCard { number, amount, .. } => {
+                Some((gift_card_key(number), negate(amount)))
+            }
             _ => None,
         });
         let lines = self.lines.iter().filter_map(|line| {
@@ -41,8 +43,8 @@ impl Receipt {
     }
 }
 
-/// The balance of a card as far as this lane knows, minus what the open sale has spent.
-fn holds(cart: &Cart, number: &str, ctx: &Context<'_>) -> Result<Money, Refusal> {
+/// Returns a card's balance as far as this lane knows, minus what the open sale has spent.
+fn card_balance(cart: &Cart, number: &str, ctx: &Context<'_>) -> Result<Money, Refusal> {
     let known = ctx.queries.credit_minor(&gift_card_key(number));
     let known = known.ok_or_else(|| Refusal::UnknownGiftCard {
         number: number.to_owned(),
@@ -57,7 +59,7 @@ fn holds(cart: &Cart, number: &str, ctx: &Context<'_>) -> Result<Money, Refusal>
     Ok(Money::from_minor(left, ctx.reference.settings().currency))
 }
 
-/// Pays with a card; without an amount, as much of `due` as the balance covers.
+/// Pays with a gift card. The amount defaults to as much of `due` as the balance covers.
 pub(crate) fn spend(
     cart: &Cart,
     number: &str,
@@ -66,49 +68,49 @@ pub(crate) fn spend(
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
     let number = bearer_number(number)?;
-    let held = holds(cart, &number, ctx);
+    let held = card_balance(cart, &number, ctx);
     let here = held.as_ref().map_or(0, |held| held.minor());
     if here < amount.unwrap_or(due).minor() {
         let can_pay = here > 0 && amount.is_none();
-        ctx.needs_balance(Scarce::GiftCard(number.clone()), can_pay)?;
+        ctx.needs_balance(LimitedResource::GiftCard(number.clone()), can_pay)?;
     }
     let held = held?;
-    let held = planted::instead("gift-card-never-empty", due, held);
-    let amount = amount.unwrap_or(least(held, due));
+    let held = failpoints::instead("gift-card-never-empty", due, held);
+    let amount = amount.unwrap_or(min_amount(held, due));
     if amount > held || amount.minor() <= 0 {
-        return Err(Refusal::GiftCardTooSmall {
+        return Err(Refusal::InsufficientGiftCardBalance {
             left: Money::from_minor(here.max(0), held.currency()),
         });
     }
     Ok(Tender::GiftCard {
         number,
         amount,
-        left: held - amount,
+        balance: held - amount,
     })
 }
 
-/// Refunds money to a known card; `amount` is negative.
-pub(crate) fn give_back(
+/// Refunds money to an existing gift card. `amount` is negative.
+pub(crate) fn refund(
     cart: &Cart,
     number: &str,
     amount: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
     let number = bearer_number(number)?;
-    let held = holds(cart, &number, ctx);
+    let held = card_balance(cart, &number, ctx);
     if held.is_err() {
-        ctx.needs_balance(Scarce::GiftCard(number.clone()), false)?;
+        ctx.needs_balance(LimitedResource::GiftCard(number.clone()), false)?;
     }
     let held = held?;
     Ok(Tender::GiftCard {
         number,
         amount,
-        left: held - amount,
+        balance: held - amount,
     })
 }
 
-/// Refuses to change the price of a gift card line, which is what was loaded, or of an account payment.
-pub(crate) fn costs_what_it_holds(line: &Line) -> Result<(), Refusal> {
+/// Refuses to change the price of a gift card load or an account payment.
+pub(crate) fn check_price_editable(line: &Line) -> Result<(), Refusal> {
     match &line.detail {
         detail if detail.gift_card.is_some() => Err(Refusal::GiftCardLine {
             description: line.description.clone(),

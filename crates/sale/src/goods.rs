@@ -1,32 +1,32 @@
-//! Goods with special rules: open prices, serial numbers, linked items, kits, and weights with packaging.
+//! Items with special rules: open prices, serial numbers, linked items, kits and tare weights.
 //!
-//! A line records everything that it will need when it is added, so that changing, returning or counting it
-//! needs no look-up of the item.
+//! A line records everything it needs when it is added, so changing, returning or counting it does not
+//! require an item lookup.
 
-use catalog::{Item, ItemId, Selling};
+use catalog::{Item, ItemId, SellingOptions};
 use money::{Money, Quantity, QuantityError, Unit};
 
 use crate::decide::parse_amount;
 use crate::scan::{FoundItem, ScanDetails, line_for};
-use crate::tender::number_of;
+use crate::tender::parse_number;
 use crate::{Cart, Context, Line, Reason, Refusal};
 
-/// Checks the details given with a code against what its item requires, and adds them.
-pub(crate) fn asked_for(
+/// Validates the details entered with a code against the item's requirements, and stores them in `found`.
+pub(crate) fn apply_details(
     found: &mut FoundItem,
     code: &str,
-    given: &ScanDetails<'_>,
+    details: &ScanDetails<'_>,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    open_price(found, code, given.price, ctx)?;
-    serial(found, code, given, cart)
+    open_price(found, code, details.price, ctx)?;
+    serial(found, code, details, cart)
 }
 
-/// Asks for the lot if stock is kept by lot.
+/// Applies a typed lot number, and refuses a lot-tracked item without one.
 pub(crate) fn lot(found: &mut FoundItem, code: &str, typed: Option<&str>) -> Result<(), Refusal> {
     if let (None, Some(typed)) = (&found.marks.lot, typed) {
-        found.marks.lot = Some(number_of(typed)?);
+        found.marks.lot = Some(parse_number(typed)?);
     }
     match found.item.selling.by_lot && found.marks.lot.is_none() {
         true => Err(Refusal::LotNeeded {
@@ -37,28 +37,28 @@ pub(crate) fn lot(found: &mut FoundItem, code: &str, typed: Option<&str>) -> Res
     }
 }
 
-/// Checks whether a price that was given with a code is needed and allowed.
+/// Applies a typed price. It is required for open-price items and refused for all others.
 pub(crate) fn open_price(
     found: &mut FoundItem,
     code: &str,
     price: Option<&str>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let asked = found.item.selling.open_price && found.price.is_none();
+    let is_required = found.item.selling.open_price && found.price.is_none();
     match price {
-        Some(text) if asked => {
+        Some(text) if is_required => {
             let currency = ctx.reference.settings().currency;
             let price = parse_amount(text, Money::zero(currency))?;
             if price.is_zero() {
-                return Err(Refusal::amount(Reason::NothingCharged));
+                return Err(Refusal::amount(Reason::ZeroPrice));
             }
             found.typed_price = Some(price);
             Ok(())
         }
-        Some(_) => Err(Refusal::PriceIsSet {
+        Some(_) => Err(Refusal::PriceIsFixed {
             description: found.item.description.clone(),
         }),
-        None if asked => Err(Refusal::PriceNeeded {
+        None if is_required => Err(Refusal::PriceNeeded {
             scanned: code.to_owned(),
             description: found.item.description.clone(),
         }),
@@ -66,17 +66,17 @@ pub(crate) fn open_price(
     }
 }
 
-/// A serial number is recorded if the item requires one or the code contains it. For a gift card it is the
-/// number of the card.
+/// Records a serial number if the item requires one or the code contains one. For a gift card, this is the
+/// card number.
 fn serial(
     found: &mut FoundItem,
     code: &str,
-    given: &ScanDetails<'_>,
+    details: &ScanDetails<'_>,
     cart: Option<&Cart>,
 ) -> Result<(), Refusal> {
-    let serial = match (&found.marks.serial, given.serial) {
+    let serial = match (&found.marks.serial, details.serial) {
         (Some(scanned), _) => Some(scanned.clone()),
-        (None, Some(typed)) => Some(number_of(typed)?),
+        (None, Some(typed)) => Some(parse_number(typed)?),
         (None, None) => None,
     };
     let is_gift_card = found.item.selling.gift_card;
@@ -106,12 +106,12 @@ fn serial(
         });
     };
     let fixed = found.quantity.is_none_or(|fixed| fixed == Quantity::ONE);
-    let typed = given.quantity.is_none_or(|text| {
+    let typed = details.quantity.is_none_or(|text| {
         let quantity = Quantity::parse(text, Unit::Each);
         quantity == Ok(Quantity::ONE)
     });
     if !fixed || !typed {
-        return Err(one_by_one());
+        return Err(single_unit_refusal());
     }
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     let mut same = lines.filter(|line| {
@@ -124,7 +124,7 @@ fn serial(
             .is_some_and(|own| own.eq_ignore_ascii_case(&serial))
     });
     match same.next() {
-        Some(_) => Err(Refusal::SerialTwice {
+        Some(_) => Err(Refusal::DuplicateSerial {
             description: description(),
             serial,
         }),
@@ -132,27 +132,31 @@ fn serial(
     }
 }
 
-fn one_by_one() -> Refusal {
+fn single_unit_refusal() -> Refusal {
     Refusal::quantity(Reason::PiecesOneByOne)
 }
 
-/// Refuses any quantity but one for a piece with its own number.
-pub(crate) fn one_piece(line: &Line, quantity: Quantity, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let by_serial = line.detail.marks.serial.is_some() && asks_serial(&line.item, ctx);
-    let numbered = by_serial || line.is_money();
+/// Refuses any quantity other than one for a serialized item, a gift card or an account payment.
+pub(crate) fn check_single_unit(
+    line: &Line,
+    quantity: Quantity,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let by_serial = line.detail.marks.serial.is_some() && requires_serial(&line.item, ctx);
+    let numbered = by_serial || line.is_non_merchandise();
     match numbered && quantity != Quantity::ONE {
-        true => Err(one_by_one()),
+        true => Err(single_unit_refusal()),
         false => Ok(()),
     }
 }
 
-pub(crate) fn asks_serial(item: &ItemId, ctx: &Context<'_>) -> bool {
+pub(crate) fn requires_serial(item: &ItemId, ctx: &Context<'_>) -> bool {
     let found = ctx.reference.item(item);
     found.is_some_and(|item| item.selling.ask_serial)
 }
 
-/// Whether the piece that comes back is the one that was sold.
-pub(crate) fn same_piece(
+/// Checks that a returned item has the serial number that was sold.
+pub(crate) fn check_serial_matches(
     source: &Line,
     named: Option<&str>,
     ctx: &Context<'_>,
@@ -162,10 +166,10 @@ pub(crate) fn same_piece(
     };
     match named.map(str::trim) {
         Some(named) if named.eq_ignore_ascii_case(serial) => Ok(()),
-        Some(_) => Err(Refusal::OtherSerial {
+        Some(_) => Err(Refusal::SerialMismatch {
             description: source.description.clone(),
         }),
-        None if asks_serial(&source.item, ctx) => Err(Refusal::SerialNeeded {
+        None if requires_serial(&source.item, ctx) => Err(Refusal::SerialNeeded {
             scanned: source.code.clone(),
             description: source.description.clone(),
         }),
@@ -173,9 +177,9 @@ pub(crate) fn same_piece(
     }
 }
 
-/// The items that are linked to one. Their own links are not followed.
+/// Returns the items linked to `item`. Links are not followed recursively.
 pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, Refusal> {
-    let linked = item.selling.linked.iter().take(Selling::PARTS_MAX);
+    let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
     linked
         .map(|id| {
             let found = ctx.reference.item(id);
@@ -193,87 +197,92 @@ pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, R
         .collect()
 }
 
-/// The line of a linked item: one for each piece of the main line.
-pub(crate) fn along_with(
+/// Builds the line for a linked item, with one unit per unit of the main line.
+pub(crate) fn linked_line(
     main: &Line,
     mut found: FoundItem,
     number: u32,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
 ) -> Result<Line, Refusal> {
-    found.quantity = Some(along(main, main.quantity));
+    found.quantity = Some(linked_quantity(main, main.quantity));
     let code = found.item.id.to_string();
     let mut line = line_for(found, &code, number, None, cart, ctx)?;
     line.detail.linked_to = Some(main.number);
     Ok(line)
 }
 
-/// The number of linked items for a quantity of the main line: one for each piece, one for a weight.
-pub(crate) fn along(main: &Line, quantity: Quantity) -> Quantity {
-    let packed = main.detail.holds.and_then(Quantity::pieces).unwrap_or(1);
+/// Returns the quantity of a linked item for a quantity of the main line: one per piece, or one in total for
+/// a weighed item.
+pub(crate) fn linked_quantity(main: &Line, quantity: Quantity) -> Quantity {
+    let packed = main
+        .detail
+        .package_quantity
+        .and_then(Quantity::pieces)
+        .unwrap_or(1);
     let pieces = quantity.pieces().unwrap_or(1);
-    let along = Quantity::ONE.times(pieces.saturating_mul(packed));
-    along.unwrap_or(Quantity::each(pieces))
+    let linked_quantity = Quantity::ONE.times(pieces.saturating_mul(packed));
+    linked_quantity.unwrap_or(Quantity::each(pieces))
 }
 
-/// A line that is not linked to another.
-pub(crate) fn own_line(line: &Line) -> Result<&Line, Refusal> {
+/// Refuses a line that is linked to a parent line.
+pub(crate) fn check_not_linked(line: &Line) -> Result<&Line, Refusal> {
     match line.detail.linked_to {
         Some(with) => Err(Refusal::LinkedLine { with }),
         None => Ok(line),
     }
 }
 
-/// The lines that are linked to one.
-pub(crate) fn lines_along(cart: &Cart, main: u32) -> impl Iterator<Item = &Line> {
+/// Returns the lines linked to line number `main`.
+pub(crate) fn linked_lines(cart: &Cart, main: u32) -> impl Iterator<Item = &Line> {
     cart.live_lines()
         .filter(move |line| line.detail.linked_to == Some(main))
 }
 
-/// A number of pieces of a code that contains its own quantity.
-pub(crate) fn times(fixed: Quantity, text: &str) -> Result<Quantity, Refusal> {
+/// Multiplies the quantity embedded in a code by a typed count.
+pub(crate) fn multiply_quantity(fixed: Quantity, text: &str) -> Result<Quantity, Refusal> {
     let count = match Quantity::parse(text, Unit::Each) {
         Ok(count) => count.pieces().unwrap_or(1),
         Err(QuantityError::NotWhole(_)) => {
-            return Err(Refusal::quantity(Reason::CodeSaysHowMuch(fixed)));
+            return Err(Refusal::quantity(Reason::QuantityInCode(fixed)));
         }
         Err(error) => return Err(Refusal::quantity(error)),
     };
-    let much = fixed.times(count);
-    much.ok_or_else(|| Refusal::quantity(QuantityError::OutOfRange(text.to_owned())))
+    let total = fixed.times(count);
+    total.ok_or_else(|| Refusal::quantity(QuantityError::OutOfRange(text.to_owned())))
 }
 
-/// The quantity in a piece with a price label: from the code, or from the price; `None` if it is one or
-/// unknown.
-pub(crate) fn held(
+/// Returns the quantity in a package with a price label, read from the code or derived from the price.
+/// Returns `None` if it is exactly one unit or unknown.
+pub(crate) fn package_quantity(
     item: &Item,
-    said: Option<Quantity>,
+    encoded: Option<Quantity>,
     price: Money,
-    usual: Money,
+    regular_price: Money,
 ) -> Option<Quantity> {
     let paid_for = || {
-        let by_weight = item.sold_by.is_measured() && usual.minor() > 0;
-        let milli = i128::from(price.minor()) * 1000 + i128::from(usual.minor()) / 2;
-        let milli = by_weight.then(|| milli / i128::from(usual.minor()))?;
+        let by_weight = item.sold_by.is_measured() && regular_price.minor() > 0;
+        let milli = i128::from(price.minor()) * 1000 + i128::from(regular_price.minor()) / 2;
+        let milli = by_weight.then(|| milli / i128::from(regular_price.minor()))?;
         Some(Quantity::thousandths(
             i64::try_from(milli).ok()?,
             item.sold_by,
         ))
     };
-    let held = said.or_else(paid_for)?;
-    let is_some = (1..=money::MILLI_MAX).contains(&held.milli());
-    (is_some && held.milli() != 1000).then_some(held)
+    let package_quantity = encoded.or_else(paid_for)?;
+    let is_some = (1..=money::MILLI_MAX).contains(&package_quantity.milli());
+    (is_some && package_quantity.milli() != 1000).then_some(package_quantity)
 }
 
-/// A weight without its packaging.
-pub(crate) fn net(gross: Quantity, tare_grams: i64) -> Result<Quantity, Refusal> {
+/// Subtracts the tare from a gross weight.
+pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity, Refusal> {
     if tare_grams == 0 {
         return Ok(gross);
     }
-    let tare = Quantity::grams(tare_grams).to(gross.unit());
+    let tare = Quantity::grams(tare_grams).convert_to(gross.unit());
     match gross.milli() - tare.map_or(0, Quantity::milli) {
-        net if net > 0 => Ok(Quantity::thousandths(net, gross.unit())),
-        _ => Err(Refusal::quantity(Reason::OnlyPacking {
+        net_weight if net_weight > 0 => Ok(Quantity::thousandths(net_weight, gross.unit())),
+        _ => Err(Refusal::quantity(Reason::WeightBelowTare {
             gross,
             grams: tare_grams,
         })),

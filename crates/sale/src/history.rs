@@ -1,6 +1,7 @@
-//! What a customer bought and kept.
+//! A customer's purchase history, net of returns.
 //!
-//! A return is taken off the original purchase: off its customer and its month, whoever brings the goods back.
+//! A return is deducted from the original purchase, so it affects that purchase's customer and month no
+//! matter who returns the items.
 
 use std::collections::BTreeMap;
 
@@ -14,59 +15,65 @@ use crate::{
     Cart, Context, CustomerSnapshot, Line, LineTotal, LocalTime, Receipt, Returner, returns,
 };
 
-/// This year and the last.
+/// Enough months to cover this year and last year.
 const MONTHS_KEPT: usize = 24;
 
-/// Thousandths returned, by line.
-type Returned = BTreeMap<u32, i64>;
+/// Returned quantities in thousandths, by line number.
+type ReturnedQuantities = BTreeMap<u32, i64>;
 
 /// A customer's earlier purchases, as far as a lane knows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct PurchaseHistory {
-    /// Purchases of which something was kept.
+    /// The number of purchases that were not fully returned.
     pub receipts: u64,
-    /// In minor units of the store's currency, minus returns.
+    /// The total spent, net of returns, in minor units of the store's currency.
     pub spent_minor: i64,
-    /// How often each promotion was given that gives a discount or has limits across sales.
+    /// The number of redemptions of each promotion that gives a discount or has a limit across sales.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub given: BTreeMap<String, u32>,
+    pub redemptions: BTreeMap<String, u32>,
     /// The stamps collected on each stamp card, including those of full cards.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub stamps: BTreeMap<String, i64>,
-    /// By month, such as `2026-05`.
+    /// Totals by month, with keys such as `2026-05`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub months: BTreeMap<String, MonthlyTotals>,
 }
 
 impl PurchaseHistory {
-    /// Adds a receipt of the customer's, without the goods that it takes back against other receipts.
+    /// Adds one of the customer's receipts, ignoring lines that return items from other receipts.
     pub fn add(&mut self, receipt: &Receipt) {
-        let mut purchase = receipt.kept(&Returned::new());
-        purchase.given.extend(
+        let mut purchase = receipt.history_after_returns(&ReturnedQuantities::new());
+        purchase.redemptions.extend(
             receipt
                 .totals
-                .times()
+                .redemptions()
                 .map(|(id, times)| (id.to_owned(), times)),
         );
         self.merge(purchase);
     }
 
-    /// Takes off what was returned of one of the customer's receipts between `before` and `after`.
-    pub fn take_back(&mut self, receipt: &Receipt, before: &Returned, after: &Returned) {
-        self.count(receipt.kept(after), 1);
-        self.count(receipt.kept(before), -1);
+    /// Deducts the items returned from one of the customer's receipts between the states `before` and
+    /// `after`.
+    pub fn deduct_returns(
+        &mut self,
+        receipt: &Receipt,
+        before: &ReturnedQuantities,
+        after: &ReturnedQuantities,
+    ) {
+        self.add_signed(receipt.history_after_returns(after), 1);
+        self.add_signed(receipt.history_after_returns(before), -1);
     }
 
     pub fn merge(&mut self, other: PurchaseHistory) {
-        for (promotion, times) in &other.given {
-            let given = self.given.entry(promotion.clone()).or_default();
+        for (promotion, times) in &other.redemptions {
+            let given = self.redemptions.entry(promotion.clone()).or_default();
             *given = given.saturating_add(*times);
         }
-        self.count(other, 1);
+        self.add_signed(other, 1);
     }
 
-    fn count(&mut self, other: PurchaseHistory, sign: i64) {
+    fn add_signed(&mut self, other: PurchaseHistory, sign: i64) {
         let add = |sum: &mut i64, more: i64| *sum = sum.saturating_add(more.saturating_mul(sign));
         self.receipts = self
             .receipts
@@ -91,16 +98,23 @@ impl PurchaseHistory {
 }
 
 impl Receipt {
-    /// Pieces bought of each item, minus returns without a receipt. A weighed line is one piece.
+    /// Returns the units bought of each item, minus returns without a receipt. A weighed line counts as one
+    /// unit.
     pub fn bought(&self) -> BTreeMap<&ItemId, i64> {
         self.by_item(|line| match line.unreceipted() {
-            Some(back) if back.from != Returner::Empties => -line.quantity.pieces().unwrap_or(1),
-            _ => pieces_kept(line, &Returned::new()),
+            Some(back) if back.from != Returner::BottleReturn => {
+                -line.quantity.pieces().unwrap_or(1)
+            }
+            _ => pieces_kept(line, &ReturnedQuantities::new()),
         })
     }
 
     /// How the returns between `before` and `after` change [`Receipt::bought`].
-    pub fn bought_change(&self, before: &Returned, after: &Returned) -> BTreeMap<&ItemId, i64> {
+    pub fn bought_change(
+        &self,
+        before: &ReturnedQuantities,
+        after: &ReturnedQuantities,
+    ) -> BTreeMap<&ItemId, i64> {
         self.by_item(|line| pieces_kept(line, after) - pieces_kept(line, before))
     }
 
@@ -118,8 +132,8 @@ impl Receipt {
         sums
     }
 
-    /// What it counts for after these returns.
-    fn kept(&self, returned: &Returned) -> PurchaseHistory {
+    /// Returns this receipt's contribution to the history after these returns.
+    fn history_after_returns(&self, returned: &ReturnedQuantities) -> PurchaseHistory {
         let tracked = &self.detail.tracked;
         let mut month = MonthlyTotals {
             spent_minor: self.totals.total.minor(),
@@ -127,9 +141,10 @@ impl Receipt {
         };
         for (line, total) in self.lines.iter().zip(&self.totals.lines) {
             let paid =
-                |part: &LineTotal| (part.net() + part.deposit + part.tax_on_top(&line.tax)).minor();
-            // Money for a gift card or an account counts with the goods that it buys.
-            if line.takes_back().is_some() || line.is_money() {
+                |part: &LineTotal| (part.net() + part.deposit + part.added_tax(&line.tax)).minor();
+            // Gift card loads and account payments are not spending. The items they pay for are counted
+            // instead.
+            if line.receipted_return().is_some() || line.is_non_merchandise() {
                 month.spent_minor = month.spent_minor.saturating_sub(paid(total));
                 continue;
             }
@@ -168,21 +183,25 @@ impl Receipt {
                 .any(|line| pieces_kept(line, returned) > 0)
                 .into(),
             spent_minor: month.spent_minor,
-            given: BTreeMap::new(),
+            redemptions: BTreeMap::new(),
             stamps: stamps.collect(),
             months: [(month_of(at.into()), month)].into(),
         }
     }
 }
 
-/// What has been refunded of a line, as negative amounts.
-pub(crate) fn refund(line: &Line, total: &LineTotal, returned: &Returned) -> Option<LineTotal> {
+/// Returns the refunded part of a line, as negative amounts.
+pub(crate) fn refund(
+    line: &Line,
+    total: &LineTotal,
+    returned: &ReturnedQuantities,
+) -> Option<LineTotal> {
     let whole = line.quantity.milli();
     let back = whole.min(*returned.get(&line.number)?);
     (back > 0).then(|| returns::refund_of(total, line.number, (0, back), whole))
 }
 
-fn pieces_kept(line: &Line, returned: &Returned) -> i64 {
+fn pieces_kept(line: &Line, returned: &ReturnedQuantities) -> i64 {
     let left = line
         .quantity
         .milli()
@@ -193,52 +212,55 @@ fn pieces_kept(line: &Line, returned: &Returned) -> i64 {
     line.quantity.pieces().map_or(1, |_| left / 1000)
 }
 
-/// A customer's history and the pieces they bought, as far as the promotions of a book need them.
+/// Looks up the parts of a customer's history and purchased quantities that the book's promotions need.
 pub(crate) fn look_up(
     customer: &CustomerId,
     book: &CompiledBook,
     ctx: &Context<'_>,
 ) -> (PurchaseHistory, BTreeMap<ItemId, u32>) {
     let mut history = ctx.queries.history(customer);
-    if !book.looks_at_months() {
+    if !book.depends_on_months() {
         history.months.clear();
     }
-    let bought = match book.asks_bought() {
+    let bought = match book.purchase_history_items() {
         items if items.is_empty() => BTreeMap::new(),
         items => ctx.queries.bought(customer, &items),
     };
     (history, bought)
 }
 
-/// The customer's standing, if other sales or the returns in this one have changed it.
-pub(crate) fn refreshed(
+/// Returns a new customer snapshot if other sales, or returns in this sale, have changed it.
+pub(crate) fn refreshed_snapshot(
     cart: &Cart,
     book: &CompiledBook,
     ctx: &Context<'_>,
 ) -> Option<Box<CustomerSnapshot>> {
-    let (customer, _, _) = cart.customer.as_ref().filter(|_| book.looks_at_history())?;
+    let (customer, _, _) = cart
+        .customer
+        .as_ref()
+        .filter(|_| book.depends_on_history())?;
     let (mut history, mut bought) = look_up(customer, book, ctx);
     for (name, lines) in returns_in(cart) {
         let Some(sold) = ctx.queries.receipt(name) else {
             continue;
         };
-        if sold.is_others || sold.receipt.customer.as_ref() != Some(customer) {
+        if sold.is_from_other_store || sold.receipt.customer.as_ref() != Some(customer) {
             continue;
         }
         let mut after = sold.returned_milli.clone();
         for (line, milli) in lines {
             *after.entry(line).or_default() += milli;
         }
-        history.take_back(&sold.receipt, &sold.returned_milli, &after);
+        history.deduct_returns(&sold.receipt, &sold.returned_milli, &after);
         for (item, change) in sold.receipt.bought_change(&sold.returned_milli, &after) {
             if let Some(pieces) = bought.get_mut(item) {
                 *pieces = u32::try_from(i64::from(*pieces) + change).unwrap_or(0);
             }
         }
     }
-    let known = &cart.terms.standing;
-    // These counts are kept up to date with the limits.
-    history.given.clone_from(&known.history.given);
+    let known = &cart.terms.customer_snapshot;
+    // Redemption counts are updated separately, together with the limits.
+    history.redemptions.clone_from(&known.history.redemptions);
     let changed = history != known.history || bought != known.bought;
     changed.then(|| {
         Box::new(CustomerSnapshot {
@@ -249,21 +271,21 @@ pub(crate) fn refreshed(
     })
 }
 
-/// What a sale takes back, by receipt.
-pub(crate) fn returns_in(cart: &Cart) -> BTreeMap<&str, Returned> {
-    let mut returns: BTreeMap<&str, Returned> = BTreeMap::new();
-    for (receipt, line, milli) in cart.live_lines().filter_map(Line::takes_back) {
+/// Returns the quantities being returned in this sale, by receipt.
+pub(crate) fn returns_in(cart: &Cart) -> BTreeMap<&str, ReturnedQuantities> {
+    let mut returns: BTreeMap<&str, ReturnedQuantities> = BTreeMap::new();
+    for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
         *returns.entry(receipt).or_default().entry(line).or_default() += milli;
     }
     returns
 }
 
-/// The stamp cards and allowances that a sale counts towards.
+/// Returns the stamp cards and allowances that a sale counts toward.
 pub(crate) fn tracked(cart: &Cart, book: &CompiledBook, at: LocalTime) -> TrackedPromotions {
-    let Some(currency) = book.currency().filter(|_| book.looks_at_history()) else {
+    let Some(currency) = book.currency().filter(|_| book.depends_on_history()) else {
         return TrackedPromotions::default();
     };
-    promotions::tracked(
+    promotions::tracked_promotions(
         book,
         &basket_of(cart, currency),
         &shopper_of(cart),

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("'{0}' is not an id: 32 hexadecimal digits are wanted")]
+#[error("'{0}' is not a valid id: expected 32 hexadecimal digits")]
 pub struct IdError(pub String);
 
 macro_rules! random_id {
@@ -18,7 +18,7 @@ macro_rules! random_id {
         pub struct $name(pub [u8; 16]);
 
         impl $name {
-            /// The first eight hexadecimal digits: enough for a person to tell two apart.
+            /// Returns the first eight hexadecimal digits, which are enough to tell ids apart on screen.
             pub fn short(&self) -> String {
                 self.to_string()[..8].to_owned()
             }
@@ -53,7 +53,7 @@ macro_rules! random_id {
         }
 
         impl Serialize for $name {
-            /// Hexadecimal in text formats, 16 bytes in binary ones.
+            /// Serializes as hexadecimal in text formats and as 16 bytes in binary formats.
             fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
                 if serializer.is_human_readable() {
                     serializer.collect_str(self)
@@ -92,16 +92,15 @@ macro_rules! random_id {
 }
 
 random_id!(
-    /// The id of a store, created with it.
+    /// The id of a store, generated when the store is created.
     StoreId
 );
 random_id!(
-    /// One incarnation of a lane: a lane whose disk was wiped comes back under a new id. Never used
-    /// again.
+    /// The id of a lane. A lane whose disk is wiped rejoins under a new id. Ids are never reused.
     LaneId
 );
 
-/// A cart: the lane that opened it and that lane's running number, from 1.
+/// The id of a cart: the lane that opened it and a per-lane sequence number starting at 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct CartId {
     pub lane: LaneId,

@@ -1,64 +1,68 @@
-//! Kits: their fixed parts, and the choices of the buyer.
+//! Kits: their fixed components and the customer's choices.
 //!
-//! Stock is kept of the parts, not of the kit, so the line records them. Goods that must not be sold alone
-//! cannot be sold in a kit either.
+//! Stock is tracked for the components rather than the kit, so the line records them. An item that must not
+//! be sold on its own cannot be sold in a kit either.
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, ItemId, KitChoice, KitPart, Selling};
+use catalog::{Item, ItemId, KitChoice, KitPart, SellingOptions};
 
 use crate::scan::{FoundItem, find_item};
 use crate::{Context, Refusal};
 
-/// The fixed parts of a kit that the store knows.
+/// Returns the kit's fixed components that exist in the catalog.
 pub(crate) fn fixed_parts(item: &Item, ctx: &Context<'_>) -> Vec<FoundItem> {
-    let parts = item.selling.kit.iter().take(Selling::PARTS_MAX);
+    let parts = item.selling.kit.iter().take(SellingOptions::PARTS_MAX);
     let parts = parts.filter_map(|part| ctx.reference.item(&part.item));
     parts.map(FoundItem::plain).collect()
 }
 
-/// The chosen items of a kit by their codes, one for each piece; refused unless they are exactly what the kit
-/// takes.
-pub(crate) fn chosen(
+/// Looks up the items chosen for a kit, one code per piece. Refuses unless they match the kit's choices
+/// exactly.
+pub(crate) fn chosen_items(
     item: &Item,
     code: &str,
     codes: &[String],
     ctx: &Context<'_>,
 ) -> Result<Vec<FoundItem>, Refusal> {
     let choices = &item.selling.choices;
-    let mut left: Vec<u32> = choices.iter().map(|choice| choice.pieces).collect();
-    let mut chosen = Vec::new();
+    let mut remaining: Vec<u32> = choices.iter().map(|choice| choice.pieces).collect();
+    let mut chosen_items = Vec::new();
     for code in codes {
         let found = find_item(code.trim(), ctx)?;
         let place = choices
             .iter()
             .position(|one| one.of.contains(&found.item.id));
         match place
-            .and_then(|place| left.get_mut(place))
-            .filter(|left| **left > 0)
+            .and_then(|place| remaining.get_mut(place))
+            .filter(|remaining| **remaining > 0)
         {
-            Some(left) => *left -= 1,
+            Some(remaining) => *remaining -= 1,
             None => {
-                return Err(Refusal::NotChosen {
+                return Err(Refusal::InvalidKitChoice {
                     description: item.description.clone(),
                     chosen: found.item.description,
                 });
             }
         }
-        chosen.push(found);
+        chosen_items.push(found);
     }
-    match choices.iter().zip(left).find(|(_, left)| *left > 0) {
+    match choices
+        .iter()
+        .zip(remaining)
+        .find(|(_, remaining)| *remaining > 0)
+    {
         Some((choice, pieces)) => Err(Refusal::ChoiceNeeded {
             scanned: code.to_owned(),
             description: item.description.clone(),
             pieces,
             of: Box::new(names(choice, ctx)),
         }),
-        None => Ok(chosen),
+        None => Ok(chosen_items),
     }
 }
 
-/// The names of the items of a choice.
+/// Returns the names of the items offered by a choice.
 fn names(choice: &KitChoice, ctx: &Context<'_>) -> BTreeMap<ItemId, String> {
     let name = |id: &ItemId| {
         let item = ctx.reference.item(id);
@@ -68,16 +72,16 @@ fn names(choice: &KitChoice, ctx: &Context<'_>) -> BTreeMap<ItemId, String> {
     choice
         .of
         .iter()
-        .take(Selling::PARTS_MAX)
+        .take(SellingOptions::PARTS_MAX)
         .map(name)
         .collect()
 }
 
-/// The parts that leave stock for each kit.
-pub(crate) fn parts(selling: &Selling, chosen: &[FoundItem]) -> Vec<KitPart> {
-    let fixed = selling.kit.iter().take(Selling::PARTS_MAX);
+/// Returns the components deducted from stock per kit.
+pub(crate) fn parts(selling: &SellingOptions, chosen_items: &[FoundItem]) -> Vec<KitPart> {
+    let fixed = selling.kit.iter().take(SellingOptions::PARTS_MAX);
     let mut parts: Vec<KitPart> = fixed.cloned().collect();
-    for found in chosen {
+    for found in chosen_items {
         let id = &found.item.id;
         match parts.iter_mut().find(|part| part.item == *id) {
             Some(part) => part.milli = part.milli.saturating_add(1000),

@@ -1,8 +1,8 @@
-//! The sale as a pure state machine: `decide` turns a command into events or a typed refusal,
-//! `evolve` folds events into the register's state, `price` computes what a cart costs.
+//! The sale as a pure state machine: `decide` turns a command into events or a typed refusal, `evolve`
+//! applies events to the register's state, and `price` computes a cart's totals.
 //!
-//! The state of a register is always the fold of its events, so it can be rebuilt from the journal. Nothing
-//! here does I/O, knows a clock or draws randomness: time, the catalog and the promotion book come in as
+//! A register's state is always the fold of its events, so it can be rebuilt from the journal. This crate
+//! does no I/O and uses no clock or randomness: the time, the catalog and the promotion book are passed as
 //! arguments.
 
 mod accounts;
@@ -63,62 +63,65 @@ mod vouchers;
 mod words;
 
 pub use accounts::{account_key, customer_of_account};
-pub use approvals::{ApprovalAsked, ApprovalOpen, vouch};
-pub use attempts::{Attempts, WrongPins};
-pub use breakdown::{Breakdown, Sales, TakenBack};
+pub use approvals::{ApprovalRequest, OpenApprovalRequest, approve_remotely};
+pub use attempts::{PinAttempts, WrongPins};
+pub use breakdown::{Breakdown, ReturnTotals, Sales};
 pub use card::{
-    CARDS_LEFT_MAX, CardAnswer, CardApproval, CardAsk, CardOpen, CardPaid, CardSource,
-    CardTransaction, CardWork, Cards, card_answered,
+    CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
+    CardTransaction, DEFERRED_CARDS_MAX, PendingCardRequest, handle_card_response,
 };
 pub use command::{Command, CountedCash, Pin};
-pub use counting::Pile;
-pub use decide::{Context, decide, events_of_refusal, events_of_wrong_pin};
-pub use duplicates::{Duplicate, void_duplicate};
+pub use counting::DrawerCount;
+pub use decide::{Context, decide, refusal_events, wrong_pin_events};
+pub use duplicates::{DuplicateReceipt, void_duplicate};
 pub use event::{
-    CashMovement, Event, LaneAtClose, LaneStands, Line, LineData, LineDetail, LineTax,
+    CashMovement, Event, LaneAtClose, LaneDayStatus, Line, LineData, LineDetail, LineTax,
     OverrideReason, Tender,
 };
 pub use gift_cards::{gift_card_key, gift_card_of};
 pub use history::PurchaseHistory;
 pub use ids::{CartId, IdError, LaneId, StoreId};
-pub use limits::{PromotionUses, UsedUp, WhyUsedUp, used_up};
-pub use needs::{Lookups, Need, ReturnedGoods, Undecided, settled};
-pub use offline::{CardStored, card_charged};
-pub use people::{Approver, prove};
+pub use limits::{PromotionUses, UnavailablePromotion, UnavailableReason, unavailable_promotions};
+pub use needs::{DecideError, Lookups, Need, ReturnedQuantity, finish_decision};
+pub use offline::{OfflineCardPayment, handle_offline_charge};
+pub use people::{Approver, verify_role};
 pub use points::{customer_of_points, points_key};
 pub use price::{
-    LineTotal, PointsTotal, PromotionTotal, TaxTotal, Totals, basket_of, hints, price, shopper_of,
-    why,
+    LineTotal, PointsTotal, PromotionTotal, TaxTotal, Totals, basket_of, explain_promotions, hints,
+    price, shopper_of,
 };
-pub use price_check::{PriceCheck, price_check, saving_for};
+pub use price_check::{PriceCheck, price_check, savings_for_customer};
 pub use printed_coupons::PrintedCoupon;
-pub use promotions::{GivenBefore, Hint, Lacks, PromotionVerdict};
+pub use promotions::{Hint, PriorRedemptions, PromotionVerdict, Shortfall};
 pub use receipt::{Receipt, ReceiptDetail};
-pub use receipt_code::{ReceiptCode, credit_note_label, is_bearer_code};
-pub use refunds::{PaidWith, Refund};
+pub use receipt_code::{ReceiptCode, is_bearer_code, store_credit_label};
+pub use refunds::{Refund, RefundableTender};
 pub use refusal::{Reason, Refusal};
 pub use register::{Cart, CartPhase, Cashier, Drawer, Register, evolve};
 pub use requote::newest_total;
-pub use returns::{ReturnOf, SoldReceipt};
-pub use rights::{DayRisk, Rights, Risk, Share, ShareId, Shortage};
-pub use scarce::{Demand, Right, Scarce};
-pub use signing::{Signature, SignatureChain, Signed, Signing, SigningInput, signing};
-pub use stock::{StockMove, StockWork};
+pub use returns::{ReturnOrigin, SoldReceipt};
+pub use rights::{DayRisk, Reservations, Risk, Share, ShareId, Shortage};
+pub use scarce::{Demand, LimitedResource, Reservation};
+pub use signing::{
+    Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput, signing_events,
+};
+pub use stock::{StockMove, StockOperation};
 pub use store_queries::{NoOtherLanes, StoreQueries};
 pub use suspend::{DocumentKind, SavedDocument};
 pub use take_over::{
-    BY_RULE, InheritedAsk, OpenSale, StrayCharge, TakenFrom, reverse_stray, surrender,
+    InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE, StrayCharge, TakeoverSource,
+    reverse_stray_charge, surrender,
 };
-pub use tally::{CountSum, Sum, Sums, Tally};
-pub use tax::{PartTotal, TaxDetail, TaxRules};
-pub use tender::PayWith;
-pub use terms::{CartDiscount, CustomerSnapshot, HandOff, HandedCoupon, SoldAt, Terms};
+pub use tally::{DrawerCountTotals, Sum, Sums, Tally};
+pub use tax::{TaxDetail, TaxPartTotal, TaxRules};
+pub use tender::PaymentMethod;
+pub use terms::{CartDiscount, CustomerSnapshot, DiscountValue, PresentedCoupon, SaleSite, Terms};
 pub use time::{BusinessDay, LocalTime};
 pub use training::Training;
-pub use unreceipted::{NoReceiptReturn, Returner};
+pub use unreceipted::{Returner, UnreceiptedReturn};
 pub use voids::PostVoid;
 pub use vouchers::{voucher_key, voucher_of};
-pub use words::name_of_tender;
+pub use words::tender_name;
 
-/// The most lines one cart may have.
+/// The maximum number of lines in a cart.
 pub const LINES_MAX: usize = 999;

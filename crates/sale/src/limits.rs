@@ -1,35 +1,37 @@
-//! The remaining limits of promotions: per store, business day and customer.
+//! Promotion limits per store, business day and customer.
 //!
-//! An event puts what this lane knows about them into the open sale, so that the sale has the same price
-//! wherever it is computed. The limits are checked with every change of the sale and once more when payment
-//! begins. A promotion with an unknown limit is not given.
+//! An event copies the remaining limits, as this lane knows them, into the open sale, so that the sale has
+//! the same price wherever it is computed. The limits are rechecked on every change to the sale and again
+//! when payment begins. A promotion whose remaining limit is unknown is not applied.
 //!
-//! A sale is only given what it can get the rights to, see `rights`.
+//! A limited promotion is only applied if the sale can reserve it. See the `rights` module.
 
 use std::collections::BTreeMap;
 
 use promotions::{
-    Basket, CompiledBook, GivenBefore, Pricing, PromotionId, PromotionLimits, Shopper, evaluate,
-    limited,
+    Basket, CompiledBook, Pricing, PriorRedemptions, PromotionId, PromotionLimits, Shopper,
+    evaluate, limited_promotions,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::price::{basket_of, shopper_of, shopper_with};
-use crate::rights::Cover;
-use crate::{Cart, CartPhase, Context, Demand, Event, LocalTime, Register, Scarce, evolve};
+use crate::rights::Allocation;
+use crate::{
+    Cart, CartPhase, Context, Demand, Event, LimitedResource, LocalTime, Register, evolve,
+};
 
-/// How often a promotion was given, as far as a lane knows, minus returns.
+/// The number of times a promotion was redeemed, net of returns, as far as a lane knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PromotionUses {
-    /// In the store, and to the customer in question.
-    pub before: GivenBefore,
-    /// To that customer, on all days.
+    /// Redemptions in the store, on the business day, and by the customer on that day.
+    pub before: PriorRedemptions,
+    /// Redemptions by the customer across all days.
     pub customer: u32,
 }
 
 impl PromotionUses {
-    /// Adds the uses of a receipt.
+    /// Adds the redemptions on one receipt.
     pub fn add(&mut self, times: u32, on_day: bool, to_customer: bool) {
         let counted = |counts: bool| if counts { u64::from(times) } else { 0 };
         let before = &mut self.before;
@@ -43,139 +45,159 @@ impl PromotionUses {
     }
 }
 
-/// A promotion that the open sale would get if its limit were not reached.
+/// A promotion that would apply to the open sale if it were not for its limit.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct UsedUp {
+pub struct UnavailablePromotion {
     pub promotion: String,
     pub name: String,
-    pub why: WhyUsedUp,
+    pub reason: UnavailableReason,
 }
 
-/// Why a promotion with a limit is not given.
+/// The reason a limited promotion is not applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum WhyUsedUp {
-    /// As far as this lane knows.
+pub enum UnavailableReason {
+    /// The limit has been reached, as far as this lane knows.
     LimitReached,
-    /// This lane is cut off from the store, and others may be using up the limit.
-    CutOff,
+    /// This lane is offline, and other lanes may be using up the limit.
+    Offline,
 }
 
-impl std::fmt::Display for UsedUp {
-    /// `The first 50: limit reached`.
+impl std::fmt::Display for UnavailablePromotion {
+    /// Formats as, for example, `The first 50: limit reached`.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let why = match self.why {
-            WhyUsedUp::LimitReached => "limit reached",
-            WhyUsedUp::CutOff => "not while this lane is cut off",
+        let reason = match self.reason {
+            UnavailableReason::LimitReached => "limit reached",
+            UnavailableReason::Offline => "unavailable while this lane is offline",
         };
-        write!(f, "{}: {why}", self.name)
+        write!(f, "{}: {reason}", self.name)
     }
 }
 
-/// The promotions that the open sale would get without their limits. `cut_off` says that this lane may not give
-/// promotions with store limits.
-pub fn used_up(cart: &Cart, book: &CompiledBook, at: LocalTime, cut_off: bool) -> Vec<UsedUp> {
+/// Returns the promotions that would apply to the open sale if it were not for their limits. `is_offline`
+/// means that this lane may not apply promotions with store limits.
+pub fn unavailable_promotions(
+    cart: &Cart,
+    book: &CompiledBook,
+    at: LocalTime,
+    is_offline: bool,
+) -> Vec<UnavailablePromotion> {
     let Some(currency) = book.currency() else {
         return Vec::new();
     };
     let basket = basket_of(cart, currency);
     let at = cart.promotions_at(at).into();
-    let used_up = promotions::used_up(book, &basket, &shopper_of(cart), at);
-    let why = |id: &PromotionId| match cut_off
-        && book.limits_of(id).is_some_and(PromotionLimits::in_store)
+    let unavailable_promotions =
+        promotions::exhausted_promotions(book, &basket, &shopper_of(cart), at);
+    let reason = |id: &PromotionId| match is_offline
+        && book
+            .limits_of(id)
+            .is_some_and(PromotionLimits::is_store_wide)
     {
-        true => WhyUsedUp::CutOff,
-        false => WhyUsedUp::LimitReached,
+        true => UnavailableReason::Offline,
+        false => UnavailableReason::LimitReached,
     };
-    used_up
+    unavailable_promotions
         .into_iter()
-        .map(|(id, name)| UsedUp {
+        .map(|(id, name)| UnavailablePromotion {
             promotion: id.to_string(),
             name: name.to_owned(),
-            why: why(id),
+            reason: reason(id),
         })
         .collect()
 }
 
-/// The events of a command, and the remaining limits for the open sale.
+/// Appends an event that updates the open sale's remaining limits, if they have changed.
 pub(crate) fn with_limits(
     register: &Register,
     mut events: Vec<Event>,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
-    let limited = [ctx.book, ctx.newest]
+    let limited = [ctx.book, ctx.latest_book]
         .iter()
-        .any(|book| book.is_limited() || book.looks_at_history());
-    // A resumed sale may have other promotions than `ctx`; it is checked with its next change.
+        .any(|book| book.has_cross_basket_limits() || book.depends_on_history());
+    // A resumed sale may use a different promotion book than `ctx`, so its limits are checked on its next
+    // change.
     let resumed = |event: &Event| matches!(event, Event::Resumed { .. });
     if !limited || events.iter().any(resumed) {
         return events;
     }
-    // Only the sale matters here.
+    // Only the cart matters here.
     let mut after = Register {
         cart: register.cart.clone(),
         ..Register::default()
     };
     events.iter().for_each(|event| evolve(&mut after, event));
     if let Some(cart) = after.cart.filter(|cart| cart.phase == CartPhase::Selling) {
-        let requoted = events.iter().any(|e| matches!(e, Event::Requoted { .. }));
-        let book = if requoted { ctx.newest } else { ctx.book };
-        events.extend(known(&cart, book, ctx));
+        let repriced = events.iter().any(|e| matches!(e, Event::Repriced { .. }));
+        let book = if repriced { ctx.latest_book } else { ctx.book };
+        events.extend(limits_update(&cart, book, ctx));
     }
     events
 }
 
-/// The remaining limits for a sale, if they changed.
-pub(crate) fn known(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Option<Event> {
+/// Returns an event with the sale's remaining limits, if they have changed.
+pub(crate) fn limits_update(cart: &Cart, book: &CompiledBook, ctx: &Context<'_>) -> Option<Event> {
     let currency = book.currency()?;
-    let standing = crate::history::refreshed(cart, book, ctx);
-    if !book.is_limited() && standing.is_none() && cart.offers.is_empty() {
+    let customer_snapshot = crate::history::refreshed_snapshot(cart, book, ctx);
+    if !book.has_cross_basket_limits() && customer_snapshot.is_none() && cart.offers.is_empty() {
         return None;
     }
     let basket = basket_of(cart, currency);
-    let limited = limited(book, &basket);
-    if limited.is_empty() && standing.is_none() && cart.offers.is_empty() {
+    let limited = limited_promotions(book, &basket);
+    if limited.is_empty() && customer_snapshot.is_none() && cart.offers.is_empty() {
         return None;
     }
     let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
     let customer = cart.customer.as_ref().map(|(id, _, _)| id);
-    let found = ctx.queries.given(&ids, &cart.day, customer);
-    let mut rights = cart.terms.rights.clone();
-    let mut given = BTreeMap::new();
+    let found = ctx.queries.promotion_uses(&ids, &cart.day, customer);
+    let mut remaining_uses = cart.terms.remaining_uses.clone();
+    let mut redemptions = BTreeMap::new();
     for ((id, limits), found) in limited.iter().zip(found) {
-        match limits.by_right() {
-            true => rights.insert(id.0.clone(), limits.left(&found.before)),
-            false => rights.remove(&id.0),
+        match limits.needs_reservation() {
+            true => remaining_uses.insert(id.0.clone(), limits.remaining(&found.before)),
+            false => remaining_uses.remove(&id.0),
         };
         if limits.customer.or(limits.stamp_card).is_some() && customer.is_some() {
-            given.insert(id.0.clone(), found.customer);
+            redemptions.insert(id.0.clone(), found.customer);
         }
     }
-    let mut shopper = shopper_with(cart, standing.as_deref().unwrap_or(&cart.terms.standing));
-    shopper.given.extend(by_id(&given));
-    let offers = within_rights(&mut rights, (cart, basket, &shopper), book, &limited, ctx);
-    // Limits beyond what the sale can use do not matter.
+    let mut shopper = shopper_with(
+        cart,
+        customer_snapshot
+            .as_deref()
+            .unwrap_or(&cart.terms.customer_snapshot),
+    );
+    shopper.redemptions.extend(by_id(&redemptions));
+    let offers = fit_to_reservations(
+        &mut remaining_uses,
+        (cart, basket, &shopper),
+        book,
+        &limited,
+        ctx,
+    );
+    // Ignore changes to limits that are higher than the sale could use anyway.
     let pieces = cart.live_lines().map(|l| l.quantity.pieces().unwrap_or(1));
     let pieces = pieces.fold(0, i64::saturating_add);
-    let most = u32::try_from(pieces).unwrap_or(u32::MAX);
-    let most = most.max(u32::try_from(cart.terms.coupons.len()).unwrap_or(u32::MAX));
-    let capped = |rights: &BTreeMap<String, u32>| -> BTreeMap<String, u32> {
-        let capped = rights
+    let max = u32::try_from(pieces).unwrap_or(u32::MAX);
+    let max = max.max(u32::try_from(cart.terms.coupons.len()).unwrap_or(u32::MAX));
+    let capped = |remaining_uses: &BTreeMap<String, u32>| -> BTreeMap<String, u32> {
+        let capped = remaining_uses
             .iter()
-            .map(|(id, left)| (id.clone(), *left.min(&most)));
+            .map(|(id, left)| (id.clone(), *left.min(&max)));
         capped.collect()
     };
-    let given_before = &cart.terms.standing.history.given;
+    let given_before = &cart.terms.customer_snapshot.history.redemptions;
     let knows = |(id, times): (&String, &u32)| given_before.get(id).copied().unwrap_or(0) == *times;
-    let same = capped(&rights) == capped(&cart.terms.rights)
-        && given.iter().all(knows)
+    let same = capped(&remaining_uses) == capped(&cart.terms.remaining_uses)
+        && redemptions.iter().all(knows)
         && offers == cart.offers;
-    (!same || standing.is_some()).then_some(Event::LimitsKnown {
+    (!same || customer_snapshot.is_some()).then_some(Event::LimitsUpdated {
         cart: cart.id,
-        rights,
-        given,
+        remaining_uses,
+        redemptions,
         offers,
-        standing,
+        customer_snapshot,
     })
 }
 
@@ -185,29 +207,31 @@ fn by_id(counts: &BTreeMap<String, u32>) -> impl Iterator<Item = (PromotionId, u
         .map(|(id, count)| (PromotionId(id.clone()), *count))
 }
 
-/// Lowers a sale's limits until it can get the rights to all that it is given, and answers those.
-fn within_rights(
+/// Lowers the sale's limits until every promotion it receives can be reserved, and returns the reservations
+/// needed.
+fn fit_to_reservations(
     left: &mut BTreeMap<String, u32>,
     (cart, mut basket, shopper): (&Cart, Basket, &Shopper),
     book: &CompiledBook,
     limited: &[(&PromotionId, &PromotionLimits)],
     ctx: &Context<'_>,
 ) -> Vec<Demand> {
-    if ctx.rights.is_sole() || limited.is_empty() || planted::is("limit-overlooked") {
+    if ctx.reservations.is_uncontended() || limited.is_empty() || failpoints::is("limit-ignored") {
         return Vec::new();
     }
-    // Less of one promotion can mean more of another. Each round lowers a limit, so this ends.
+    // Lowering one promotion's limit can make another apply more often. The loop terminates because each
+    // round lowers a limit.
     loop {
-        basket.rights = by_id(left).collect();
+        basket.reservations = by_id(left).collect();
         let pricing = evaluate(book, &basket, shopper, cart.promotions_at(ctx.now).into());
-        let (mut cover, mut all, mut is_covered) = (Cover::default(), Vec::new(), true);
+        let (mut cover, mut all, mut is_covered) = (Allocation::default(), Vec::new(), true);
         for (id, limits) in limited {
             for demand in uses(cart, &pricing, id, limits) {
-                if let Err((missing, _)) = cover.meet(&demand, &cart.rights, ctx) {
-                    let most = u32::try_from(demand.right.units - missing).unwrap_or(0);
+                if let Err((missing, _)) = cover.meet(&demand, &cart.reservations, ctx) {
+                    let max = u32::try_from(demand.reservation.units - missing).unwrap_or(0);
                     let limit = left.entry(id.0.clone()).or_insert(u32::MAX);
-                    is_covered &= *limit <= most;
-                    *limit = most.min(*limit);
+                    is_covered &= *limit <= max;
+                    *limit = max.min(*limit);
                 }
                 all.push(demand);
             }
@@ -218,9 +242,9 @@ fn within_rights(
     }
 }
 
-/// What a sale uses of each limit of a promotion.
+/// Returns the amount of each of a promotion's limits that a sale uses.
 fn uses(cart: &Cart, pricing: &Pricing, id: &PromotionId, limits: &PromotionLimits) -> Vec<Demand> {
-    let times = i64::from(pricing.times().get(id).copied().unwrap_or(0));
+    let times = i64::from(pricing.redemption_counts().get(id).copied().unwrap_or(0));
     let given = pricing.applied.iter().find(|given| given.promotion == *id);
     let worth = given.map_or(0, |given| given.amount.minor());
     let (day, customer) = (Some(&cart.day), cart.customer.as_ref().map(|(id, ..)| id));
@@ -234,13 +258,13 @@ fn uses(cart: &Cart, pricing: &Pricing, id: &PromotionId, limits: &PromotionLimi
         .into_iter()
         .filter(|_| times > 0)
         .filter_map(|(limit, day, customer)| {
-            let what = Scarce::Offer {
+            let resource = LimitedResource::Offer {
                 limit: limit?,
                 promotion: id.0.clone(),
                 day: day.cloned(),
                 customer: customer.cloned(),
             };
-            Some(Demand::new(what, times, worth))
+            Some(Demand::new(resource, times, worth))
         });
     used.collect()
 }

@@ -4,20 +4,21 @@ use catalog::{Permission, TaxId};
 use money::{Money, Rounding};
 
 use crate::decide::{
-    Decision, bounded, bounded_cost, line_of, parse_amount, parse_quantity, selling,
+    Decision, check_line_cost, editable_cart, find_line, parse_amount, parse_quantity,
+    truncate_text,
 };
-use crate::people::{Who, reasoned};
+use crate::people::{Operator, require_reason};
 use crate::{
     Cart, Command, Context, Event, Line, LineTax, OverrideReason, Reason, Refusal, Register,
     gift_cards, goods,
 };
 
-/// The most notes of one sale or line.
+/// The maximum number of notes on a sale or a line.
 const NOTES_MAX: usize = 20;
 
 pub(crate) fn decide(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
@@ -26,13 +27,13 @@ pub(crate) fn decide(
             line,
             quantity,
             reason,
-        } => set_quantity(register, who, *line, quantity, reason.as_deref(), ctx),
+        } => set_quantity(register, operator, *line, quantity, reason.as_deref(), ctx),
         Command::VoidLine { line } => {
-            let cart = selling(register)?;
-            let found = goods::own_line(line_of(cart, *line)?)?;
-            who.may(Permission::VoidLine, ctx)?;
-            let along = goods::lines_along(cart, *line);
-            let voided = [found].into_iter().chain(along).map(|line| line.number);
+            let cart = editable_cart(register)?;
+            let found = goods::check_not_linked(find_line(cart, *line)?)?;
+            operator.require(Permission::VoidLine, ctx)?;
+            let linked = goods::linked_lines(cart, *line);
+            let voided = [found].into_iter().chain(linked).map(|line| line.number);
             let cart = cart.id;
             Ok(voided
                 .map(|line| Event::LineVoided { cart, line })
@@ -42,18 +43,18 @@ pub(crate) fn decide(
             line,
             unit_price,
             reason,
-        } => override_price(register, who, *line, unit_price, reason, ctx),
+        } => override_price(register, operator, *line, unit_price, reason, ctx),
         Command::OverrideTax { line, tax, reason } => {
-            override_tax(register, who, *line, tax, reason, ctx)
+            override_tax(register, operator, *line, tax, reason, ctx)
         }
         Command::Note { line, text } => note(register, *line, text),
-        _ => unreachable!("the commands about lines are all above"),
+        _ => unreachable!("all line commands are handled above"),
     }
 }
 
-/// A line that sells. The price of returned goods cannot be changed.
+/// Returns a line unless it is a return, because the price of returned items cannot be changed.
 pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
-    let found = line_of(cart, line)?;
+    let found = find_line(cart, line)?;
     match found.detail.returned {
         Some(_) => Err(Refusal::ReturnLine),
         None => Ok(found),
@@ -62,35 +63,35 @@ pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
 
 fn set_quantity(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     line: u32,
     quantity: &str,
     reason: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = selling(register)?;
-    let found = goods::own_line(sold_line(cart, line)?)?;
-    who.may(Permission::ChangeQuantity, ctx)?;
+    let cart = editable_cart(register)?;
+    let found = goods::check_not_linked(sold_line(cart, line)?)?;
+    operator.require(Permission::ChangeQuantity, ctx)?;
     let quantity = parse_quantity(quantity, found.quantity.unit())?;
-    let quantity = goods::net(quantity, found.detail.tare_grams)?;
-    goods::one_piece(found, quantity, ctx)?;
+    let quantity = goods::net_weight(quantity, found.detail.tare_grams)?;
+    goods::check_single_unit(found, quantity, ctx)?;
     let reason = match reason {
         Some(reason) => Some(Box::new(OverrideReason {
-            by: who.id(),
-            reason: reasoned(reason)?,
+            by: operator.id(),
+            reason: require_reason(reason)?,
         })),
         // The approval already has a reason.
-        None if ctx.reference.settings().quantity_reasons && who.approver.is_none() => {
+        None if ctx.reference.settings().quantity_reasons && operator.approver.is_none() => {
             return Err(Refusal::ReasonNeeded);
         }
         None => None,
     };
-    let along = goods::lines_along(cart, line);
-    let along = along.map(|line| (line, goods::along(found, quantity)));
-    let changed = [(found, quantity)].into_iter().chain(along);
+    let linked = goods::linked_lines(cart, line);
+    let linked = linked.map(|line| (line, goods::linked_quantity(found, quantity)));
+    let changed = [(found, quantity)].into_iter().chain(linked);
     changed
         .map(|(line, quantity)| {
-            bounded_cost(quantity, line.unit_price, line.deposit).map_err(Refusal::quantity)?;
+            check_line_cost(quantity, line.unit_price, line.deposit).map_err(Refusal::quantity)?;
             Ok(Event::QuantityChanged {
                 cart: cart.id,
                 line: line.number,
@@ -103,55 +104,55 @@ fn set_quantity(
 
 fn override_price(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     line: u32,
     unit_price: &str,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = selling(register)?;
+    let cart = editable_cart(register)?;
     let found = sold_line(cart, line)?;
-    gift_cards::costs_what_it_holds(found)?;
-    who.may(Permission::OverridePrice, ctx)?;
+    gift_cards::check_price_editable(found)?;
+    operator.require(Permission::OverridePrice, ctx)?;
     let unit_price = parse_amount(unit_price, found.unit_price)?;
-    bounded_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::amount)?;
-    let whole = usual_price(cart, found, ctx) - unit_price;
+    check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::amount)?;
+    let whole = regular_price(cart, found, ctx) - unit_price;
     let off = whole.ratio(found.quantity.milli(), 1000, Rounding::HalfUp);
-    who.within(off, |limits| limits.price_off_minor, ctx)?;
+    operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
     Ok(vec![Event::PriceOverridden {
         cart: cart.id,
         line,
         unit_price,
         reason: OverrideReason {
-            by: who.id(),
-            reason: reasoned(reason)?,
+            by: operator.id(),
+            reason: require_reason(reason)?,
         },
     }])
 }
 
-/// The regular price of a piece or a kilogram of a line.
-fn usual_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> Money {
+/// Returns a line's regular price per piece or kilogram.
+fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> Money {
     let item = ctx.reference.item(&line.item);
-    let usual = item.filter(|_| line.price_override.is_some());
-    let usual = usual.map(|item| item.price_at(cart.book));
+    let regular = item.filter(|_| line.price_override.is_some());
+    let regular = regular.map(|item| item.price_at(cart.book));
     // For an open-price item, only the current price of the line is known.
-    usual.map_or(line.unit_price, |usual| match usual.is_zero() {
+    regular.map_or(line.unit_price, |regular| match regular.is_zero() {
         true => line.unit_price,
-        false => usual,
+        false => regular,
     })
 }
 
 fn override_tax(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     line: u32,
     tax: &TaxId,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let cart = selling(register)?;
+    let cart = editable_cart(register)?;
     sold_line(cart, line)?;
-    who.may(Permission::OverrideTax, ctx)?;
+    operator.require(Permission::OverrideTax, ctx)?;
     let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {
         tax: tax.to_string(),
     })?;
@@ -160,31 +161,31 @@ fn override_tax(
         line,
         tax: LineTax::from(tax),
         reason: OverrideReason {
-            by: who.id(),
-            reason: reasoned(reason)?,
+            by: operator.id(),
+            reason: require_reason(reason)?,
         },
     }])
 }
 
 fn note(register: &Register, line: Option<u32>, text: &str) -> Decision {
-    let cart = selling(register)?;
+    let cart = editable_cart(register)?;
     let notes = match line {
-        Some(line) => &line_of(cart, line)?.detail.notes,
+        Some(line) => &find_line(cart, line)?.detail.notes,
         None => &cart.notes,
     };
     if notes.len() >= NOTES_MAX {
-        return Err(Refusal::note(Reason::NotesFull(NOTES_MAX)));
+        return Err(Refusal::note(Reason::TooManyNotes(NOTES_MAX)));
     }
     let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
     if text.is_empty() {
         return Err(Refusal::note(Reason::NoteEmpty));
     }
-    if catalog::code_holds_card_data(&text) {
+    if catalog::code_contains_card_data(&text) {
         return Err(Refusal::note(Reason::CardNumber));
     }
-    Ok(vec![Event::Noted {
+    Ok(vec![Event::NoteAdded {
         cart: cart.id,
         line,
-        text: bounded(&text),
+        text: truncate_text(&text),
     }])
 }

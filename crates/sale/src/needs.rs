@@ -1,11 +1,11 @@
-//! What a decision needs from outside the register: the weight on the scale, head office's answer about returned
-//! goods, a right from the store, a sibling's newest entries.
+//! External data that a decision depends on: the weight on the scale, head office's data on returned items, a
+//! reservation from the store, or a peer's latest entries.
 //!
-//! A decision never waits. It notes what is missing and continues with what is known; if anything was missing,
-//! the result is [`Undecided::Needs`], so that all of it is fetched at once and the command is decided again.
-//! (Haxl collects what a computation waits for in the same way: Marlow et al., "There is no fork", ICFP 2014.)
-//! Nothing is fetched twice for one command: if it was not available, the command does without it or is
-//! refused.
+//! A decision never blocks. It records each missing input and continues with the data it has. If anything was
+//! missing, the result is [`DecideError::Needs`], so the caller can fetch everything at once and decide the
+//! command again. (Haxl batches data fetches in the same way: Marlow et al., "There is no fork", ICFP 2014.)
+//! Nothing is fetched twice for one command. If an input is unavailable, the command either proceeds without
+//! it or is refused.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -14,170 +14,184 @@ use money::Quantity;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    Cart, CartId, CartPhase, Context, Event, Line, Receipt, ReceiptCode, Refusal, Register, Right,
-    Scarce, Shortage,
+    Cart, CartId, CartPhase, Context, Event, LimitedResource, Line, Receipt, ReceiptCode, Refusal,
+    Register, Reservation, Shortage,
 };
 
-/// How often one command may return needs. After that it does without.
+/// The maximum number of fetch rounds per command. After that, the command is decided with the data
+/// available.
 const ROUNDS_MAX: usize = 5;
 
 /// Something that has to be fetched before a command can be decided.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Need {
-    /// The weight of what is on the lane's scale.
+    /// The weight on the lane's scale.
     Weight,
-    /// A share of something scarce.
-    Right(Right),
-    /// What other stores have of a balance, or did with a coupon. It is awaited if the command would be
-    /// refused without it.
-    Elsewhere { what: Scarce, is_awaited: bool },
-    /// The newest entries of the lane with this number.
+    /// A share of a limited resource.
+    Reservation(Reservation),
+    /// A balance or coupon status held by other stores. `is_awaited` is set if the command would be refused
+    /// without it.
+    ChainResource {
+        resource: LimitedResource,
+        is_awaited: bool,
+    },
+    /// The latest journal entries of the lane with this number.
     Journal(u32),
-    /// Head office's data about a receipt, by its code ([`ReceiptCode::full`]): the whole receipt if another
-    /// store sold the goods, and what was returned in other stores.
+    /// Head office's data on the receipt with this code ([`ReceiptCode::full`]): the returns made in other
+    /// stores, and the receipt itself if another store issued it.
     Receipt(String),
-    /// A reservation at head office of the goods for the returning sale, so that no other sale returns them.
-    HoldReturn {
+    /// A reservation at head office of the items that a sale is returning, so that no other sale can return
+    /// them.
+    ReserveReturn {
         cart: CartId,
-        goods: Vec<ReturnedGoods>,
+        items: Vec<ReturnedQuantity>,
     },
 }
 
-/// Part of a receipt's line.
+/// A quantity being returned from one line of a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReturnedGoods {
-    /// The code in its barcode, [`ReceiptCode::full`].
+pub struct ReturnedQuantity {
+    /// The receipt's code. See [`ReceiptCode::full`].
     pub receipt: String,
     pub line: u32,
-    /// In thousandths; `i64::MAX` for everything that is left.
+    /// The quantity in thousandths, or `i64::MAX` for everything not yet returned.
     pub milli: i64,
 }
 
-/// Why a command has not led to events.
+/// The reason a command did not produce events.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Undecided {
+pub enum DecideError {
     Refused(Refusal),
     /// Fetch these, call [`Lookups::fetched`], and decide again.
     Needs(Vec<Need>),
 }
 
-impl Undecided {
-    /// The refusal of a decision without [`Context::lookups`], which never has needs.
+impl DecideError {
+    /// Unwraps the refusal from a decision made without [`Context::lookups`]. Such a decision never has
+    /// needs.
     pub fn refusal(self) -> Refusal {
         match self {
-            Undecided::Refused(refusal) => refusal,
-            Undecided::Needs(needs) => unreachable!("{needs:?} cannot be fetched here"),
+            DecideError::Refused(refusal) => refusal,
+            DecideError::Needs(needs) => unreachable!("{needs:?} cannot be fetched here"),
         }
     }
 }
 
-impl From<Refusal> for Undecided {
-    fn from(refusal: Refusal) -> Undecided {
-        Undecided::Refused(refusal)
+impl From<Refusal> for DecideError {
+    fn from(refusal: Refusal) -> DecideError {
+        DecideError::Refused(refusal)
     }
 }
 
-/// The look-ups of one command, and what it still needs.
+/// The data fetched so far for one command, and the data it still needs.
 #[derive(Debug, Default)]
 pub struct Lookups {
-    /// Everything that was fetched or is not available.
+    /// The needs that were already fetched or found to be unavailable.
     done: Vec<Need>,
     rounds: usize,
     weight: Option<Quantity>,
-    shortages: Vec<(Scarce, Shortage)>,
-    lacking: RefCell<Vec<Need>>,
+    shortages: Vec<(LimitedResource, Shortage)>,
+    missing: RefCell<Vec<Need>>,
 }
 
 impl Lookups {
-    /// Records that these were looked up, and the weight if the scale had one. Head office's answers are found
-    /// through [`crate::StoreQueries`].
+    /// Records that these needs were looked up, along with the scale's weight if it had one. Head office's
+    /// responses are read through [`crate::StoreQueries`].
     pub fn fetched(&mut self, needs: Vec<Need>, weight: Option<Quantity>) {
         self.done.extend(needs);
         self.rounds += 1;
         self.weight = weight.or(self.weight);
     }
 
-    /// Records that the store granted less of something than was needed.
-    pub fn denied(&mut self, what: Scarce, why: Shortage) {
-        self.shortages.push((what, why));
+    /// Records that the store granted less of a resource than was requested.
+    pub fn denied(&mut self, resource: LimitedResource, reason: Shortage) {
+        self.shortages.push((resource, reason));
     }
 
     fn need(&self, need: Need) {
-        let mut lacking = self.lacking.borrow_mut();
-        let is_new = !self.done.contains(&need) && !lacking.contains(&need);
+        let mut missing = self.missing.borrow_mut();
+        let is_new = !self.done.contains(&need) && !missing.contains(&need);
         if is_new && self.rounds < ROUNDS_MAX {
-            lacking.push(need);
+            missing.push(need);
         }
     }
 }
 
-/// The result of a decision. Needs come before events and before a refusal, which may only be due to them.
-pub fn settled(
+/// Returns the final result of a decision. Outstanding needs take precedence over both events and a refusal,
+/// because the refusal may be caused by the missing data.
+pub fn finish_decision(
     decision: Result<Vec<Event>, Refusal>,
     ctx: &Context<'_>,
-) -> Result<Vec<Event>, Undecided> {
-    let needs = ctx.lookups.map(|lookups| lookups.lacking.take());
+) -> Result<Vec<Event>, DecideError> {
+    let needs = ctx.lookups.map(|lookups| lookups.missing.take());
     match needs.filter(|needs| !needs.is_empty()) {
-        Some(needs) => Err(Undecided::Needs(needs)),
+        Some(needs) => Err(DecideError::Needs(needs)),
         None => Ok(decision?),
     }
 }
 
 impl Context<'_> {
-    /// The weight on the scale, once it was fetched.
+    /// Requests the weight on the scale, and returns it if it has been fetched.
     pub(crate) fn weight(&self) -> Option<Quantity> {
         let lookups = self.lookups?;
         lookups.need(Need::Weight);
         lookups.weight
     }
 
-    /// Asks the store for a right; answers why it was denied, if it was.
-    pub(crate) fn needs_right(&self, right: &Right) -> Option<Shortage> {
+    /// Requests a reservation from the store. Returns the reason if the store has denied it.
+    pub(crate) fn needs_reservation(&self, reservation: &Reservation) -> Option<Shortage> {
         let lookups = self.lookups?;
         let denied = lookups
             .shortages
             .iter()
-            .rfind(|(what, _)| *what == right.what);
-        // Of what can be divided, the store has already granted all that it could.
-        if denied.is_none() || !right.is_divisible() {
-            lookups.need(Need::Right(right.clone()));
+            .rfind(|(resource, _)| *resource == reservation.resource);
+        // For a divisible resource, the store has already granted as much as it can, so do not ask again.
+        if denied.is_none() || !reservation.is_divisible() {
+            lookups.need(Need::Reservation(reservation.clone()));
         }
-        denied.map(|(_, why)| why.clone())
+        denied.map(|(_, reason)| reason.clone())
     }
 
-    /// Asks head office for something that is good in every store; answers whether another store may have it.
-    pub(crate) fn needs_from_chain(&self, what: Scarce, is_awaited: bool) -> bool {
-        if self.in_training || !self.queries.is_chain_wide(&what) {
+    /// Requests a chain-wide resource from head office. Returns whether another store may hold it.
+    pub(crate) fn needs_from_chain(&self, resource: LimitedResource, is_awaited: bool) -> bool {
+        if self.in_training || !self.queries.is_chain_wide(&resource) {
             return false;
         }
-        let is_elsewhere = self.queries.is_elsewhere(&what);
+        let is_elsewhere = self.queries.is_held_by_other_store(&resource);
         if let Some(lookups) = self.lookups {
-            lookups.need(Need::Elsewhere { what, is_awaited });
+            lookups.need(Need::ChainResource {
+                resource,
+                is_awaited,
+            });
         }
         is_elsewhere
     }
 
-    /// Has other stores hand over a balance of which too little is here.
-    pub(crate) fn needs_balance(&self, what: Scarce, can_pay: bool) -> Result<(), Refusal> {
-        let name = what.name();
-        if self.needs_from_chain(what, !can_pay) && !can_pay {
-            let what = name.said(self.reference.settings().language);
-            return Err(Refusal::BalanceElsewhere { what });
+    /// Requests a balance from other stores because the local balance is too low.
+    pub(crate) fn needs_balance(
+        &self,
+        resource: LimitedResource,
+        can_pay: bool,
+    ) -> Result<(), Refusal> {
+        let name = resource.name();
+        if self.needs_from_chain(resource, !can_pay) && !can_pay {
+            let resource = name.localize(self.reference.settings().language);
+            return Err(Refusal::BalanceAtOtherStore { what: resource });
         }
         Ok(())
     }
 
-    /// Has head office keep a single-use coupon for this store.
+    /// Asks head office to reserve a single-use coupon for this store.
     pub(crate) fn needs_coupon(&self, coupon: &str) -> Result<(), Refusal> {
         let coupon = coupon.to_owned();
-        let is_awaited = self.reference.settings().cut_off.coupons_need_head_office;
-        if self.needs_from_chain(Scarce::Coupon(coupon.clone()), is_awaited) {
-            return Err(Refusal::CouponElsewhere { coupon });
+        let is_awaited = self.reference.settings().offline.coupons_need_head_office;
+        if self.needs_from_chain(LimitedResource::Coupon(coupon.clone()), is_awaited) {
+            return Err(Refusal::CouponAtOtherStore { coupon });
         }
         Ok(())
     }
 
-    /// Fetches a lane's newest entries; answers whether that was done.
+    /// Requests a lane's latest entries. Returns whether they have been fetched.
     pub(crate) fn needs_journal(&self, lane: u32) -> bool {
         self.lookups.is_none_or(|lookups| {
             lookups.need(Need::Journal(lane));
@@ -185,7 +199,7 @@ impl Context<'_> {
         })
     }
 
-    /// Looks up a receipt at head office, by what was typed or scanned.
+    /// Requests a receipt from head office by its typed or scanned code.
     pub(crate) fn needs_receipt(&self, text: &str) {
         if let Some(lookups) = self.lookups
             && ReceiptCode::parse(text).is_some()
@@ -194,7 +208,8 @@ impl Context<'_> {
         }
     }
 
-    /// Reserves everything that is left of some lines of a receipt for the open sale, or for the one that opens next.
+    /// Reserves the unreturned quantity of these receipt lines for the open sale, or for the next sale if
+    /// none is open.
     pub(crate) fn needs_return(
         &self,
         register: &Register,
@@ -206,38 +221,39 @@ impl Context<'_> {
             number: register.carts + 1,
         };
         let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
-        let goods = lines.into_iter().map(|line| ReturnedGoods {
+        let items = lines.into_iter().map(|line| ReturnedQuantity {
             receipt: ReceiptCode::full(text, self.store),
             line,
             milli: i64::MAX,
         });
-        self.needs_hold(register, cart, goods.collect());
+        self.needs_return_reservation(register, cart, items.collect());
     }
 
-    /// Has other stores hand over the points that a receipt gave, so that they can be taken back here.
+    /// Requests the customer's points from other stores, so that the points earned by a receipt can be
+    /// deducted here.
     pub(crate) fn needs_points_of(&self, receipt: &Receipt) {
         if let Some(customer) = receipt
             .customer
             .as_ref()
             .filter(|_| receipt.totals.points_total() > 0)
         {
-            self.needs_from_chain(Scarce::Points(customer.clone()), false);
+            self.needs_from_chain(LimitedResource::Points(customer.clone()), false);
         }
     }
 
-    /// The look-ups and reservations that are missing for the returns of a sale, because the process that had
-    /// them may have ended. Reservations from the start of payment still hold.
+    /// Requests any lookups and reservations that the sale's returns are missing, for example after a
+    /// restart. Reservations made when payment began remain valid.
     pub(crate) fn needs_before_paying(&self, register: &Register, cart: &Cart) {
         if self.lookups.is_none() {
             return;
         }
-        let mut back: BTreeMap<(&str, u32), i64> = BTreeMap::new();
-        for (receipt, line, milli) in cart.live_lines().filter_map(Line::takes_back) {
-            let sum = back.entry((receipt, line)).or_default();
+        let mut returned: BTreeMap<(&str, u32), i64> = BTreeMap::new();
+        for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
+            let sum = returned.entry((receipt, line)).or_default();
             *sum = sum.saturating_add(milli);
         }
-        for (receipt, _) in back.keys() {
-            self.needs_unknown(receipt);
+        for (receipt, _) in returned.keys() {
+            self.needs_remote_receipt(receipt);
         }
         if !matches!(cart.phase, CartPhase::Selling) {
             return;
@@ -247,34 +263,39 @@ impl Context<'_> {
                 self.needs_points_of(&sold.receipt);
             }
         }
-        back.retain(|(receipt, line), milli| {
-            let held = self.queries.kept_milli(cart.id, receipt, *line);
+        returned.retain(|(receipt, line), milli| {
+            let held = self.queries.reserved_return_milli(cart.id, receipt, *line);
             held.is_none_or(|held| held < *milli)
         });
-        let goods = back
+        let items = returned
             .into_iter()
-            .map(|((receipt, line), milli)| ReturnedGoods {
+            .map(|((receipt, line), milli)| ReturnedQuantity {
                 receipt: ReceiptCode::full(receipt, self.store),
                 line,
                 milli,
             });
-        self.needs_hold(register, cart.id, goods.collect());
+        self.needs_return_reservation(register, cart.id, items.collect());
     }
 
-    /// Another store's receipt that is not known yet, by its name here.
-    pub(crate) fn needs_unknown(&self, receipt: &str) {
-        if ReceiptCode::is_others(receipt) && self.queries.receipt(receipt).is_none() {
+    /// Requests a receipt if it is from another store and is not known yet.
+    pub(crate) fn needs_remote_receipt(&self, receipt: &str) {
+        if ReceiptCode::is_from_other_store(receipt) && self.queries.receipt(receipt).is_none() {
             self.needs_receipt(receipt);
         }
     }
 
-    /// In training nothing is refunded.
-    fn needs_hold(&self, register: &Register, cart: CartId, goods: Vec<ReturnedGoods>) {
+    /// Requests a reservation of returned items, except in training mode, where nothing is refunded.
+    fn needs_return_reservation(
+        &self,
+        register: &Register,
+        cart: CartId,
+        items: Vec<ReturnedQuantity>,
+    ) {
         if let Some(lookups) = self.lookups
             && !register.is_training
-            && !goods.is_empty()
+            && !items.is_empty()
         {
-            lookups.need(Need::HoldReturn { cart, goods });
+            lookups.need(Need::ReserveReturn { cart, items });
         }
     }
 }

@@ -4,10 +4,10 @@ use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, bounded, decide_as};
+use crate::decide::{Decision, decide_as, truncate_text};
 use crate::{Cashier, Command, Context, Event, Pin, Refusal, Register, training};
 
-/// A person who approves commands of others, after proving their PIN.
+/// An authenticated employee who approves another employee's command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Approver {
     pub employee: EmployeeId,
@@ -15,19 +15,19 @@ pub struct Approver {
     pub role: Role,
 }
 
-/// The people behind a command: the cashier, and who approved it.
-pub(crate) struct Who<'a> {
+/// The employees responsible for a command: the cashier and the approver, if any.
+pub(crate) struct Operator<'a> {
     pub cashier: &'a Cashier,
     pub approver: Option<Approver>,
 }
 
-impl Who<'_> {
+impl Operator<'_> {
     pub fn role(&self) -> Role {
         let approver = self.approver.as_ref().map(|approver| approver.role);
         approver.map_or(self.cashier.role, |role| role.max(self.cashier.role))
     }
 
-    /// The person who is responsible for it.
+    /// Returns the id of the approver if there is one, and of the cashier otherwise.
     pub fn id(&self) -> EmployeeId {
         match &self.approver {
             Some(approver) => approver.employee.clone(),
@@ -35,8 +35,8 @@ impl Who<'_> {
         }
     }
 
-    /// Refuses an action that neither of them may do.
-    pub fn may(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
+    /// Refuses an action that neither the cashier nor the approver is permitted to perform.
+    pub fn require(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
         let needs = ctx.reference.settings().role_for(action);
         match self.role() >= needs {
             true => Ok(()),
@@ -45,9 +45,9 @@ impl Who<'_> {
     }
 }
 
-impl Who<'_> {
+impl Operator<'_> {
     /// Refuses an amount above the limit of the responsible person's role.
-    pub fn within(
+    pub fn check_limit(
         &self,
         amount: Money,
         limit: impl FnOnce(&RoleLimits) -> Option<u32>,
@@ -64,9 +64,9 @@ impl Who<'_> {
     }
 }
 
-/// The cashier at the register. One who has left the store or lost their role may finish an open sale or
-/// training, but nothing else.
-pub(crate) fn at_work<'a>(register: &'a Register, ctx: &Context<'_>) -> Option<&'a Cashier> {
+/// Returns the signed-in cashier. A cashier who has left the store or lost their role may only finish an open
+/// sale or training session.
+pub(crate) fn active_cashier<'a>(register: &'a Register, ctx: &Context<'_>) -> Option<&'a Cashier> {
     let cashier = register.cashier.as_ref()?;
     let is_busy = register.cart.is_some() || register.training.is_some();
     let has_left = || {
@@ -77,65 +77,65 @@ pub(crate) fn at_work<'a>(register: &'a Register, ctx: &Context<'_>) -> Option<&
 }
 
 /// An approval for one command.
-pub(crate) struct Leave {
+pub(crate) struct CommandApproval {
     pub approver: Approver,
-    /// The lane where it was given, if it was another one.
+    /// The lane where the approval was given, if it was remote.
     pub lane: Option<u32>,
     pub reason: String,
 }
 
-/// Decides on a command that someone approves on this lane.
-pub(crate) fn approved(
+/// Decides a command that someone approves on this lane.
+pub(crate) fn decide_with_approval(
     register: &Register,
     cashier: &Cashier,
     (employee, pin): (&EmployeeId, &Pin),
     (command, reason): (&Command, &str),
     ctx: &Context<'_>,
 ) -> Decision {
-    let approver = proved(register, employee, pin, ctx)?;
-    let leave = Leave {
+    let approver = authenticate(register, employee, pin, ctx)?;
+    let granted = CommandApproval {
         approver,
         lane: None,
-        reason: why(command, reason)?,
+        reason: approval_reason(command, reason)?,
     };
-    carry_out(register, cashier, leave, command, ctx)
+    execute_approved(register, cashier, granted, command, ctx)
 }
 
-/// Refuses a wrong PIN or a lower role.
-pub fn prove(
+/// Verifies an employee's PIN and checks that they have at least the given role.
+pub fn verify_role(
     register: &Register,
     employee: &EmployeeId,
     pin: &Pin,
-    least: Role,
+    min_role: Role,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    match proved(register, employee, pin, ctx)?.role >= least {
+    match authenticate(register, employee, pin, ctx)?.role >= min_role {
         true => Ok(()),
-        false => Err(Refusal::NotAllowed { needs: least }),
+        false => Err(Refusal::NotAllowed { needs: min_role }),
     }
 }
 
-/// The employee with this number and PIN, or with this badge. Every command proves people here.
-pub(crate) fn proved(
+/// Authenticates an employee by number and PIN, or by badge. All commands authenticate through this function.
+pub(crate) fn authenticate(
     register: &Register,
     employee: &EmployeeId,
     pin: &Pin,
     ctx: &Context<'_>,
 ) -> Result<Approver, Refusal> {
     let found = if pin.is_badge() {
-        // A badge cannot be guessed, so it also works while its holder's PIN has to wait.
+        // A badge cannot be guessed, so it works even while its holder's PIN is rate-limited.
         let holder = ctx.reference.badge_holder(&pin.0);
         holder.filter(|holder| employee.0.is_empty() || holder.id == *employee)
     } else {
         let seconds = register
             .wrong_pins
-            .wait_s(&counted_as(employee, ctx), ctx.now);
+            .wait_s(&attempt_counter_id(employee, ctx), ctx.now);
         if seconds > 0 {
             return Err(Refusal::TooManyWrongPins { seconds });
         }
         let known = ctx.reference.employee(employee);
-        // An unknown number takes as long to check as a known one.
-        let matches = (ctx.pin_matches)(known.as_ref().unwrap_or(&nobody()), pin);
+        // Check the PIN even for an unknown employee, so that timing does not reveal which numbers exist.
+        let matches = (ctx.pin_matches)(known.as_ref().unwrap_or(&dummy_employee()), pin);
         known.filter(|_| matches)
     };
     let found = found.filter(|found| !found.left).ok_or(Refusal::WrongPin)?;
@@ -146,7 +146,7 @@ pub(crate) fn proved(
     })
 }
 
-fn nobody() -> Employee {
+fn dummy_employee() -> Employee {
     Employee {
         id: "".into(),
         name: String::new(),
@@ -156,60 +156,60 @@ fn nobody() -> Employee {
     }
 }
 
-/// The number under which wrong PINs are journalled. An unknown one may be a PIN or a swiped card, and is
-/// not kept.
-pub(crate) fn counted_as(employee: &EmployeeId, ctx: &Context<'_>) -> EmployeeId {
+/// Returns the id under which wrong PINs are journaled. An unknown employee number could be a PIN or a swiped
+/// card, so it is replaced with a placeholder.
+pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> EmployeeId {
     match ctx.reference.employee(employee) {
         Some(known) => known.id,
         None => crate::attempts::placeholder((ctx.keyed_hash)(&format!("employee {employee}"))),
     }
 }
 
-/// Decides on a command with an approval, and records the approval before it.
-pub(crate) fn carry_out(
+/// Decides an approved command and prepends an event that records the approval.
+pub(crate) fn execute_approved(
     register: &Register,
     cashier: &Cashier,
-    leave: Leave,
+    granted: CommandApproval,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
     let approval = Event::Approved {
-        by: leave.approver.employee.clone(),
-        name: leave.approver.name.clone(),
-        role: leave.approver.role,
-        asked_by: cashier.employee.clone(),
+        by: granted.approver.employee.clone(),
+        name: granted.approver.name.clone(),
+        role: granted.approver.role,
+        requested_by: cashier.employee.clone(),
         command: command.name().to_owned(),
         at: ctx.now,
-        reason: leave.reason,
-        lane: leave.lane,
+        reason: granted.reason,
+        lane: granted.lane,
     };
-    let mut events = match training::takes(register, command) {
-        true => vec![training::marked(approval)],
+    let mut events = match training::applies_to(register, command) {
+        true => vec![training::wrap(approval)],
         false => vec![approval],
     };
-    let who = Who {
+    let operator = Operator {
         cashier,
-        approver: Some(leave.approver),
+        approver: Some(granted.approver),
     };
-    events.extend(decide_as(register, &who, command, ctx)?);
+    events.extend(decide_as(register, &operator, command, ctx)?);
     Ok(events)
 }
 
-/// The reason for an approval: that of the command itself, or a separate one.
-pub(crate) fn why(command: &Command, reason: &str) -> Result<String, Refusal> {
+/// Returns the reason for an approval: the command's own reason if it has one, and `reason` otherwise.
+pub(crate) fn approval_reason(command: &Command, reason: &str) -> Result<String, Refusal> {
     if matches!(command, Command::Approved { .. } | Command::SignIn { .. }) {
         return Err(Refusal::NotApprovable);
     }
     match command.reason().map(str::trim) {
-        Some(own) if !own.is_empty() => Ok(bounded(own)),
-        _ => reasoned(reason),
+        Some(own) if !own.is_empty() => Ok(truncate_text(own)),
+        _ => require_reason(reason),
     }
 }
 
-/// A reason that is not empty.
-pub(crate) fn reasoned(reason: &str) -> Result<String, Refusal> {
+/// Trims and truncates a reason, and refuses an empty one.
+pub(crate) fn require_reason(reason: &str) -> Result<String, Refusal> {
     match reason.trim() {
         "" => Err(Refusal::ReasonNeeded),
-        reason => Ok(bounded(reason)),
+        reason => Ok(truncate_text(reason)),
     }
 }

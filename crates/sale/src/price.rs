@@ -1,11 +1,11 @@
-//! Prices a cart: promotions, deposits and tax per line, and the sums.
+//! Prices a cart: promotions, deposits and tax for each line, and the totals.
 //!
-//! A pure function of the cart, its pinned promotion book and a moment, so every lane and head office get the
-//! same price.
+//! The price is a pure function of the cart, its pinned promotion book and a point in time, so every lane and
+//! head office compute the same result.
 
 use std::collections::BTreeMap;
 
-use catalog::{CodeRules, Gtin, ItemCode, PartReturns, ScannedCode, TaxId};
+use catalog::{CodeRules, Gtin, ItemCode, PartialReturns, ScannedCode, TaxId};
 use money::{Currency, Money, Rate, Rounding};
 use promotions::{
     AppliedPromotion, Basket, BasketLine, CompiledBook, Hint, PricedUnits, Pricing, PromotionId,
@@ -14,29 +14,29 @@ use promotions::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::{self, is_plain};
-use crate::{Cart, CustomerSnapshot, Line, LocalTime, PartTotal, TaxDetail, tax};
+use crate::terms::{self, is_default};
+use crate::{Cart, CustomerSnapshot, Line, LocalTime, TaxDetail, TaxPartTotal, tax};
 
-/// One line's part of the totals.
+/// The amounts for one line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LineTotal {
     pub line: u32,
     /// Unit price × quantity.
     pub extended: Money,
-    /// Discounts by promotions, positive.
+    /// The total discount from promotions, as a positive amount.
     pub discount: Money,
     pub deposit: Money,
-    /// Tax on extended − discount, and on the deposit if the store sets that; added or included, as the
-    /// category says.
+    /// The tax on `extended - discount`, and on the deposit if the store taxes deposits. The tax category
+    /// determines whether it is added or included.
     pub tax: Money,
-    /// The discount of each promotion on this line, positive, in the order of the promotions' ids; the sum is
+    /// Each promotion's discount on this line, as positive amounts ordered by promotion id. They add up to
     /// `discount`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub promotions: Vec<PromotionTotal>,
-    #[serde(default, skip_serializing_if = "TaxDetail::is_plain")]
+    #[serde(default, skip_serializing_if = "TaxDetail::is_default")]
     pub tax_detail: TaxDetail,
-    /// The prices of its pieces before added tax and deposit, if they differ, in the order in which they are
-    /// returned.
+    /// The prices of the individual units before added tax and deposit, in the order in which they are
+    /// returned. Empty if all units cost the same.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub units: Vec<PricedUnits>,
 }
@@ -48,22 +48,22 @@ impl LineTotal {
     }
 }
 
-/// What a promotion takes off.
+/// The discount from one promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PromotionTotal {
     pub promotion: String,
     pub name: String,
-    /// The discount, positive.
+    /// The discount, as a positive amount.
     pub amount: Money,
-    /// How often it was given; 0 for part of a set.
-    #[serde(default, skip_serializing_if = "is_plain")]
+    /// The number of times the promotion was applied. Zero in the per-line breakdown.
+    #[serde(default, skip_serializing_if = "is_default")]
     pub times: u32,
-    /// Who repays it to the store: `manufacturer`, or a supplier.
+    /// The party that reimburses the store: `manufacturer` or a supplier's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub funded_by: Option<String>,
 }
 
-/// Loyalty points that a promotion gives.
+/// Loyalty points awarded by a promotion.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PointsTotal {
     pub promotion: String,
@@ -83,22 +83,22 @@ pub struct TaxTotal {
     /// Whether the customer is exempt.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub exempt: bool,
-    /// The tax of each authority, if there are several; the sum is `amount`.
+    /// The tax of each authority, if there are several. They add up to `amount`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub parts: Vec<PartTotal>,
+    pub parts: Vec<TaxPartTotal>,
 }
 
-/// What a sale costs, and why.
+/// A sale's total and its breakdown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Totals {
     pub lines: Vec<LineTotal>,
     pub promotions: Vec<PromotionTotal>,
     pub taxes: Vec<TaxTotal>,
-    /// Σ extended.
+    /// The sum of the lines' extended prices.
     pub gross: Money,
-    /// Σ discount, positive.
+    /// The sum of all discounts, as a positive amount.
     pub discount: Money,
-    /// Σ deposits.
+    /// The sum of all deposits.
     pub deposits: Money,
     /// Tax added on top, minus included tax that exempt customers do not pay.
     pub tax_added: Money,
@@ -108,29 +108,31 @@ pub struct Totals {
     pub total: Money,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub points: Vec<PointsTotal>,
-    /// The codes of coupons for next time.
+    /// The codes of coupons issued for a future purchase.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub next_coupons: Vec<String>,
-    /// How often promotions with limits across sales gave only points or a coupon for next time.
+    /// The number of times each promotion with a cross-sale limit was applied, for promotions that award only
+    /// points or coupons.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub gifts: BTreeMap<String, u32>,
 }
 
 impl Totals {
-    /// The promotions that gave something: money, points or a coupon for next time.
-    pub(crate) fn given(&self) -> impl Iterator<Item = &str> {
+    /// Returns the ids of the promotions that awarded a discount or points.
+    pub(crate) fn applied_promotions(&self) -> impl Iterator<Item = &str> {
         let money = self.promotions.iter().map(|p| p.promotion.as_str());
         money.chain(self.points.iter().map(|p| p.promotion.as_str()))
     }
 
-    /// How often each promotion was given, as its limits count it; returns do not count.
-    pub fn times(&self) -> impl Iterator<Item = (&str, u32)> {
+    /// Returns the number of times each promotion was applied, as counted toward its limits. Returned items
+    /// are not counted.
+    pub fn redemptions(&self) -> impl Iterator<Item = (&str, u32)> {
         let off = self.promotions.iter().filter(|part| part.times > 0);
         let off = off.map(|part| (part.promotion.as_str(), part.times));
         off.chain(self.gifts.iter().map(|(id, times)| (id.as_str(), *times)))
     }
 
-    /// All loyalty points.
+    /// Returns the total loyalty points earned.
     pub fn points_total(&self) -> i64 {
         let points = self.points.iter().map(|points| points.points);
         points.fold(0, i64::saturating_add)
@@ -138,18 +140,18 @@ impl Totals {
 }
 
 /// Whether promotions can apply to a line.
-fn is_promoted(line: &Line) -> bool {
-    line.detail.returned.is_none() && !line.is_money()
+fn is_promotable(line: &Line) -> bool {
+    line.detail.returned.is_none() && !line.is_non_merchandise()
 }
 
-/// The basket for the promotion engine: the lines that sell, and the terms of the sale. Returned goods have the
-/// price they were sold for, and gift cards the amount loaded; promotions do not count them.
+/// Builds the promotion engine's input from the sale's lines and terms. Returns and gift card loads are left
+/// out, because their amounts are fixed and do not count toward promotions.
 pub fn basket_of(cart: &Cart, currency: Currency) -> Basket {
-    let sold = cart.live_lines().filter(|line| is_promoted(line));
+    let sold = cart.live_lines().filter(|line| is_promotable(line));
     let mut basket = Basket::new(currency, sold.map(basket_line).collect());
     terms::apply(&cart.terms, &mut basket);
-    if !basket.asks.is_empty() {
-        let sold = cart.live_lines().filter(|line| is_promoted(line));
+    if !basket.coupon_requirements.is_empty() {
+        let sold = cart.live_lines().filter(|line| is_promotable(line));
         for (priced, line) in basket.lines.iter_mut().zip(sold) {
             priced.gtin = gtin_of(&line.code, currency);
         }
@@ -157,7 +159,7 @@ pub fn basket_of(cart: &Cart, currency: Currency) -> Basket {
     basket
 }
 
-/// The GTIN, if that was what was scanned.
+/// Returns the GTIN in a scanned code, if it has one.
 fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
     let rules = CodeRules {
         layouts: &[],
@@ -174,46 +176,47 @@ fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
     }
 }
 
-/// The customer, as the promotion engine sees them.
+/// Builds the promotion engine's view of the customer.
 pub fn shopper_of(cart: &Cart) -> Shopper {
-    shopper_with(cart, &cart.terms.standing)
+    shopper_with(cart, &cart.terms.customer_snapshot)
 }
 
-/// The same, by other knowledge of the customer than the sale has.
-pub(crate) fn shopper_with(cart: &Cart, standing: &CustomerSnapshot) -> Shopper {
+/// Like [`shopper_of`], but uses the given customer snapshot instead of the cart's.
+pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) -> Shopper {
     let Some((id, _, tier)) = &cart.customer else {
         return Shopper::default();
     };
-    let given = standing.history.given.iter();
+    let given = customer_snapshot.history.redemptions.iter();
     Shopper {
         id: Some(id.clone()),
         tier: Some(*tier),
-        groups: standing.groups.clone(),
-        employee: standing.employee,
-        contracts: standing.contracts.clone(),
-        purchases: Some(standing.history.receipts),
-        birthday: standing.birthday,
-        spent_minor: standing.history.spent_minor,
-        bought: standing.bought.clone(),
-        stamps: standing.history.stamps.clone(),
-        months: standing.history.months.clone(),
-        given: given
+        groups: customer_snapshot.groups.clone(),
+        employee: customer_snapshot.employee,
+        contracts: customer_snapshot.contracts.clone(),
+        purchases: Some(customer_snapshot.history.receipts),
+        birthday: customer_snapshot.birthday,
+        spent_minor: customer_snapshot.history.spent_minor,
+        bought: customer_snapshot.bought.clone(),
+        stamps: customer_snapshot.history.stamps.clone(),
+        months: customer_snapshot.history.months.clone(),
+        redemptions: given
             .map(|(id, times)| (PromotionId(id.clone()), *times))
             .collect(),
     }
 }
 
-/// What the customer could still get for a little more; `totals` is what the cart costs.
+/// Returns the promotions that the customer could get by buying a little more. `totals` must be the cart's
+/// current totals.
 pub fn hints(cart: &Cart, book: &CompiledBook, at: LocalTime, totals: &Totals) -> Vec<Hint> {
     let basket = basket_of(cart, totals.total.currency());
-    let given = |id: &PromotionId| totals.given().any(|given| given == id.0);
+    let given = |id: &PromotionId| totals.applied_promotions().any(|given| given == id.0);
     let at = cart.promotions_at(at).into();
     promotions::hints(book, &basket, &shopper_of(cart), at, &given)
 }
 
-/// The result for each promotion that may apply to the cart's lines, in the order of their ids: the cashier's
-/// "why?". Takes several times as long as pricing the cart.
-pub fn why(
+/// Explains why each candidate promotion does or does not apply to the cart, ordered by promotion id. This
+/// takes several times as long as pricing the cart.
+pub fn explain_promotions(
     cart: &Cart,
     book: &CompiledBook,
     at: LocalTime,
@@ -224,12 +227,13 @@ pub fn why(
     promotions::explain(book, &basket, &shopper_of(cart), at).verdicts
 }
 
-/// Prices the live lines of a cart, with the promotions of [`Cart::promotions_at`]. `currency` is the store's.
+/// Prices the cart's non-voided lines, using the promotions active at [`Cart::promotions_at`]. `currency` is
+/// the store's currency.
 pub fn price(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Currency) -> Totals {
     price_with(cart, book, (at, cart.promotions_at(at)), currency)
 }
 
-/// Prices a cart at a moment, with the promotions of another.
+/// Prices a cart as of `at`, using the promotions active at `promotions_at`.
 pub(crate) fn price_with(
     cart: &Cart,
     book: &CompiledBook,
@@ -256,13 +260,13 @@ pub(crate) fn price_with(
         next_coupons: coupon_codes(pricing.next_coupons),
     };
     let mut discounts = discounts(&mut totals, pricing.applied, book);
-    let mut units = units_kept(cart, &pricing.units);
+    let mut units = units_in_return_order(cart, &pricing.units);
     let sold = live.iter().filter(|l| l.detail.returned.is_none());
     let mut promoted = basket.lines.iter();
     let mut sold: Vec<(&Line, LineTotal)> = sold
         .map(|line| {
-            let extended = match is_promoted(line) {
-                true => promoted.next().expect("it is in the basket").extended,
+            let extended = match is_promotable(line) {
+                true => promoted.next().expect("the line is in the basket").extended,
                 false => line
                     .unit_price
                     .for_quantity(line.quantity, Rounding::HalfUp),
@@ -284,13 +288,13 @@ pub(crate) fn price_with(
                 add_promotions(&mut totals.promotions, &of.cost);
                 of.cost.clone()
             }
-            None => sold.next().expect("every line that sells was priced"),
+            None => sold.next().expect("every sold line was priced"),
         };
         add_tax(&mut taxes, line, &total);
         totals.gross += total.extended;
         totals.discount += total.discount;
         totals.deposits += total.deposit;
-        let on_top = total.tax_on_top(&line.tax);
+        let on_top = total.added_tax(&line.tax);
         totals.tax_added += on_top;
         totals.tax_included += total.tax - on_top;
         totals.lines.push(total);
@@ -307,16 +311,16 @@ fn coupon_codes(coupons: Vec<promotions::NextCoupon>) -> Vec<String> {
         .collect()
 }
 
-/// The prices of each line's units, if they differ, in the order in which they are returned.
-fn units_kept(cart: &Cart, units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
+/// Returns the unit prices of each line whose units differ in price, in the order in which they are returned.
+fn units_in_return_order(cart: &Cart, units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
     let mut lines = units_that_differ(units);
-    if cart.terms.place.part_returns == PartReturns::Prorated {
+    if cart.terms.place.part_returns == PartialReturns::Prorated {
         lines.values_mut().for_each(|units| units.reverse());
     }
     lines
 }
 
-/// Adds the discounts of promotions to the totals, and returns the part of each line.
+/// Adds promotion discounts to the totals and returns them broken down by line.
 fn discounts(
     totals: &mut Totals,
     all: Vec<AppliedPromotion>,
@@ -344,9 +348,9 @@ fn discounts(
     discounts
 }
 
-/// How often limited promotions gave something other than a discount.
+/// Counts the applications of limited promotions that award something other than a discount.
 fn gifts(pricing: &Pricing, book: &CompiledBook) -> BTreeMap<String, u32> {
-    if !book.is_limited() {
+    if !book.has_cross_basket_limits() {
         return BTreeMap::new();
     }
     let is_gift = |id: &PromotionId| {
@@ -354,9 +358,12 @@ fn gifts(pricing: &Pricing, book: &CompiledBook) -> BTreeMap<String, u32> {
         !takes_off
             && book
                 .limits_of(id)
-                .is_some_and(PromotionLimits::beyond_basket)
+                .is_some_and(PromotionLimits::spans_baskets)
     };
-    let gifts = pricing.times().into_iter().filter(|(id, _)| is_gift(id));
+    let gifts = pricing
+        .redemption_counts()
+        .into_iter()
+        .filter(|(id, _)| is_gift(id));
     gifts.map(|(id, times)| (id.0.clone(), times)).collect()
 }
 
@@ -377,7 +384,7 @@ fn basket_line(line: &Line) -> BasketLine {
     }
 }
 
-/// Returned goods reduce the sums of the promotions that they were bought with.
+/// Subtracts a returned line's discounts from the totals of the promotions it was bought with.
 fn add_promotions(sums: &mut Vec<PromotionTotal>, returned: &LineTotal) {
     for part in &returned.promotions {
         match sums.iter_mut().find(|sum| sum.promotion == part.promotion) {
@@ -395,11 +402,11 @@ fn points_total(points: promotions::Points) -> PointsTotal {
     }
 }
 
-/// The price of a line without tax.
+/// Computes a line's amounts before tax.
 fn line_total(line: &Line, extended: Money, promotions: Vec<PromotionTotal>) -> LineTotal {
     let zero = Money::zero(extended.currency());
     let discount = promotions.iter().fold(zero, |sum, part| sum + part.amount);
-    assert!(discount <= extended, "a promotion never pays the customer");
+    assert!(discount <= extended, "a discount never exceeds the price");
     let pieces = line.quantity.pieces().unwrap_or(1);
     let deposit = line.deposit.map_or(zero, |d| d.times(pieces));
     LineTotal {
@@ -414,7 +421,7 @@ fn line_total(line: &Line, extended: Money, promotions: Vec<PromotionTotal>) -> 
     }
 }
 
-/// The prices of the pieces of each line whose pieces cost differently.
+/// Groups unit prices by line, keeping only lines whose units differ in price.
 fn units_that_differ(units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
     let lines = units.chunk_by(|a, b| a.line == b.line);
     let differ = lines.filter(|units| units.len() > 1);
@@ -443,7 +450,7 @@ fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total
     tax.taxable += total.taxable();
     tax.amount += total.tax;
     for part in &total.tax_detail.parts {
-        let same = |sum: &&mut PartTotal| sum.name == part.name && sum.rate == part.rate;
+        let same = |sum: &&mut TaxPartTotal| sum.name == part.name && sum.rate == part.rate;
         match tax.parts.iter_mut().find(same) {
             Some(sum) => {
                 sum.taxable += part.taxable;

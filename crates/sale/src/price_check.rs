@@ -1,8 +1,8 @@
-//! Price checks: what an item would cost now, without selling it.
+//! Price checks: the current price of an item, without selling it.
 //!
-//! One piece is priced as if it were the only line of a sale, with the customer and the promotions of the open
-//! sale if there is one, but without its coupons and manual discounts. Goods that a scan would refuse are
-//! refused here, too; an age or a serial number is not asked for.
+//! One unit is priced as if it were the only line of a sale. If a sale is open, its customer and promotions
+//! are used, but not its coupons or manual discounts. Items that cannot be sold are refused, but there is no
+//! prompt for age or serial number.
 
 use catalog::{BookVersion, CustomerId, ItemId};
 use money::{Money, Quantity};
@@ -10,9 +10,9 @@ use promotions::Hint;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::scan::{FoundItem, find_item, line_for, may_be_sold};
+use crate::scan::{FoundItem, check_sellable, find_item, line_for};
 use crate::{
-    Cart, CartId, CartPhase, Command, Context, CustomerSnapshot, Line, Refusal, Register, SoldAt,
+    Cart, CartId, CartPhase, Command, Context, CustomerSnapshot, Line, Refusal, Register, SaleSite,
     Terms, Totals, decide, drawer, evolve, goods, hints, kits, limits, price, terms,
 };
 
@@ -23,28 +23,28 @@ pub struct PriceCheck {
     pub description: String,
     /// One piece, one kilogram, or the quantity in the code.
     pub quantity: Quantity,
-    /// Per piece or per kilogram, before promotions.
+    /// The price per piece or per kilogram, before promotions.
     pub unit_price: Money,
-    /// What the buyer would pay for it: after promotions, with deposit, added tax, and linked items.
+    /// The amount the customer would pay after promotions, including deposit, added tax and linked items.
     pub total: Money,
     /// The version of the prices and promotions.
     pub book: BookVersion,
-    /// The age that the buyer must have, in whole years.
+    /// The minimum age of the buyer, in years.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub age_min: Option<u8>,
-    /// Thousandths in stock, as far as this lane knows; none if its stock has never changed.
+    /// The stock level in thousandths, as far as this lane knows. `None` if the item has no stock movements.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stock_milli: Option<i64>,
     /// The item and its linked items.
     pub lines: Vec<Line>,
-    /// What they cost, with each promotion that applies.
+    /// The totals for `lines`, including each promotion that applies.
     pub totals: Totals,
-    /// Promotions that more of it would give, the closest first.
+    /// Promotions that buying more would unlock, closest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hints: Vec<Hint>,
 }
 
-/// Returns the price of the item with a code, or why it cannot be sold. Changes nothing.
+/// Returns the price of the item with this code, or the reason it cannot be sold.
 pub fn price_check(
     register: &Register,
     code: &str,
@@ -53,31 +53,31 @@ pub fn price_check(
     let code = code.trim();
     let open = register.cart.as_ref();
     let mut found = find_item(code, ctx)?;
-    let along = goods::linked(&found.item, ctx)?;
+    let linked = goods::linked(&found.item, ctx)?;
     let mut age_min = None;
-    for found in [&found].into_iter().chain(&along) {
-        may_be_sold(found, ctx)?;
+    for found in [&found].into_iter().chain(&linked) {
+        check_sellable(found, ctx)?;
         age_min = age_min.max(found.item.age_min);
     }
     for part in kits::fixed_parts(&found.item, ctx) {
-        may_be_sold(&part, ctx)?;
+        check_sellable(&part, ctx)?;
         age_min = age_min.max(part.item.age_min);
     }
     goods::open_price(&mut found, code, None, ctx)?;
-    one_of_it(&mut found);
+    default_to_one_unit(&mut found);
     let item = found.item.id.clone();
     let is_gift_card = found.item.selling.gift_card;
     let mut lines = vec![line_for(found, code, 1, None, open, ctx)?];
     if is_gift_card {
-        // Any card will do, because promotions do not apply to what is loaded.
+        // The card number is irrelevant. It only marks the line as excluded from promotions.
         lines[0].detail.gift_card.get_or_insert_default();
     }
-    for (number, found) in (2..).zip(along) {
-        let line = goods::along_with(&lines[0], found, number, open, ctx)?;
+    for (number, found) in (2..).zip(linked) {
+        let line = goods::linked_line(&lines[0], found, number, open, ctx)?;
         lines.push(line);
     }
-    let mut cart = alone(register, lines, ctx);
-    if let Some(left) = limits::known(&cart, ctx.book, ctx) {
+    let mut cart = scratch_cart(register, lines, ctx);
+    if let Some(left) = limits::limits_update(&cart, ctx.book, ctx) {
         terms::evolve(&mut cart.terms, &left);
     }
     let totals = price(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
@@ -97,13 +97,18 @@ pub fn price_check(
     })
 }
 
-/// How much less the open sale would cost for a customer; `None` if it would not. Changes nothing.
-pub fn saving_for(register: &Register, customer: &CustomerId, ctx: &Context<'_>) -> Option<Money> {
+/// Returns how much the open sale's total would drop if this customer were set, or `None` if it would not
+/// drop.
+pub fn savings_for_customer(
+    register: &Register,
+    customer: &CustomerId,
+    ctx: &Context<'_>,
+) -> Option<Money> {
     let currency = ctx.reference.settings().currency;
     let total = |register: &Register| {
         Some(
             price(
-                register.working().cart.as_ref()?,
+                register.active().cart.as_ref()?,
                 ctx.book,
                 ctx.now,
                 currency,
@@ -119,28 +124,28 @@ pub fn saving_for(register: &Register, customer: &CustomerId, ctx: &Context<'_>)
     Some(before - total(&after)?).filter(|saving| saving.minor() > 0)
 }
 
-/// One kilogram or pound of weighed goods, unless the code contains a weight or a price.
-fn one_of_it(found: &mut FoundItem) {
+/// Defaults a measured item to one unit, such as a kilogram, unless the code contains a weight or a price.
+fn default_to_one_unit(found: &mut FoundItem) {
     let unit = found.item.sold_by;
     if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
         found.quantity = Some(Quantity::thousandths(1000, unit));
     }
 }
 
-/// A sale with only these lines, as it would be opened now for the customer of the open one.
-pub(crate) fn alone(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
+/// Builds a temporary cart that contains only these lines, with the open sale's customer.
+pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
     let open = register.cart.as_ref();
-    let standing = open.map_or(CustomerSnapshot::default(), |cart| {
-        cart.terms.standing.clone()
+    let customer_snapshot = open.map_or(CustomerSnapshot::default(), |cart| {
+        cart.terms.customer_snapshot.clone()
     });
     let place = match open {
         Some(cart) => cart.terms.place.clone(),
-        None => SoldAt::of(&ctx.reference.settings(), ctx.lane_number),
+        None => SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
     };
     Cart {
         offers: Vec::new(),
-        rights: Vec::new(),
-        turn: 0,
+        reservations: Vec::new(),
+        takeovers: 0,
         id: CartId {
             lane: ctx.lane,
             number: register.carts + 1,
@@ -157,12 +162,12 @@ pub(crate) fn alone(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) ->
         notes: Vec::new(),
         terms: Terms {
             place,
-            standing,
+            customer_snapshot,
             ..Terms::default()
         },
-        kept: None,
-        slip_secret: None,
-        refund_otherwise: None,
+        document: None,
+        ticket_secret: None,
+        refund_override: None,
         voids: None,
     }
 }

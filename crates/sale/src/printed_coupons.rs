@@ -1,7 +1,7 @@
-//! Coupons for next time, printed on a receipt.
+//! Coupons printed on a receipt for use on a future purchase.
 //!
-//! The serial number is the receipt's number and 40 secret bits: `THANKS:1-000042-9XW2M4TB`. A lane accepts one
-//! only if it finds it on that receipt.
+//! The serial number is the receipt number plus 40 secret bits: `THANKS:1-000042-9XW2M4TB`. A lane accepts
+//! such a coupon only if that receipt lists it.
 
 use promotions::{CompiledBook, evaluate};
 use schemars::JsonSchema;
@@ -9,34 +9,34 @@ use serde::{Deserialize, Serialize};
 
 use crate::price::{basket_of, shopper_of};
 use crate::{
-    Cart, Context, HandedCoupon, LocalTime, Reason, Refusal, Totals, history, receipt_code,
+    Cart, Context, LocalTime, PresentedCoupon, Reason, Refusal, Totals, history, receipt_code,
 };
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// A coupon that a receipt issued.
+/// A coupon issued on a receipt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PrintedCoupon {
     pub code: String,
     pub serial: String,
-    /// The last day on which it is valid, such as `2026-05-15`.
+    /// The last day on which the coupon is valid, such as `2026-05-15`.
     pub until: Option<String>,
-    /// The lines that earned it. It lapses once more than `margin_minor` of them is refunded.
+    /// The lines that earned the coupon. It becomes invalid once their refunds exceed `margin_minor`.
     pub lines: Vec<u32>,
     pub margin_minor: i64,
 }
 
 impl PrintedCoupon {
-    pub fn handed(&self) -> HandedCoupon {
-        HandedCoupon {
+    pub fn to_presented(&self) -> PresentedCoupon {
+        PresentedCoupon {
             code: self.code.clone(),
             serial: Some(self.serial.clone()),
-            asks: None,
+            requirements: None,
         }
     }
 }
 
-/// The coupons of a paid sale, whose promotions are those of the moment `at`.
+/// Issues the coupons earned by a paid sale, using the promotions active at `at`.
 pub(crate) fn issue(
     receipt: &str,
     (cart, totals): (&Cart, &Totals),
@@ -67,47 +67,50 @@ pub(crate) fn issue(
     printed
 }
 
-/// The receipt that printed a coupon, if its serial number looks like that of one.
-pub(crate) fn receipt_of(handed: &HandedCoupon) -> Option<&str> {
-    Some(handed.serial.as_ref()?.rsplit_once('-')?.0)
+/// Returns the number of the receipt that issued a coupon, if the serial number has that format.
+pub(crate) fn receipt_of(presented: &PresentedCoupon) -> Option<&str> {
+    Some(presented.serial.as_ref()?.rsplit_once('-')?.0)
 }
 
-/// Refuses to begin a payment if the goods that earned one of its coupons have come back since it was scanned.
-pub(crate) fn still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+/// Refuses to begin payment if the items that earned one of the sale's coupons have been returned since the
+/// coupon was scanned.
+pub(crate) fn check_still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let refusals = cart
         .terms
         .coupons
         .iter()
         .filter_map(|coupon| verify(coupon, Some(cart), ctx).err());
     let mut lapsed =
-        refusals.filter(|refusal| matches!(refusal, Refusal::CouponGoodsReturned { .. }));
+        refusals.filter(|refusal| matches!(refusal, Refusal::CouponItemsReturned { .. }));
     lapsed.next().map_or(Ok(()), Err)
 }
 
-/// Refuses a coupon that was never printed, has expired, or was earned by goods that were returned.
+/// Refuses a coupon that was never issued, has expired, or was earned by items that were later returned.
 pub(crate) fn verify(
-    handed: &HandedCoupon,
+    presented: &PresentedCoupon,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    let coupon = handed.code.clone();
-    let found = receipt_of(handed).and_then(|receipt| {
+    let coupon = presented.code.clone();
+    let found = receipt_of(presented).and_then(|receipt| {
         let sold = ctx.queries.receipt(receipt)?;
         let mut all = sold.receipt.detail.coupons_printed.iter();
-        let printed = all.find(|printed| printed.handed() == *handed)?.clone();
+        let printed = all
+            .find(|printed| printed.to_presented() == *presented)?
+            .clone();
         Some((sold, printed))
     });
     let Some((mut sold, printed)) = found else {
-        if ctx.book.prints_coupon(&coupon) {
+        if ctx.book.is_printed_only_coupon(&coupon) {
             return Err(Refusal::CouponNotIssued { coupon });
         }
         return Ok(());
     };
-    // ISO dates sort as text.
+    // ISO dates can be compared as strings.
     if let Some(day) = printed.until.filter(|day| *day < ctx.now.business_day().0) {
-        return Err(Refusal::CouponNotNow {
+        return Err(Refusal::CouponOutsideValidity {
             coupon,
-            good: Box::new(Reason::GoodUntil(day)),
+            good: Box::new(Reason::ValidUntil(day)),
         });
     }
     let here = cart.and_then(|cart| history::returns_in(cart).remove(sold.receipt.id.as_str()));
@@ -119,7 +122,7 @@ pub(crate) fn verify(
     let refunds =
         lines.filter_map(|(line, total)| history::refund(line, total, &sold.returned_milli));
     if refunds.map(|refund| -refund.net().minor()).sum::<i64>() > printed.margin_minor {
-        return Err(Refusal::CouponGoodsReturned { coupon });
+        return Err(Refusal::CouponItemsReturned { coupon });
     }
     Ok(())
 }

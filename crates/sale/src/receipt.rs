@@ -1,4 +1,4 @@
-//! A receipt: everything about a paid sale, complete without any other data.
+//! The self-contained record of a paid sale.
 
 use catalog::{BookVersion, CustomerId, EmployeeId};
 use money::Money;
@@ -6,16 +6,16 @@ use promotions::TrackedPromotions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_plain;
+use crate::terms::is_default;
 use crate::{
-    BusinessDay, CartId, HandedCoupon, Line, LocalTime, OverrideReason, PostVoid, PrintedCoupon,
+    BusinessDay, CartId, Line, LocalTime, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
     Refund, Signature, Tender, Terms, Totals,
 };
 
-/// A receipt, complete: it can be printed without a catalog.
+/// A self-contained receipt that can be printed without the catalog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Receipt {
-    /// `<lane number>-<running number>`, unique in the store: a lane number is never used again.
+    /// `<lane number>-<sequence number>`. Unique in the store, because lane numbers are never reused.
     pub id: String,
     pub cart: CartId,
     pub lane_name: String,
@@ -25,7 +25,7 @@ pub struct Receipt {
     pub customer: Option<CustomerId>,
     pub day: BusinessDay,
     pub opened_at: LocalTime,
-    /// The moment that prices were computed for.
+    /// The time at which prices were computed.
     pub priced_at: LocalTime,
     pub book: BookVersion,
     /// The caller's own reference, if the cart was opened with one.
@@ -35,60 +35,61 @@ pub struct Receipt {
     pub totals: Totals,
     pub tenders: Vec<Tender>,
     pub change: Money,
-    #[serde(default, skip_serializing_if = "ReceiptDetail::is_plain")]
+    #[serde(default, skip_serializing_if = "ReceiptDetail::is_default")]
     pub detail: ReceiptDetail,
 }
 
-/// Data that few receipts have.
+/// Optional receipt data that most receipts do not have.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct ReceiptDetail {
-    /// Four letters that tell the papers of its store apart from those of others.
+    /// The four-character mark that identifies the issuing store.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub store: String,
-    /// The secret letters in its barcode; none in training.
+    /// The secret part of the barcode. `None` in training mode.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub secret: Option<String>,
     /// Notes on the sale.
     pub notes: Vec<String>,
-    /// What affected its price besides its lines.
-    #[serde(skip_serializing_if = "is_plain")]
+    /// The inputs other than the lines that affected the price.
+    #[serde(skip_serializing_if = "is_default")]
     pub terms: Terms,
-    /// The coupons that it used up; the customer keeps the others.
+    /// The coupons that were redeemed. The customer keeps any others.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub coupons_used: Vec<HandedCoupon>,
-    /// The coupons for next time that it issued.
+    pub coupons_used: Vec<PresentedCoupon>,
+    /// The coupons issued for a future purchase.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub coupons_printed: Vec<PrintedCoupon>,
-    /// The stamp cards and allowances that it counts towards.
-    #[serde(skip_serializing_if = "is_plain")]
+    /// The stamp cards and allowances that this receipt counts toward.
+    #[serde(skip_serializing_if = "is_default")]
     pub tracked: TrackedPromotions,
-    /// Refunds to tenders of earlier receipts other than cards, whose tenders say it themselves.
+    /// Refunds to non-card tenders of earlier receipts. Card refunds are recorded in their own tenders.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<Refund>,
-    /// The points that customers lose because goods of another store came back. For its own, a store has the receipt.
+    /// The points deducted from customers for returned items that were bought in another store. For its own
+    /// sales, a store derives this from the original receipt.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub points_lost: Vec<(CustomerId, i64)>,
-    /// Who allowed a refund in another way than it was paid.
+    /// Set if someone allowed a refund to a tender other than the original one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub refund_otherwise: Option<OverrideReason>,
-    /// The receipt that it voids.
+    pub refund_override: Option<OverrideReason>,
+    /// Set if this receipt voids another one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub voids: Option<Box<PostVoid>>,
     /// The number of the receipt that voided this one. Not set in this receipt's own journal entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<String>,
-    /// Whether it was made in training, and is not a real receipt.
+    /// Whether this is a training receipt rather than a real one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub training: bool,
-    /// Its signature, if the lane has a signing device. In the journal it is always due, because the signature
-    /// follows the receipt.
+    /// The fiscal signature, if the lane has a signing device. In the journal this is always pending, because
+    /// the receipt is signed after it is journaled.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
 }
 
 impl ReceiptDetail {
-    pub fn is_plain(&self) -> bool {
+    pub fn is_default(&self) -> bool {
         *self == ReceiptDetail::default()
     }
 }

@@ -1,52 +1,52 @@
-//! The codes of a receipt and of the papers that go with it.
+//! Receipt numbers, barcodes and store credit numbers.
 //!
-//! Every store numbers its receipts from 1, so a mark of the store tells them apart: `1-000042-K7QF`. A number
-//! without a mark belongs to this store, and a `G` in front makes it the gift receipt. Staff look receipts up by
-//! these.
+//! Every store numbers its receipts from 1, so a store mark disambiguates them: `1-000042-K7QF`. A number
+//! without a mark belongs to this store, and a `G` prefix denotes the gift receipt. Staff use these codes to
+//! look up receipts.
 //!
-//! The barcode proves that its bearer has the paper. It holds the lane, `R` (`G` on a gift receipt), the number in
-//! base 32, the mark and 40 secret bits: `1R1AK7QF9XW2M4TB`, which fits an 80 mm roll. It is accepted wherever a
-//! number is, and so is a link that ends in it.
+//! The barcode proves possession of the printed receipt. It contains the lane number, `R` (or `G` on a gift
+//! receipt), the sequence number in base 32, the store mark and 40 secret bits: `1R1AK7QF9XW2M4TB`. This fits
+//! on an 80 mm roll. The barcode, or a URL that ends in it, is accepted wherever a receipt number is.
 //!
-//! The number of a credit note is a `C`, the number of its receipt and a secret of its own, `C1-000042-9XW2M4TB`,
-//! followed by the store's mark in its barcode.
+//! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
+//! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
 
 use crate::{Cart, Context, Receipt, Refusal, SoldReceipt, StoreId, Tender};
 
-/// Crockford's base 32: no letter looks like a digit.
-const LETTERS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+/// Crockford's base 32 alphabet, which omits letters that look like digits.
+const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const MARK_CHARS: usize = 4;
-/// The first letter of a credit note's number.
-const CREDIT_NOTE: char = 'C';
-/// What follows the lane in a receipt's barcode.
+/// The prefix of a store credit number.
+const STORE_CREDIT: char = 'C';
+/// The character after the lane number in a receipt's barcode.
 const RECEIPT: char = 'R';
-/// The same on a gift receipt.
+/// The character after the lane number in a gift receipt's barcode.
 const GIFT: char = 'G';
 
-/// Letters of five bits each in a secret.
+/// The length of a secret. Each character carries five bits.
 pub(crate) const SECRET_CHARS: usize = 8;
 
-/// The number of the credit note that a receipt issues.
-pub(crate) fn credit_note_of(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> String {
-    // A receipt issues one note, even if the lane restarts between two refunds.
+/// Returns the number of the store credit issued by a receipt.
+pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> String {
+    // A receipt issues only one store credit number, even if the lane restarts between two refunds.
     let issued = cart.tenders.iter().find_map(|tender| match tender {
         Tender::StoreCredit { number, amount } if amount.is_negative() => Some(number.clone()),
         _ => None,
     });
     issued.unwrap_or_else(|| {
         let secret = secret(&format!("credit note {receipt_id} {}", cart.id.number), ctx);
-        format!("{CREDIT_NOTE}{receipt_id}-{secret}")
+        format!("{STORE_CREDIT}{receipt_id}-{secret}")
     })
 }
 
-/// Letters that nobody outside this process can predict, different for each subject.
+/// Derives a secret from `subject` that cannot be predicted outside this process.
 pub(crate) fn secret(subject: &str, ctx: &Context<'_>) -> String {
     let bytes = (ctx.keyed_hash)(subject).to_be_bytes();
-    String::from_iter(bytes.map(|byte| char::from(LETTERS[usize::from(byte % 32)])))
+    String::from_iter(bytes.map(|byte| char::from(ALPHABET[usize::from(byte % 32)])))
 }
 
-/// The number or barcode of a credit note without its secret, as other papers may show it.
-pub fn credit_note_label(number: &str) -> String {
+/// Removes the secret from a store credit number or barcode, so that it is safe to display or print.
+pub fn store_credit_label(number: &str) -> String {
     let mut parts: Vec<&str> = number.split('-').collect();
     if parts.get(2).is_some_and(|part| part.len() == SECRET_CHARS) {
         parts.remove(2);
@@ -55,45 +55,45 @@ pub fn credit_note_label(number: &str) -> String {
 }
 
 impl StoreId {
-    /// Four letters that tell its papers apart from those of other stores.
+    /// Returns the four-character mark that identifies this store on printed documents.
     pub fn mark(&self) -> String {
         let first = u32::from_be_bytes([self.0[0], self.0[1], self.0[2], self.0[3]]);
         let places = (0..MARK_CHARS).map(|place| (first >> (27 - 5 * place)) & 31);
-        let letters = places.filter_map(|place| LETTERS.get(usize::try_from(place).ok()?));
+        let letters = places.filter_map(|place| ALPHABET.get(usize::try_from(place).ok()?));
         letters.map(|letter| char::from(*letter)).collect()
     }
 }
 
 impl Receipt {
-    /// Its number with the mark of its store.
+    /// Returns the receipt number followed by the store mark.
     pub fn code(&self) -> String {
         self.with_mark(&self.id)
     }
 
-    /// The code in the barcode of its gift receipt.
+    /// Returns the contents of the gift receipt's barcode.
     pub fn gift_code(&self) -> String {
         self.barcode_of(GIFT)
             .unwrap_or_else(|| format!("{GIFT}{}", self.code()))
     }
 
-    /// The code in its barcode.
+    /// Returns the contents of the receipt's barcode.
     pub fn barcode(&self) -> String {
         self.barcode_of(RECEIPT).unwrap_or_else(|| self.code())
     }
 
-    /// `None` without a secret, as in training.
+    /// Returns `None` if the receipt has no secret, as in training mode.
     fn barcode_of(&self, kind: char) -> Option<String> {
         let (mark, secret) = (&self.detail.store, self.detail.secret.as_ref()?);
         let (lane, number) = self.id.split_once('-')?;
         let number: usize = number.parse().ok()?;
         let places = (0..=number.checked_ilog(32)?).rev();
         let number: String = places
-            .map(|place| char::from(LETTERS[(number >> (5 * place)) & 31]))
+            .map(|place| char::from(ALPHABET[(number >> (5 * place)) & 31]))
             .collect();
         Some(format!("{lane}{kind}{number}{mark}{secret}"))
     }
 
-    /// The barcode of another paper with a number of the same store.
+    /// Appends this receipt's store mark to another document number.
     pub fn with_mark(&self, number: &str) -> String {
         match self.detail.store.as_str() {
             "" => number.to_owned(),
@@ -102,21 +102,21 @@ impl Receipt {
     }
 }
 
-/// The number of a receipt, and the mark of its store if given.
+/// A parsed receipt number, with the store mark if one was given.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReceiptCode<'a> {
     pub id: String,
     pub mark: Option<&'a str>,
-    /// Only a barcode has one.
+    /// Only present in a barcode.
     pub secret: Option<&'a str>,
     is_gift: bool,
 }
 
 impl<'a> ReceiptCode<'a> {
-    /// Reads a number or a code as it is typed or scanned; `None` where it is neither.
+    /// Parses a typed or scanned receipt number or barcode. Returns `None` if the text is neither.
     pub fn parse(text: &'a str) -> Option<ReceiptCode<'a>> {
         let text = text.trim();
-        // Other links may end in a number that is not a receipt's.
+        // Require a store mark in a URL, because unrelated URLs may also end in a number.
         if let Some((_, end)) = text.rsplit_once('/') {
             return ReceiptCode::parse(end).filter(|code| code.mark.is_some());
         }
@@ -134,7 +134,7 @@ impl<'a> ReceiptCode<'a> {
             None => (rest, None),
         };
         let is_mark = |mark: &str| {
-            let is_letter = |b: u8| LETTERS.contains(&b.to_ascii_uppercase());
+            let is_letter = |b: u8| ALPHABET.contains(&b.to_ascii_uppercase());
             mark.len() == MARK_CHARS && mark.bytes().all(is_letter)
         };
         let is_one = is_number(lane, 1) && is_number(number, 6) && mark.is_none_or(is_mark);
@@ -148,7 +148,7 @@ impl<'a> ReceiptCode<'a> {
 
     fn parse_barcode(text: &'a str) -> Option<ReceiptCode<'a>> {
         let value = |letter: u8| {
-            LETTERS
+            ALPHABET
                 .iter()
                 .position(|known| *known == letter.to_ascii_uppercase())
         };
@@ -174,28 +174,28 @@ impl<'a> ReceiptCode<'a> {
         })
     }
 
-    /// The name of a receipt's gift receipt.
+    /// Returns the name of the gift receipt for the receipt called `name`.
     pub fn gift_name(name: &str) -> String {
         format!("{GIFT}{name}")
     }
 
-    /// Whether it is the code of a gift receipt.
+    /// Whether `text` is the code of a gift receipt.
     pub fn is_gift(text: &str) -> bool {
         ReceiptCode::parse(text).is_some_and(|code| code.is_gift)
     }
 
-    /// The receipt that issued a credit note, by its [`credit_note_label`].
-    pub fn of_credit_note(text: &'a str) -> Option<ReceiptCode<'a>> {
-        ReceiptCode::parse(text.trim().strip_prefix(CREDIT_NOTE)?)
+    /// Returns the receipt that issued a store credit, given the credit's [`store_credit_label`].
+    pub fn from_store_credit(text: &'a str) -> Option<ReceiptCode<'a>> {
+        ReceiptCode::parse(text.trim().strip_prefix(STORE_CREDIT)?)
     }
 
-    /// The code of another store's receipt; `None` if it is this store's.
-    pub fn elsewhere(&self, store: StoreId) -> Option<String> {
+    /// Returns the full code if the receipt is from another store, or `None` if it is from `store`.
+    pub fn other_store_code(&self, store: StoreId) -> Option<String> {
         let mark = self.mark?.to_ascii_uppercase();
         (mark != store.mark()).then(|| format!("{}-{mark}", self.id))
     }
 
-    /// The number of a receipt with its store's mark, by its name in a store, see [`ReceiptCode::name`].
+    /// Converts a receipt's local name (see [`ReceiptCode::name`]) to its number with a store mark.
     pub fn full(name: &str, store: StoreId) -> String {
         match ReceiptCode::parse(name) {
             Some(ReceiptCode { id, mark, .. }) => {
@@ -206,8 +206,8 @@ impl<'a> ReceiptCode<'a> {
         }
     }
 
-    /// The name of a receipt in a store, from what was typed or scanned: the number for its own receipts, the
-    /// full code for another store's. Any other text is left as it is, and matches no receipt.
+    /// Converts typed or scanned text to a receipt's local name: the number for this store's receipts, or the
+    /// full code for another store's. Any other text is returned as is and matches no receipt.
     pub fn name(text: &str, store: StoreId) -> String {
         match ReceiptCode::parse(text) {
             Some(ReceiptCode { id, mark, .. }) => match mark {
@@ -220,36 +220,36 @@ impl<'a> ReceiptCode<'a> {
         }
     }
 
-    /// Whether a name is that of another store's receipt.
-    pub fn is_others(name: &str) -> bool {
+    /// Whether a local name refers to another store's receipt.
+    pub fn is_from_other_store(name: &str) -> bool {
         ReceiptCode::parse(name).is_some_and(|code| code.mark.is_some())
     }
 }
 
-/// A receipt by what was typed or scanned, with its name. Another store's is known where head office has told
-/// of it, and taken back where its money is this store's.
+/// Finds a receipt by its typed or scanned code and returns it with its local name. Another store's receipt
+/// is found only if head office has sent it and it is in this store's currency.
 pub(crate) fn find(text: &str, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
-    let (name, sold) = named(ReceiptCode::name(text, ctx.store), ctx)?;
-    if let Some(shown) = ReceiptCode::parse(text).and_then(|code| code.secret) {
-        check_secret(shown, sold.receipt.detail.secret.as_deref())?;
+    let (name, sold) = find_by_name(ReceiptCode::name(text, ctx.store), ctx)?;
+    if let Some(presented) = ReceiptCode::parse(text).and_then(|code| code.secret) {
+        check_secret(presented, sold.receipt.detail.secret.as_deref())?;
     }
     Ok((name, sold))
 }
 
-pub(crate) fn check_secret(shown: &str, issued: Option<&str>) -> Result<(), Refusal> {
-    match issued.is_some_and(|issued| issued.eq_ignore_ascii_case(shown)) {
+pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), Refusal> {
+    match issued.is_some_and(|issued| issued.eq_ignore_ascii_case(presented)) {
         true => Ok(()),
-        false => Err(Refusal::NotGenuine),
+        false => Err(Refusal::InvalidBarcode),
     }
 }
 
-/// Whether a text looks like the barcode of a receipt or a slip.
+/// Whether `text` looks like the code of a receipt or a suspend ticket.
 pub fn is_bearer_code(text: &str) -> bool {
-    crate::suspend::is_slip(text.trim()) || ReceiptCode::parse(text).is_some()
+    crate::suspend::is_ticket(text.trim()) || ReceiptCode::parse(text).is_some()
 }
 
-fn named(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
-    if !ReceiptCode::is_others(&name) {
+fn find_by_name(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
+    if !ReceiptCode::is_from_other_store(&name) {
         return match ctx.queries.receipt(&name) {
             Some(sold) => Ok((name, sold)),
             None => Err(Refusal::UnknownReceipt {
@@ -258,7 +258,7 @@ fn named(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refus
         };
     }
     if ctx.queries.is_unanswered(&name) {
-        return Err(Refusal::NoHeadOffice { receipt: name });
+        return Err(Refusal::HeadOfficeUnreachable { receipt: name });
     }
     let currency = ctx.reference.settings().currency;
     let found = ctx.queries.receipt(&name);
@@ -268,8 +268,8 @@ fn named(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refus
     }
 }
 
-/// The refusal for an unknown code that turns out to be a receipt's.
-pub(crate) fn instead(refusal: Refusal, code: &str, ctx: &Context<'_>) -> Refusal {
+/// Replaces an unknown-code refusal with a more specific one if the code belongs to a receipt.
+pub(crate) fn refine_refusal(refusal: Refusal, code: &str, ctx: &Context<'_>) -> Refusal {
     let is_unknown = matches!(
         refusal,
         Refusal::UnknownCode { .. } | Refusal::BadCode { .. }
@@ -277,12 +277,12 @@ pub(crate) fn instead(refusal: Refusal, code: &str, ctx: &Context<'_>) -> Refusa
     let Some(parsed) = ReceiptCode::parse(code).filter(|_| is_unknown) else {
         return refusal;
     };
-    if ReceiptCode::is_others(&ReceiptCode::name(code, ctx.store)) {
+    if ReceiptCode::is_from_other_store(&ReceiptCode::name(code, ctx.store)) {
         ctx.needs_receipt(code);
     }
     match find(code, ctx) {
-        // Anyone can print a barcode of a running number.
-        Ok(_) if parsed.secret.is_none() => Refusal::NotGenuine,
+        // Anyone could print a barcode that contains only a sequence number.
+        Ok(_) if parsed.secret.is_none() => Refusal::InvalidBarcode,
         Ok((receipt, _)) if parsed.is_gift => Refusal::ReceiptScanned {
             receipt: ReceiptCode::gift_name(&receipt),
         },
@@ -296,7 +296,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_store_has_a_mark_of_its_own() {
+    fn derives_the_store_mark_from_its_id() {
         let check = |first: [u8; 4], expected: &str| {
             let mut id = [0xff; 16];
             id[..4].copy_from_slice(&first);
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_says_the_number_and_the_store() {
+    fn parses_the_number_and_store_mark() {
         let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
             let code = ReceiptCode::parse(text);
             assert_eq!(
@@ -328,7 +328,7 @@ mod tests {
         // Gift receipts.
         check("G12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
         check("g1-000042", Some(("1-000042", None)));
-        // A slip, a credit note, a training, a number that is too short, a mark that is none.
+        // A suspend ticket, a store credit, a training receipt, and malformed numbers and marks.
         for other in [
             "S1-000042",
             "C1-000042",
@@ -351,12 +351,12 @@ mod tests {
     }
 
     #[test]
-    fn a_credit_note_leads_to_the_receipt_that_made_it() {
+    fn finds_the_receipt_that_issued_a_store_credit() {
         let mut own = StoreId([0; 16]);
         own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
         let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
-            let made_by = ReceiptCode::of_credit_note(text);
-            let got = made_by.map(|code| (code.id.clone(), code.elsewhere(own)));
+            let made_by = ReceiptCode::from_store_credit(text);
+            let got = made_by.map(|code| (code.id.clone(), code.other_store_code(own)));
             let got = got
                 .as_ref()
                 .map(|(id, code)| (id.as_str(), code.as_deref()));
@@ -371,14 +371,18 @@ mod tests {
     }
 
     #[test]
-    fn a_store_names_its_own_receipts_by_number_and_others_by_code() {
+    fn local_name_includes_the_mark_only_for_other_stores() {
         let mut own = StoreId([0; 16]);
         own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
         let check = |text: &str, name: &str, full: &str| {
             assert_eq!(ReceiptCode::name(text, own), name, "{text}");
             assert_eq!(ReceiptCode::full(text, own), full, "{text}");
-            let is_others = name.ends_with("K7QG");
-            assert_eq!(ReceiptCode::is_others(name), is_others, "{text}");
+            let is_from_other_store = name.ends_with("K7QG");
+            assert_eq!(
+                ReceiptCode::is_from_other_store(name),
+                is_from_other_store,
+                "{text}"
+            );
         };
         check("1-000042", "1-000042", "1-000042-K7QF");
         check("1-000042-k7qf", "1-000042", "1-000042-K7QF");

@@ -1,14 +1,15 @@
-//! Refunds: money goes back to the tenders that paid for the returned goods, in a fixed order.
+//! Refunds go to the tenders that paid for the returned items, in a fixed order.
 //!
-//! Card payments go back to the card, purchases on account reduce the account, and so on in the order of
-//! [`Way`]. Cash comes last, and may be refunded in any way. Goods from an exchange were paid for by the
-//! tenders of the goods before them, so their receipt leads to the earlier one. The refunding receipt says what
-//! went back to each tender, and the books count it, so that no lane refunds it again. With the right role, the
-//! money of an open sale can be refunded in another way.
+//! Card payments are refunded to the card, purchases on account reduce the account balance, and so on in the
+//! order of [`RefundMethod`]. Cash comes last and may be refunded with any method. Items received in an
+//! exchange were paid for by the tenders of the original purchase, so the refund follows the chain of
+//! receipts back to it. The refund receipt records the amount refunded to each tender, and the ledger tracks
+//! these amounts so that no lane refunds them again. A sufficiently senior employee can override the refund
+//! method for an open sale.
 //!
-//! A person with a gift receipt did not pay for the goods, so the refund is store credit.
+//! Someone with a gift receipt did not pay for the items, so they are refunded with store credit.
 //!
-//! The balances of accounts, gift cards and points are in the books of one store. If they paid for goods in
+//! Account, gift card and points balances are held in one store's ledger. If such a tender was used in
 //! another store, the refund is store credit.
 
 use std::collections::BTreeSet;
@@ -19,19 +20,19 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::Decision;
-use crate::people::{Who, reasoned};
+use crate::people::{Operator, require_reason};
 use crate::{
     Cart, Context, Event, Line, OverrideReason, Receipt, ReceiptCode, Refusal, Register,
     SoldReceipt, Tender, unreceipted,
 };
 
-/// The most receipts of earlier exchanges that are followed for one sale.
+/// The maximum number of earlier receipts to follow through exchanges for one sale.
 const RECEIPTS_MAX: usize = 20;
 
-/// The ways to refund money, in the order in which they are used.
+/// The refund methods, in order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Way {
-    FoodStamps,
+pub(crate) enum RefundMethod {
+    Ebt,
     Card,
     Account,
     GiftCard,
@@ -40,41 +41,42 @@ pub(crate) enum Way {
     Cash,
 }
 
-impl Way {
-    /// The refund for money that was paid this way. A voucher is refunded as a credit note.
-    fn of(tender: &Tender) -> Way {
+impl RefundMethod {
+    /// Returns the refund method for a tender. Vouchers are refunded as store credit.
+    fn of(tender: &Tender) -> RefundMethod {
         match tender {
-            Tender::Card { .. } => Way::Card,
-            Tender::Account { .. } => Way::Account,
-            Tender::GiftCard { .. } => Way::GiftCard,
-            Tender::StoreCredit { .. } | Tender::Voucher { .. } => Way::StoreCredit,
-            Tender::Points { .. } => Way::Points,
-            Tender::FoodStamps { .. } => Way::FoodStamps,
+            Tender::Card { .. } => RefundMethod::Card,
+            Tender::Account { .. } => RefundMethod::Account,
+            Tender::GiftCard { .. } => RefundMethod::GiftCard,
+            Tender::StoreCredit { .. } | Tender::Voucher { .. } => RefundMethod::StoreCredit,
+            Tender::Points { .. } => RefundMethod::Points,
+            Tender::Ebt { .. } => RefundMethod::Ebt,
             Tender::Cash { .. }
             | Tender::Rounding { .. }
             | Tender::ForeignCash { .. }
-            | Tender::Cheque { .. } => Way::Cash,
+            | Tender::Check { .. } => RefundMethod::Cash,
         }
     }
 
-    /// The kind of tender that refunds money this way, see [`Tender::kind`].
+    /// Returns the tender kind used for this refund method. See [`Tender::kind`].
     pub fn kind(self) -> &'static str {
         match self {
-            Way::Card => "card",
-            Way::FoodStamps => "food-stamps",
-            Way::Account => "account",
-            Way::GiftCard => "gift-card",
-            Way::StoreCredit => "store-credit",
-            Way::Points => "points",
-            Way::Cash => "cash",
+            RefundMethod::Card => "card",
+            RefundMethod::Ebt => "ebt",
+            RefundMethod::Account => "account",
+            RefundMethod::GiftCard => "gift-card",
+            RefundMethod::StoreCredit => "store-credit",
+            RefundMethod::Points => "points",
+            RefundMethod::Cash => "cash",
         }
     }
 
-    /// Whether it leads to one person or card, so that a tender can only be refunded to one other.
-    fn is_somebodys(self) -> bool {
+    /// Whether this method is tied to a specific person or card, so that one refund can cover only one
+    /// original tender.
+    fn is_personal(self) -> bool {
         matches!(
             self,
-            Way::FoodStamps | Way::Card | Way::Account | Way::Points
+            RefundMethod::Ebt | RefundMethod::Card | RefundMethod::Account | RefundMethod::Points
         )
     }
 }
@@ -83,15 +85,15 @@ impl Way {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Refund {
     pub receipt: String,
-    /// Its place among that receipt's tenders, from 1. All cash counts as its first cash tender.
+    /// The 1-based position among that receipt's tenders. All cash is attributed to the first cash tender.
     pub tender: u32,
-    /// Positive.
+    /// Always positive.
     pub amount: Money,
 }
 
 impl Receipt {
-    /// The refunds to tenders of earlier receipts: receipt number, place of the tender, and amount in minor
-    /// units.
+    /// Returns the refunds to tenders of earlier receipts as (receipt number, tender position, amount in
+    /// minor units).
     pub fn refunds(&self) -> impl Iterator<Item = (&str, u32, i64)> {
         let cards = self.tenders.iter().filter_map(|tender| match tender {
             Tender::Card { amount, card } => {
@@ -111,31 +113,35 @@ impl Receipt {
 
 /// One tender of a receipt, and how much of it can still be refunded. Amounts are in minor units.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PaidWith {
-    /// As this store names it, see [`crate::ReceiptCode::name`].
+pub struct RefundableTender {
+    /// The receipt's local name. See [`crate::ReceiptCode::name`].
     pub receipt: String,
-    /// Its place among the receipt's tenders, from 1. All cash is one, the first of it.
+    /// The 1-based position among the receipt's tenders. All cash is attributed to the first cash tender.
     pub number: u32,
     pub tender: Tender,
-    /// What it paid, less change.
+    /// The amount paid, minus change.
     pub paid_minor: i64,
-    /// What can still be refunded to it.
-    pub left_minor: i64,
-    /// It paid in another store.
-    pub is_others: bool,
+    /// The amount that can still be refunded.
+    pub refundable_minor: i64,
+    /// Whether the payment was made in another store.
+    pub is_from_other_store: bool,
 }
 
-impl PaidWith {
-    fn way(&self) -> Way {
-        match Way::of(&self.tender) {
-            Way::Account | Way::GiftCard | Way::Points if self.is_others => Way::StoreCredit,
-            way => way,
+impl RefundableTender {
+    fn method(&self) -> RefundMethod {
+        match RefundMethod::of(&self.tender) {
+            RefundMethod::Account | RefundMethod::GiftCard | RefundMethod::Points
+                if self.is_from_other_store =>
+            {
+                RefundMethod::StoreCredit
+            }
+            method => method,
         }
     }
 
-    /// The kind of tender that gives its money back, see [`Tender::kind`].
-    pub fn goes_back_as(&self) -> &'static str {
-        self.way().kind()
+    /// Returns the tender kind used to refund this payment. See [`Tender::kind`].
+    pub fn refund_kind(&self) -> &'static str {
+        self.method().kind()
     }
 
     /// The customer whose account or points were used.
@@ -148,138 +154,148 @@ impl PaidWith {
 }
 
 impl SoldReceipt {
-    /// Its tenders in the order of refunds. A damaged receipt may have any amounts.
-    pub fn paid_with(&self) -> Vec<PaidWith> {
-        let mut all: Vec<PaidWith> = Vec::new();
+    /// Returns the receipt's tenders in refund order. Tolerates arbitrary amounts in a corrupt receipt.
+    pub fn refundable_tenders(&self) -> Vec<RefundableTender> {
+        let mut all: Vec<RefundableTender> = Vec::new();
         for (number, tender) in (1..).zip(&self.receipt.tenders) {
             let paid_minor = tender.amount().minor();
-            let cash = all.iter_mut().find(|before| before.way() == Way::Cash);
-            match cash.filter(|_| Way::of(tender) == Way::Cash) {
+            let cash = all
+                .iter_mut()
+                .find(|before| before.method() == RefundMethod::Cash);
+            match cash.filter(|_| RefundMethod::of(tender) == RefundMethod::Cash) {
                 Some(cash) => cash.paid_minor = cash.paid_minor.saturating_add(paid_minor),
-                None => all.push(PaidWith {
+                None => all.push(RefundableTender {
                     receipt: self.name(),
                     number,
                     tender: tender.clone(),
                     paid_minor,
-                    left_minor: 0,
-                    is_others: self.is_others,
+                    refundable_minor: 0,
+                    is_from_other_store: self.is_from_other_store,
                 }),
             }
         }
-        // Money that was given to the customer paid for nothing.
+        // Negative tenders are refunds, not payments.
         all.retain(|with| with.paid_minor > 0);
-        all.sort_by_key(PaidWith::way);
-        // Change is cash. If no cash was paid, it was for the excess of the last other tender.
+        all.sort_by_key(RefundableTender::method);
+        // Change is deducted from cash first. If no cash was paid, it came from overpaying with the last
+        // other tender.
         let mut change = self.receipt.change.minor().max(0);
         for with in all.iter_mut().rev() {
             let part = change.min(with.paid_minor);
             with.paid_minor -= part;
             change -= part;
             let back = self.refunded_minor.get(&with.number).copied().unwrap_or(0);
-            with.left_minor = with.paid_minor.saturating_sub(back).max(0);
+            with.refundable_minor = with.paid_minor.saturating_sub(back).max(0);
         }
         all
     }
 }
 
-/// What an open sale owes its customer, and the tenders to refund. Amounts are in minor units.
-pub(crate) struct Refunds {
+/// The amount an open sale owes the customer, and the tenders to refund it to. Amounts are in minor units.
+pub(crate) struct RefundPlan {
     currency: Currency,
-    /// In their order.
-    sources: Vec<PaidWith>,
-    /// What is still owed for goods with a receipt, for gifts, for goods without a receipt, and for empties.
+    /// The original tenders, in refund order.
+    sources: Vec<RefundableTender>,
+    /// The amounts still owed for receipted returns, gift returns, unreceipted returns and bottle returns.
     receipted: i64,
     gifts: i64,
     unreceipted: i64,
-    empties: i64,
-    /// The tenders that may refund goods without a receipt.
+    bottle_returns: i64,
+    /// The tender kinds allowed for refunds without a receipt.
     allowed: BTreeSet<String>,
-    any_way: bool,
-    /// See [`Trail`].
+    allows_any_method: bool,
+    /// See [`PaymentTrail`].
     is_from_gift: bool,
     unknown: Option<String>,
-    made: Vec<Refund>,
+    recorded: Vec<Refund>,
 }
 
-impl Refunds {
-    /// For a sale that owes `owed` in total, part of which these tenders have refunded.
-    pub fn of(cart: &Cart, tenders: &[Tender], owed: Money, ctx: &Context<'_>) -> Refunds {
+impl RefundPlan {
+    /// Computes the refund state of a sale that owes `owed` in total and has already refunded `tenders`.
+    pub fn of(cart: &Cart, tenders: &[Tender], owed: Money, ctx: &Context<'_>) -> RefundPlan {
         let unreceipted = unreceipted::owed_minor(cart, owed);
-        let empties = unreceipted::owed_for_empties_minor(cart, owed);
+        let bottle_returns = unreceipted::owed_for_bottles_minor(cart, owed);
         let gifts = unreceipted::owed_for_gifts_minor(cart, owed);
-        let trail = Trail::of(cart, ctx);
-        let mut refunds = Refunds {
+        let trail = PaymentTrail::of(cart, ctx);
+        let mut refunds = RefundPlan {
             currency: owed.currency(),
             sources: trail.sources,
             is_from_gift: trail.is_from_gift,
             unknown: trail.unknown,
-            receipted: owed.minor() - unreceipted - empties - gifts,
+            receipted: owed.minor() - unreceipted - bottle_returns - gifts,
             gifts,
             unreceipted,
-            empties,
+            bottle_returns,
             allowed: ctx.reference.settings().unreceipted_returns.tenders.clone(),
-            any_way: ctx.in_training || cart.refund_otherwise.is_some(),
-            made: Vec::new(),
+            allows_any_method: ctx.in_training || cart.refund_override.is_some(),
+            recorded: Vec::new(),
         };
-        tenders.iter().for_each(|tender| refunds.give(tender));
+        tenders
+            .iter()
+            .for_each(|tender| refunds.apply_tender(tender));
         refunds
     }
 
-    /// Refunds to tenders other than cards, whose refunds are on their own tenders.
-    pub fn made(self) -> Vec<Refund> {
-        self.made
+    /// Returns the refunds made to non-card tenders. Card refunds are recorded in their own tenders.
+    pub fn recorded(self) -> Vec<Refund> {
+        self.recorded
     }
 
     fn money(&self, minor: i64) -> Money {
         Money::from_minor(minor, self.currency)
     }
 
-    /// Subtracts a tender from what is owed: first from what was paid in the same way.
-    fn give(&mut self, tender: &Tender) {
-        let way = Way::of(tender);
+    /// Subtracts a refund tender from the amount owed, starting with payments made by the same method.
+    fn apply_tender(&mut self, tender: &Tender) {
+        let method = RefundMethod::of(tender);
         let card = match tender {
             Tender::Card { card, .. } => card.refund_of.as_ref(),
             _ => None,
         };
-        let is_own = |source: &PaidWith| match card {
+        let is_own = |source: &RefundableTender| match card {
             Some(of) => of.receipt == source.receipt && of.tender == source.number,
-            None => source.way() == way,
+            None => source.method() == method,
         };
         let given = tender.amount().minor().saturating_neg().max(0);
-        let mut rest = self.give_to(is_own, given, card.is_none());
-        if way == Way::StoreCredit {
+        let mut rest = self.refund_to(is_own, given, card.is_none());
+        if method == RefundMethod::StoreCredit {
             let part = rest.min(self.gifts);
             self.gifts -= part;
             rest -= part;
         }
-        if self.allowed.contains(way.kind()) {
+        if self.allowed.contains(method.kind()) {
             let part = rest.min(self.unreceipted);
             self.unreceipted -= part;
             rest -= part;
         }
-        let part = rest.min(self.empties);
-        self.empties -= part;
+        let part = rest.min(self.bottle_returns);
+        self.bottle_returns -= part;
         rest -= part;
-        rest = self.give_to(|_| true, rest, true);
-        // No tender paid for the rest, or someone allowed another way.
+        rest = self.refund_to(|_| true, rest, true);
+        // The rest has no original tender, or the refund method was overridden.
         let part = rest.min(self.receipted);
         self.receipted -= part;
         self.gifts -= (rest - part).min(self.gifts);
     }
 
-    /// Refunds an amount to these tenders; returns what is left of it.
-    fn give_to(&mut self, which: impl Fn(&PaidWith) -> bool, minor: i64, is_noted: bool) -> i64 {
+    /// Refunds an amount to the matching original tenders and returns the remainder.
+    fn refund_to(
+        &mut self,
+        which: impl Fn(&RefundableTender) -> bool,
+        minor: i64,
+        should_record: bool,
+    ) -> i64 {
         let mut rest = minor;
         for source in self.sources.iter_mut().filter(|source| which(source)) {
-            let part = rest.min(source.left_minor).min(self.receipted);
+            let part = rest.min(source.refundable_minor).min(self.receipted);
             if part <= 0 {
                 continue;
             }
-            source.left_minor -= part;
+            source.refundable_minor -= part;
             self.receipted -= part;
             rest -= part;
-            if is_noted {
-                self.made.push(Refund {
+            if should_record {
+                self.recorded.push(Refund {
                     receipt: source.receipt.clone(),
                     tender: source.number,
                     amount: Money::from_minor(part, self.currency),
@@ -289,167 +305,186 @@ impl Refunds {
         rest
     }
 
-    fn open(&self) -> impl Iterator<Item = &PaidWith> {
-        self.sources.iter().filter(|source| source.left_minor > 0)
+    fn refundable_sources(&self) -> impl Iterator<Item = &RefundableTender> {
+        self.sources
+            .iter()
+            .filter(|source| source.refundable_minor > 0)
     }
 
-    /// What can be refunded in this way whatever paid for goods with a receipt.
-    fn free(&self, way: Way) -> i64 {
-        let is_credit = way == Way::StoreCredit;
+    /// Returns the amount that can be refunded with this method regardless of the original tenders.
+    fn unrestricted(&self, method: RefundMethod) -> i64 {
+        let is_credit = method == RefundMethod::StoreCredit;
         let gifts = if is_credit { self.gifts } else { 0 };
-        match self.allowed.contains(way.kind()) {
-            true => gifts + self.unreceipted + self.empties,
-            false => gifts + self.empties,
+        match self.allowed.contains(method.kind()) {
+            true => gifts + self.unreceipted + self.bottle_returns,
+            false => gifts + self.bottle_returns,
         }
     }
 
-    fn all(&self) -> i64 {
-        self.receipted + self.gifts + self.unreceipted + self.empties
+    fn total_owed(&self) -> i64 {
+        self.receipted + self.gifts + self.unreceipted + self.bottle_returns
     }
 
-    /// The most that can be refunded in this way now.
-    fn most(&self, way: Way) -> i64 {
-        if self.any_way {
-            return self.all();
+    /// Returns the most that can currently be refunded with this method.
+    fn max_refund(&self, method: RefundMethod) -> i64 {
+        if self.allows_any_method {
+            return self.total_owed();
         }
-        let free = self.free(way);
+        let unrestricted = self.unrestricted(method);
         let mut rest = self.receipted;
-        for source in self.open() {
-            if source.way() == way && way.is_somebodys() {
-                return source.left_minor.min(rest);
+        for source in self.refundable_sources() {
+            if source.method() == method && method.is_personal() {
+                return source.refundable_minor.min(rest);
             }
-            if source.way() != way && source.way() != Way::Cash {
-                return self.receipted - rest + free;
+            if source.method() != method && source.method() != RefundMethod::Cash {
+                return self.receipted - rest + unrestricted;
             }
-            rest -= source.left_minor.min(rest);
+            rest -= source.refundable_minor.min(rest);
         }
-        // What no tender paid for is refunded like goods without a receipt, unless a gift or an unknown tender did.
+        // An amount with no original tender is refunded like an unreceipted return, unless it traces back to
+        // a gift or an unknown receipt.
         let is_unpaid = !self.is_from_gift && self.unknown.is_none();
-        match (is_unpaid && self.allowed.contains(way.kind())) || way == Way::StoreCredit {
-            true => self.receipted + free,
-            false => self.receipted - rest + free,
+        match (is_unpaid && self.allowed.contains(method.kind()))
+            || method == RefundMethod::StoreCredit
+        {
+            true => self.receipted + unrestricted,
+            false => self.receipted - rest + unrestricted,
         }
     }
 
-    /// The default amount for this way: what was paid this way, otherwise as much as possible. If that is
-    /// nothing, it is everything that is owed, which is then refused.
-    pub fn usual(&self, way: Way) -> Money {
-        let own = self.open().filter(|source| source.way() == way);
-        let own = own.fold(0_i64, |sum, own| sum.saturating_add(own.left_minor));
-        let usual = match self.any_way || way == Way::Cash || own == 0 {
-            true => self.most(way),
-            false => self.most(way).min(own.saturating_add(self.free(way))),
-        };
-        match usual {
-            0 => self.money(self.all()),
-            usual => self.money(usual),
+    /// Returns the default refund for this method: the amount originally paid with it, or otherwise as much
+    /// as possible. If that is zero, returns the full amount owed, which is then refused with an explanation.
+    pub fn default_amount(&self, method: RefundMethod) -> Money {
+        let own = self
+            .refundable_sources()
+            .filter(|source| source.method() == method);
+        let own = own.fold(0_i64, |sum, own| sum.saturating_add(own.refundable_minor));
+        let default_amount =
+            match self.allows_any_method || method == RefundMethod::Cash || own == 0 {
+                true => self.max_refund(method),
+                false => self
+                    .max_refund(method)
+                    .min(own.saturating_add(self.unrestricted(method))),
+            };
+        match default_amount {
+            0 => self.money(self.total_owed()),
+            default_amount => self.money(default_amount),
         }
     }
 
-    /// Refuses a refund in this way while another way comes first.
-    pub fn may(&self, way: Way, amount: Money) -> Result<(), Refusal> {
-        if amount.minor() <= self.most(way) {
+    /// Refuses a refund with this method if another method must be used first.
+    pub fn check_allowed(&self, method: RefundMethod, amount: Money) -> Result<(), Refusal> {
+        if amount.minor() <= self.max_refund(method) {
             return Ok(());
         }
-        let next = self.open().next();
+        let next = self.refundable_sources().next();
         if let Some(receipt) = self.unknown.clone().filter(|_| next.is_none()) {
-            return Err(Refusal::NoHeadOffice { receipt });
+            return Err(Refusal::HeadOfficeUnreachable { receipt });
         }
-        let next_way = next.map_or(Way::StoreCredit, PaidWith::way);
+        let next_method = next.map_or(RefundMethod::StoreCredit, RefundableTender::method);
         let unpaid = self.receipted + self.gifts;
-        let left = next.map_or(unpaid, |next| next.left_minor.min(self.receipted));
+        let left = next.map_or(unpaid, |next| next.refundable_minor.min(self.receipted));
         Err(Refusal::RefundFirst {
-            tender: next_way.kind().to_owned(),
+            tender: next_method.kind().to_owned(),
             left: self.money(left),
         })
     }
 
-    /// The single tender that an amount can be refunded to in this way, if there is one.
-    pub fn source(&self, way: Way, amount: Money) -> Option<&PaidWith> {
-        let source = self.open().find(|source| source.way() == way)?;
-        (amount.minor() <= source.left_minor).then_some(source)
+    /// Returns the original tender for this method, if it can cover the whole amount.
+    pub fn source(&self, method: RefundMethod, amount: Money) -> Option<&RefundableTender> {
+        let source = self
+            .refundable_sources()
+            .find(|source| source.method() == method)?;
+        (amount.minor() <= source.refundable_minor).then_some(source)
     }
 
-    /// The next card to refund, and the amount. A card that has not been charged yet gets nothing back.
-    pub fn card(&self) -> Option<(&PaidWith, Money)> {
-        let mut cards = self.open().filter(|source| source.way() == Way::Card);
+    /// Returns the next card to refund and the amount. Cards that have not been charged yet are skipped.
+    pub fn card(&self) -> Option<(&RefundableTender, Money)> {
+        let mut cards = self
+            .refundable_sources()
+            .filter(|source| source.method() == RefundMethod::Card);
         let source = cards.find(|source| !source.tender.is_charged_later())?;
-        Some((source, self.money(source.left_minor.min(self.receipted))))
+        Some((
+            source,
+            self.money(source.refundable_minor.min(self.receipted)),
+        ))
     }
 }
 
-/// What paid for the goods that a sale takes back, through all exchanges and in all stores.
+/// The tenders that paid for a sale's returned items, traced through exchanges and across stores.
 #[derive(Default)]
-pub(crate) struct Trail {
-    /// In the order of refunds.
-    sources: Vec<PaidWith>,
-    /// What food stamps paid of those goods, in minor units.
-    pub food_stamps: i64,
-    /// Whether some were given in exchange for a gift.
+pub(crate) struct PaymentTrail {
+    /// The original tenders, in refund order.
+    sources: Vec<RefundableTender>,
+    /// The part of the returned items that was paid with EBT, in minor units.
+    pub ebt: i64,
+    /// Whether any of the items were received in exchange for a gift.
     is_from_gift: bool,
-    /// A receipt of another store about which head office has said nothing.
+    /// A receipt from another store that head office has not provided.
     unknown: Option<String>,
 }
 
-impl Trail {
-    pub fn of(cart: &Cart, ctx: &Context<'_>) -> Trail {
-        let (mut trail, mut receipts) = (Trail::default(), Vec::new());
+impl PaymentTrail {
+    pub fn of(cart: &Cart, ctx: &Context<'_>) -> PaymentTrail {
+        let (mut trail, mut receipts) = (PaymentTrail::default(), Vec::new());
         trail.follow(&mut receipts, cart.live_lines(), str::to_owned);
         let mut place = 0;
         while let Some(name) = receipts.get(place).cloned() {
             place += 1;
-            ctx.needs_unknown(&name);
+            ctx.needs_remote_receipt(&name);
             let Some(sold) = ctx.queries.receipt(&name) else {
                 trail.unknown = trail
                     .unknown
-                    .or(Some(name).filter(|name| ReceiptCode::is_others(name)));
+                    .or(Some(name).filter(|name| ReceiptCode::is_from_other_store(name)));
                 continue;
             };
-            // A bare number on another store's receipt is one of that store.
-            let name_here = |name: &str| match sold.is_others && !ReceiptCode::is_others(name) {
+            // A number without a mark on another store's receipt refers to that store.
+            let local_name = |name: &str| match sold.is_from_other_store
+                && !ReceiptCode::is_from_other_store(name)
+            {
                 true => sold.receipt.with_mark(name),
                 false => ReceiptCode::name(name, ctx.store),
             };
             let lines = || sold.receipt.lines.iter();
-            trail.follow(&mut receipts, lines(), name_here);
+            trail.follow(&mut receipts, lines(), local_name);
             trail.is_from_gift |=
                 lines().any(|line| line.detail.returned.as_ref().is_some_and(|of| of.gift));
-            // What that exchange refunded did not pay for its goods.
+            // EBT that was refunded during the exchange did not pay for the replacement items.
             let refunded = sold
                 .receipt
                 .tenders
                 .iter()
-                .filter(|tender| Way::of(tender) == Way::FoodStamps);
-            trail.food_stamps = refunded.fold(trail.food_stamps, |sum, tender| {
+                .filter(|tender| RefundMethod::of(tender) == RefundMethod::Ebt);
+            trail.ebt = refunded.fold(trail.ebt, |sum, tender| {
                 sum.saturating_add(tender.amount().minor().min(0))
             });
-            trail.sources.extend(sold.paid_with());
+            trail.sources.extend(sold.refundable_tenders());
         }
-        // Food stamps get back only what they paid of the returned goods.
-        let mut rest = trail.food_stamps.max(0);
+        // Refund to EBT only the amount that it paid for the returned items.
+        let mut rest = trail.ebt.max(0);
         for source in trail
             .sources
             .iter_mut()
-            .filter(|source| source.way() == Way::FoodStamps)
+            .filter(|source| source.method() == RefundMethod::Ebt)
         {
-            source.left_minor = source.left_minor.min(rest);
-            rest -= source.left_minor;
+            source.refundable_minor = source.refundable_minor.min(rest);
+            rest -= source.refundable_minor;
         }
-        trail.sources.sort_by_key(PaidWith::way);
+        trail.sources.sort_by_key(RefundableTender::method);
         trail
     }
 
-    /// Adds the receipts of the goods that these lines return.
+    /// Adds the original receipts of the items that these lines return.
     fn follow<'a>(
         &mut self,
         receipts: &mut Vec<String>,
         lines: impl Iterator<Item = &'a Line>,
-        name_here: impl Fn(&str) -> String,
+        local_name: impl Fn(&str) -> String,
     ) {
         for of in lines.filter_map(|line| line.detail.returned.as_ref()) {
-            let covered = of.cost.tax_detail.food_stamps.map_or(0, Money::minor);
-            self.food_stamps = self.food_stamps.saturating_sub(covered);
-            let name = name_here(&of.receipt);
+            let covered = of.cost.tax_detail.ebt_paid.map_or(0, Money::minor);
+            self.ebt = self.ebt.saturating_sub(covered);
+            let name = local_name(&of.receipt);
             if of.unreceipted.is_none()
                 && !of.gift
                 && receipts.len() < RECEIPTS_MAX
@@ -461,20 +496,20 @@ impl Trail {
     }
 }
 
-/// Allows any way to refund the money of the open sale.
-pub(crate) fn otherwise(
+/// Allows the open sale to be refunded with any method.
+pub(crate) fn override_method(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    who.may(Permission::RefundOtherwise, ctx)?;
-    Ok(vec![Event::RefundOtherwise {
+    operator.require(Permission::OverrideRefundMethod, ctx)?;
+    Ok(vec![Event::RefundMethodOverridden {
         cart: cart.id,
         reason: OverrideReason {
-            by: who.id(),
-            reason: reasoned(reason)?,
+            by: operator.id(),
+            reason: require_reason(reason)?,
         },
     }])
 }

@@ -1,4 +1,5 @@
-//! Why a command was refused, and what to do instead. The texts are in `i18n`, under the name of the refusal.
+//! The reasons a command can be refused. Each refusal has a message and a hint in `i18n`, under an id derived
+//! from its name.
 
 mod why;
 mod worded;
@@ -16,7 +17,7 @@ pub use why::Reason;
 use worded::worded;
 
 worded! {
-    /// A refused command. It changed nothing.
+    /// The reason a command was refused. A refused command has no effect.
     // The API adds a `message` and a `hint`, so no field may have these names.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
     #[serde(tag = "code", rename_all = "kebab-case")]
@@ -26,7 +27,7 @@ worded! {
         WrongPin,
         TooManyWrongPins { seconds: u32 },
         TooManyWrongNumbers { seconds: u32 },
-        NotGenuine,
+        InvalidBarcode,
         CardData,
         SaleOpen,
         NoSale,
@@ -43,47 +44,47 @@ worded! {
         MeasureNeeded {
             scanned: String,
             description: String,
-            /// Metres, litres or hours.
+            /// Meters, liters or hours.
             unit: Unit,
         },
         LabelNotForPieces { description: String },
         ScannerLayout { meant: String },
         NotSoldNow { description: String },
-        DateInDoubt {
-            /// The lane's best guess, with `time` as `hh:mm`.
+        DateUncertain {
+            /// The lane's best guess at the date. `time` is in `hh:mm` format.
             day: BusinessDay,
             time: String,
         },
         BadDate,
-        TenderNotForGoods { tender: String, left: Money },
-        NoFoodStamps,
-        FoodStampsExchanged,
+        TenderNotEligible { tender: String, left: Money },
+        EbtNotAccepted,
+        EbtExchange,
         PriceNeeded {
             scanned: String,
             description: String,
         },
-        PriceIsSet { description: String },
+        PriceIsFixed { description: String },
         SerialNeeded {
             scanned: String,
             description: String,
         },
-        SerialTwice { description: String, serial: String },
+        DuplicateSerial { description: String, serial: String },
         LotNeeded {
             scanned: String,
             description: String,
         },
-        NotChosen { description: String, chosen: String },
+        InvalidKitChoice { description: String, chosen: String },
         ChoiceNeeded {
             scanned: String,
             description: String,
             pieces: u32,
-            // Boxed, so that a refusal stays small.
+            // Boxed to keep `Refusal` small.
             of: Box<BTreeMap<ItemId, String>>,
         },
-        OtherSerial { description: String },
+        SerialMismatch { description: String },
         LinkedLine { with: u32 },
         LinkedMissing { description: String, item: String },
-        BadBirth { born: String },
+        BadBirthDate { born: String },
         AgeCheck {
             scanned: String,
             description: String,
@@ -99,16 +100,16 @@ worded! {
             best_before: String,
         },
         CouponUnknown { coupon: String },
-        CouponNotNow { coupon: String, good: Box<Reason> },
-        CouponTwice { coupon: String },
+        CouponOutsideValidity { coupon: String, good: Box<Reason> },
+        DuplicateCoupon { coupon: String },
         CouponUsed { coupon: String, receipt: String },
         CouponNotIssued { coupon: String },
-        CouponGoodsReturned { coupon: String },
+        CouponItemsReturned { coupon: String },
         NoSuchOffer { number: u32 },
         DiscountLimit { needs: Role, left: Money },
         DiscountTooLarge,
         BadTender,
-        OtherPrice {
+        TenderChangesPrice {
             tender: String,
             told: Money,
             due: Money,
@@ -125,7 +126,7 @@ worded! {
             field: CustomerField,
             reason: Box<Reason>,
         },
-        CustomerAsKnown { name: String },
+        CustomerUnchanged { name: String },
         SameCustomer { customer: String },
         NotAllowed { needs: Role },
         RoleLimit { most: Money },
@@ -135,22 +136,22 @@ worded! {
         ReasonNeeded,
         NotApprovable,
         NoApprovalNeeded,
-        ApprovalGone,
+        ApprovalWithdrawn,
         BadNote { reason: Box<Reason> },
-        UnknownSlip { slip: String },
+        UnknownTicket { slip: String },
         DayOpen { day: BusinessDay },
         StoreClosed { day: BusinessDay },
         NoDayOpen,
         BadDay { day: BusinessDay },
         DrawerOpen,
         NoDrawer,
-        DrawerOfAnother { employee: String },
+        DrawerNotAssigned { employee: String },
         UnknownEmployee { employee: String },
         BadPin,
         LastManager,
         UnknownReceipt { receipt: String },
         OtherStore { receipt: String },
-        NoHeadOffice { receipt: String },
+        HeadOfficeUnreachable { receipt: String },
         ReceiptScanned { receipt: String },
         NotReturnable { description: String },
         AlreadyReturned { description: String, left: String },
@@ -163,68 +164,68 @@ worded! {
         RefundFirst { tender: String, left: Money },
         KitStock { description: String },
         FeeStock { description: String },
-        PlaceNeeded,
+        TransferStoreNeeded,
         InTraining,
         NotInTraining,
         ReturnLine,
         OverTender { left: Money },
         TenderTooSmall { tender: String, least: Money },
         TenderTooLarge { tender: String, left: Money },
-        TenderWhole { tender: String, left: Money },
+        TenderMustCoverTotal { tender: String, left: Money },
         NotForRefunds,
-        CurrencyNotTaken { currency: String },
+        CurrencyNotAccepted { currency: String },
         BadNumber,
-        VoucherTwice { number: String },
+        DuplicateVoucher { number: String },
         VoucherUsed { number: String, receipt: String },
         UnknownCredit { number: String },
         OtherStoreCredit { number: String, store: String },
-        CreditTooSmall { left: Money },
+        InsufficientCredit { left: Money },
         UnknownGiftCard { number: String },
-        GiftCardTooSmall { left: Money },
+        InsufficientGiftCardBalance { left: Money },
         GiftCardNeeded {
             scanned: String,
             description: String,
         },
         GiftCardLine { description: String },
         NoPoints,
-        PointsTooFew { points: i64, step: u32 },
+        InsufficientPoints { points: i64, step: u32 },
         NoAccount,
         AccountLimit { left: Money },
-        AccountByAccount,
+        AccountPaymentOnAccount,
         AccountLine,
         NothingOwed,
         AccountOwed { owed: Money },
         NoSuchTender { number: u32 },
         NoTerminal,
-        CardOpen { amount: Money },
-        NoCardOpen,
-        CardPaid { number: u32 },
+        TerminalBusy { amount: Money },
+        NoCardRequest,
+        PaidByCard { number: u32 },
         CardRefunded,
         NoCardToRefund,
         NoTips,
         InUse { what: String, lane: u32 },
-        InUseOnSlip { what: String, slip: String },
+        InUseBySuspendedSale { what: String, slip: String },
         NotConfirmed { what: String },
-        CutOff { what: String },
+        Offline { what: String },
         RiskNeeded { what: String, amount: Money },
         RiskLimit { what: String, left: Money },
         SerialSold { serial: String },
-        Ordered { item: String, slip: String },
-        BalanceElsewhere { what: String },
-        CouponElsewhere { coupon: String },
+        ReservedForOrder { item: String, slip: String },
+        BalanceAtOtherStore { what: String },
+        CouponAtOtherStore { coupon: String },
         CouponUnconfirmed { coupon: String },
-        NoSaleThere { lane: u32 },
+        NoSaleAtLane { lane: u32 },
         TakenOver { lane: u32 },
     }
 }
 
 impl Refusal {
-    /// The message and the hint in a store's language, with numbers and dates as it writes them.
-    pub fn said(&self, language: Language) -> (String, &'static str) {
+    /// Returns the message and the hint in the given language, with localized numbers and dates.
+    pub fn localize(&self, language: Language) -> (String, &'static str) {
         (self.words(language), self.hint_in(language))
     }
 
-    /// What the person can do next.
+    /// Returns a suggestion for what the user can do next, in English.
     pub fn hint(&self) -> &'static str {
         self.hint_in(Language::English)
     }

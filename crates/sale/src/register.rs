@@ -1,4 +1,4 @@
-//! The state of a register: the fold of its events.
+//! The state of a register, computed by folding its events.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,15 +8,15 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::counting::move_others;
+use crate::counting::update_other_tenders;
 use crate::tally::cash_effect;
 use crate::{
-    BusinessDay, Cards, CartId, CustomerSnapshot, Demand, Event, Line, LocalTime, OverrideReason,
-    PostVoid, Receipt, Right, SavedDocument, SignatureChain, Tally, Tender, Terms, Training,
-    WrongPins, card, signing, suspend, terms,
+    BusinessDay, CardState, CartId, CustomerSnapshot, Demand, Event, Line, LocalTime,
+    OverrideReason, PostVoid, Receipt, Reservation, SavedDocument, SignatureChain, Tally, Tender,
+    Terms, Training, WrongPins, card, signing, suspend, terms,
 };
 
-/// Who is signed in.
+/// The employee who is signed in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Cashier {
     pub employee: EmployeeId,
@@ -37,7 +37,7 @@ pub enum CartPhase {
     },
 }
 
-/// An open basket.
+/// A sale in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Cart {
     pub id: CartId,
@@ -47,48 +47,48 @@ pub struct Cart {
     pub reference: Option<String>,
     pub lines: Vec<Line>,
     pub customer: Option<(CustomerId, String, Tier)>,
-    /// The age that was confirmed, in whole years; 0 while none was.
+    /// The customer's confirmed minimum age in years, or 0 if no age was confirmed.
     pub age_confirmed: u8,
     pub phase: CartPhase,
     pub tenders: Vec<Tender>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<String>,
-    /// What affects its price besides its lines.
-    #[serde(default, skip_serializing_if = "terms::is_plain")]
+    /// The inputs other than the lines that affect the price.
+    #[serde(default, skip_serializing_if = "terms::is_default")]
     pub terms: Terms,
-    /// Set while it is a saved document.
+    /// Set while the cart is saved as a quote or an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub kept: Option<Box<SavedDocument>>,
-    /// The secret letters in the barcode of its last slip.
+    pub document: Option<Box<SavedDocument>>,
+    /// The secret in the barcode of the cart's latest suspend ticket.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub slip_secret: Option<String>,
-    /// Who allowed its money to be refunded in another way than it was paid.
+    pub ticket_secret: Option<String>,
+    /// Set if someone allowed a refund to a tender other than the original one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub refund_otherwise: Option<Box<OverrideReason>>,
-    /// The receipt that it voids. It starts with the refund and never sells.
+    pub refund_override: Option<Box<OverrideReason>>,
+    /// Set if this cart voids a receipt. Such a cart starts in the payment phase and never sells anything.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voids: Option<Box<PostVoid>>,
-    /// What its price uses of limited promotions.
+    /// The amount of each promotion limit that the cart uses.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub offers: Vec<Demand>,
-    /// What is set aside for it of scarce things.
+    /// The limited resources reserved for this cart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub rights: Vec<Right>,
-    /// How often it was taken over.
-    #[serde(default, skip_serializing_if = "terms::is_plain")]
-    pub turn: u32,
+    pub reservations: Vec<Reservation>,
+    /// The number of times the cart has been taken over.
+    #[serde(default, skip_serializing_if = "terms::is_default")]
+    pub takeovers: u32,
 }
 
 /// A cash drawer in use.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Drawer {
-    /// The cashier that it is assigned to.
+    /// The cashier to whom the drawer is assigned.
     pub assigned: EmployeeId,
     pub opened_at: LocalTime,
     /// The expected cash in minor units; negative if more went out than came in. Never shown before the count.
     pub cash_minor: i64,
-    /// The other expected contents in minor units: by currency code, `cheque` and `voucher`. Never shown
-    /// either.
+    /// The other expected contents in minor units, keyed by currency code, `check` or `voucher`. Never shown
+    /// before the count.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub others: BTreeMap<String, i64>,
 }
@@ -103,8 +103,8 @@ impl Cart {
         self.lines.iter().filter(|line| !line.voided)
     }
 
-    /// The moment whose promotions apply when it is priced at `at`: during the sale, the moment when it was
-    /// opened or last repriced.
+    /// Returns the time at which promotions are evaluated when the cart is priced at `at`. Before payment,
+    /// this is when the cart was opened or last repriced.
     pub fn promotions_at(&self, at: LocalTime) -> LocalTime {
         match self.phase {
             CartPhase::Selling => self.terms.as_of.unwrap_or(self.opened_at),
@@ -112,8 +112,8 @@ impl Cart {
         }
     }
 
-    /// Sets another promotion book, and new prices for these lines.
-    pub(crate) fn quote_anew(&mut self, book: BookVersion, prices: &BTreeMap<u32, Money>) {
+    /// Switches to another price book version and updates the prices of the given lines.
+    pub(crate) fn reprice(&mut self, book: BookVersion, prices: &BTreeMap<u32, Money>) {
         self.book = book;
         for line in &mut self.lines {
             if let Some(price) = prices.get(&line.number) {
@@ -129,7 +129,7 @@ impl Cart {
     }
 }
 
-/// Everything a lane's register remembers.
+/// The complete state of a lane's register.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Register {
     pub cashier: Option<Cashier>,
@@ -139,65 +139,65 @@ pub struct Register {
     /// Number of receipts printed.
     pub receipts: u64,
     pub last_receipt: Option<Box<Receipt>>,
-    /// Wrong PINs since the last correct one, for each number.
+    /// Wrong PINs since the last correct one, by employee number.
     #[serde(default, skip_serializing_if = "WrongPins::is_empty")]
     pub wrong_pins: WrongPins,
-    /// The business day that was opened; none if days follow the calendar.
+    /// The explicitly opened business day. `None` if business days follow the calendar.
     #[serde(default)]
     pub day: Option<BusinessDay>,
     #[serde(default)]
     pub drawer: Option<Drawer>,
-    /// Sums since the last Z report.
+    /// Totals since the last Z report.
     #[serde(default)]
     pub period: Arc<Tally>,
     /// Number of the last Z report.
     #[serde(default)]
     pub reports_z: u64,
-    /// Number of the last slip of a suspended sale.
+    /// Number of the last suspend ticket.
     #[serde(default)]
-    pub slips: u64,
+    pub tickets: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub risked: Option<crate::DayRisk>,
-    /// How many customers were added here.
-    #[serde(default, skip_serializing_if = "terms::is_plain")]
+    /// Number of customers created at this lane.
+    #[serde(default, skip_serializing_if = "terms::is_default")]
     pub customers: u64,
-    /// The requests to the card terminal.
-    #[serde(default, skip_serializing_if = "Cards::is_plain")]
-    pub cards: Cards,
+    /// The state of card payments.
+    #[serde(default, skip_serializing_if = "CardState::is_default")]
+    pub cards: CardState,
     /// The state of the signing device.
-    #[serde(default, skip_serializing_if = "SignatureChain::is_plain")]
+    #[serde(default, skip_serializing_if = "SignatureChain::is_default")]
     pub signatures: SignatureChain,
-    /// Set in training mode: everything happens in its register.
+    /// Set in training mode, during which commands apply to the training register.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub training: Option<Box<Training>>,
-    /// Whether this is the register of a training.
+    /// Whether this is a training register.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_training: bool,
 }
 
 impl Register {
-    /// The active register: this one, or that of its training.
-    pub fn working(&self) -> &Register {
+    /// Returns the training register in training mode, and `self` otherwise.
+    pub fn active(&self) -> &Register {
         let training = self.training.as_ref();
         training.map_or(self, |training| &training.register)
     }
 
-    /// The active register for display: without the sums and the expected drawer contents, because counts are
-    /// blind.
-    pub fn shown(&self) -> Register {
-        let mut shown = self.working().clone();
-        shown.wrong_pins.clone_from(&self.wrong_pins);
-        shown.period = Arc::default();
-        if let Some(drawer) = &mut shown.drawer {
+    /// Returns a copy of the active register for display. Period totals and expected drawer contents are
+    /// removed, because counts are blind.
+    pub fn redacted(&self) -> Register {
+        let mut redacted = self.active().clone();
+        redacted.wrong_pins.clone_from(&self.wrong_pins);
+        redacted.period = Arc::default();
+        if let Some(drawer) = &mut redacted.drawer {
             drawer.cash_minor = 0;
             drawer.others.clear();
         }
-        shown
+        redacted
     }
 }
 
-/// Applies one event to the state. Events come from `decide` or from the journal, in order; one that does not
-/// fit the state changes nothing.
+/// Applies one event to the register. Events come from `decide` or from the journal, in order. An event that
+/// does not fit the current state is ignored.
 pub fn evolve(register: &mut Register, event: &Event) {
     tally(register, event);
     signing::evolve(register, event);
@@ -206,7 +206,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::SignInFailed { .. }
         | Event::SignedOut { .. }
         | Event::Approved { .. }
-        | Event::Vouched { .. } => evolve_people(register, event),
+        | Event::ApprovedRemotely { .. } => evolve_people(register, event),
         Event::CartOpened { .. }
         | Event::CartVoided { .. }
         | Event::Completed { .. }
@@ -223,21 +223,21 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::TenderStarted { cart, .. }
         | Event::Tendered { cart, .. }
         | Event::TaxOverridden { cart, .. }
-        | Event::Noted { cart, .. }
+        | Event::NoteAdded { cart, .. }
         | Event::TenderVoided { cart, .. }
-        | Event::CouponTaken { cart, .. }
-        | Event::CouponReturned { cart, .. }
-        | Event::DiscountGiven { cart, .. }
+        | Event::CouponAdded { cart, .. }
+        | Event::CouponRemoved { cart, .. }
+        | Event::DiscountApplied { cart, .. }
         | Event::DiscountVoided { cart, .. }
         | Event::TenderQuoted { cart, .. }
-        | Event::Requoted { cart, .. }
-        | Event::LimitsKnown { cart, .. }
-        | Event::RightsHeld { cart, .. }
-        | Event::RefundOtherwise { cart, .. }
-        | Event::TendersReturned { cart } => {
+        | Event::Repriced { cart, .. }
+        | Event::LimitsUpdated { cart, .. }
+        | Event::ReservationsHeld { cart, .. }
+        | Event::RefundMethodOverridden { cart, .. }
+        | Event::TendersCanceled { cart } => {
             if let Some(open) = register.cart.as_mut().filter(|open| open.id == *cart) {
                 evolve_cart(open, event);
-                open.terms.food_stamps = crate::eligible::covered(&open.tenders);
+                open.terms.ebt_by_line = crate::eligible::ebt_by_line(&open.tenders);
             }
         }
         Event::DayOpened { .. }
@@ -246,7 +246,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::DrawerAssigned { .. }
         | Event::DrawerCounted { .. }
         | Event::ReportedZ { .. } => evolve_day(register, event),
-        Event::CustomerKept { created, .. } => {
+        Event::CustomerSaved { created, .. } => {
             register.customers = register.customers.saturating_add(u64::from(*created));
         }
         Event::NoSale { .. }
@@ -258,12 +258,12 @@ pub fn evolve(register: &mut Register, event: &Event) {
         | Event::Signing { .. }
         | Event::CustomersMerged { .. }
         | Event::CustomerErased { .. } => {}
-        Event::CardAsked { .. }
-        | Event::CardCancelled { .. }
-        | Event::CardAnswered { .. }
+        Event::CardRequested { .. }
+        | Event::CardCanceled { .. }
+        | Event::CardResponded { .. }
         | Event::CardCharged { .. }
-        | Event::CardLeft { .. } => card::evolve(register, event),
-        Event::TrainingBegun { .. } | Event::TrainingEnded { .. } | Event::Training { .. } => {
+        | Event::CardDeferred { .. } => card::evolve(register, event),
+        Event::TrainingStarted { .. } | Event::TrainingEnded { .. } | Event::Training { .. } => {
             evolve_training(register, event);
         }
     }
@@ -277,7 +277,7 @@ fn evolve_people(register: &mut Register, event: &Event) {
             role,
             at,
         } => {
-            register.wrong_pins.forgive(employee);
+            register.wrong_pins.reset(employee);
             register.cashier = Some(Cashier {
                 employee: employee.clone(),
                 name: name.clone(),
@@ -287,12 +287,14 @@ fn evolve_people(register: &mut Register, event: &Event) {
         }
         Event::SignInFailed { employee, at } => register.wrong_pins.add(employee, *at),
         Event::SignedOut { .. } => register.cashier = None,
-        Event::Approved { by, .. } | Event::Vouched { by, .. } => register.wrong_pins.forgive(by),
+        Event::Approved { by, .. } | Event::ApprovedRemotely { by, .. } => {
+            register.wrong_pins.reset(by)
+        }
         _ => {}
     }
 }
 
-/// How a sale begins and ends.
+/// Applies events that open or close a cart.
 fn evolve_sale(register: &mut Register, event: &Event) {
     match event {
         Event::CartOpened {
@@ -321,24 +323,24 @@ fn evolve_sale(register: &mut Register, event: &Event) {
                     place: place.clone(),
                     ..Terms::default()
                 },
-                kept: None,
-                slip_secret: None,
-                refund_otherwise: None,
+                document: None,
+                ticket_secret: None,
+                refund_override: None,
                 voids: voids.clone(),
                 offers: Vec::new(),
-                rights: Vec::new(),
-                turn: 0,
+                reservations: Vec::new(),
+                takeovers: 0,
             });
         }
         Event::CartVoided { cart, .. } => close(register, *cart),
         Event::Completed { cart, receipt } => {
             close(register, *cart);
             register.receipts += 1;
-            register.cards.store(receipt);
+            register.cards.record_uncharged(receipt);
             register.last_receipt = Some(receipt.clone());
         }
-        Event::Suspended { slip, open, .. } => {
-            register.slips = suspend::number_on(slip).unwrap_or(register.slips);
+        Event::Suspended { ticket, open, .. } => {
+            register.tickets = suspend::sequence_number(ticket).unwrap_or(register.tickets);
             close(register, open.id);
         }
         Event::Surrendered { open, .. } => close(register, open.id),
@@ -347,7 +349,7 @@ fn evolve_sale(register: &mut Register, event: &Event) {
     }
 }
 
-/// The business day, and the drawer of the day.
+/// Applies business day, drawer and Z report events.
 fn evolve_day(register: &mut Register, event: &Event) {
     match event {
         Event::DayOpened { day, .. } => register.day = Some(day.clone()),
@@ -376,15 +378,15 @@ fn evolve_day(register: &mut Register, event: &Event) {
 
 fn evolve_training(register: &mut Register, event: &Event) {
     match event {
-        Event::TrainingBegun { by, at } => {
+        Event::TrainingStarted { by, at } => {
             let training = Training::new(by, *at, register);
             register.training = Some(Box::new(training));
         }
         Event::TrainingEnded { .. } => register.training = None,
         Event::Training { event } => {
-            // A correct PIN counts, whatever it was entered for.
+            // A correct PIN resets the backoff even in training mode.
             if let Event::Approved { by, .. } = event.as_ref() {
-                register.wrong_pins.forgive(by);
+                register.wrong_pins.reset(by);
             }
             if let Some(training) = &mut register.training {
                 evolve(&mut training.register, event);
@@ -394,7 +396,7 @@ fn evolve_training(register: &mut Register, event: &Event) {
     }
 }
 
-/// Adds the event to the sums of the period and to what should be in the drawer.
+/// Adds the event to the period totals and to the expected drawer contents.
 fn tally(register: &mut Register, event: &Event) {
     crate::rights::count_risks(&mut register.risked, event);
     if Tally::counts(event) {
@@ -402,7 +404,7 @@ fn tally(register: &mut Register, event: &Event) {
     }
     if let Some(drawer) = &mut register.drawer {
         drawer.cash_minor = drawer.cash_minor.saturating_add(cash_effect(event));
-        move_others(&mut drawer.others, event);
+        update_other_tenders(&mut drawer.others, event);
     }
 }
 
@@ -417,39 +419,39 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &Event) {
         | Event::PriceOverridden { line, .. }
         | Event::LineVoided { line, .. }
         | Event::TaxOverridden { line, .. }
-        | Event::Noted {
+        | Event::NoteAdded {
             line: Some(line), ..
         } => {
             if let Some(line) = cart.lines.iter_mut().find(|own| own.number == *line) {
                 evolve_line(line, event);
             }
         }
-        Event::Noted { text, .. } => cart.notes.push(text.clone()),
+        Event::NoteAdded { text, .. } => cart.notes.push(text.clone()),
         Event::AgeConfirmed { years, .. } => cart.age_confirmed = cart.age_confirmed.max(*years),
         Event::CustomerSet {
             customer,
             name,
             tier,
-            standing,
+            customer_snapshot,
             ..
         } => {
             cart.customer = Some((customer.clone(), name.clone(), *tier));
-            cart.terms.standing = standing.as_ref().clone();
+            cart.terms.customer_snapshot = customer_snapshot.as_ref().clone();
         }
         Event::CustomerUnset { .. } => {
             cart.customer = None;
-            cart.terms.standing = CustomerSnapshot::default();
+            cart.terms.customer_snapshot = CustomerSnapshot::default();
         }
-        Event::RefundOtherwise { reason, .. } => {
-            cart.refund_otherwise = Some(Box::new(reason.clone()));
+        Event::RefundMethodOverridden { reason, .. } => {
+            cart.refund_override = Some(Box::new(reason.clone()));
         }
-        Event::Requoted {
+        Event::Repriced {
             book,
             prices,
             as_of,
             ..
         } => {
-            cart.quote_anew(*book, prices);
+            cart.reprice(*book, prices);
             cart.terms.as_of = as_of.or(cart.terms.as_of);
         }
         Event::TenderStarted { at, due, as_of, .. } => {
@@ -457,7 +459,7 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &Event) {
             cart.terms.as_of = as_of.or(cart.terms.as_of);
         }
         Event::Tendered { tender, .. } => cart.tenders.push(tender.clone()),
-        Event::TendersReturned { .. } => {
+        Event::TendersCanceled { .. } => {
             cart.tenders.clear();
             cart.phase = CartPhase::Selling;
         }
@@ -470,8 +472,8 @@ pub(crate) fn evolve_cart(cart: &mut Cart, event: &Event) {
                 cart.phase = CartPhase::Selling;
             }
         }
-        Event::RightsHeld { rights, .. } => cart.rights.clone_from(rights),
-        Event::LimitsKnown { offers, .. } => {
+        Event::ReservationsHeld { reservations, .. } => cart.reservations.clone_from(reservations),
+        Event::LimitsUpdated { offers, .. } => {
             cart.offers.clone_from(offers);
             terms::evolve(&mut cart.terms, event);
         }
@@ -493,7 +495,7 @@ fn evolve_line(line: &mut Line, event: &Event) {
             line.tax = tax.clone();
             line.detail.tax_override = Some(reason.clone());
         }
-        Event::Noted { text, .. } => line.detail.notes.push(text.clone()),
+        Event::NoteAdded { text, .. } => line.detail.notes.push(text.clone()),
         _ => {}
     }
 }

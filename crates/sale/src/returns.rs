@@ -1,14 +1,16 @@
-//! Returns: what can still be returned of a receipt, and the exact refund.
+//! Returns: the returnable quantities on a receipt, and the exact refund amounts.
 //!
-//! A line's amounts are divided over its units by a rule that does not depend on how many come back at once:
-//! price, deposit and tax of the first `n` of `N` units are each `n/N` of the line's, rounded down, and what
-//! they cost after promotions is `n/N` rounded up. So partial returns in any order add up to the line, to the
-//! cent. Units that cost differently are returned in the order that [`catalog::PartReturns`] sets, each
-//! for its own price. These prices are on the receipt, so that every lane of every store refunds the same.
+//! A line's amounts are divided among its units by a rule that does not depend on how many are returned at
+//! once. For the first `n` of `N` units, the price, deposit and tax are each `n/N` of the line's amount
+//! rounded down, and the price after promotions is `n/N` rounded up. Partial returns in any order therefore
+//! add up to the line, to the cent. Units with different prices are returned in the order set by
+//! [`catalog::PartialReturns`], each at its own price. These prices are stored on the receipt, so every lane in
+//! every store refunds the same amount.
 //!
-//! The stores of a chain accept each other's returns. Before a refund, head office reserves the goods for the
-//! sale, so that no other sale refunds them as well. Without a reservation, goods of another store are not
-//! refunded. Goods of this store are, because no sale waits for the WAN; head office finds duplicates later.
+//! The stores in a chain accept each other's returns. Before a refund, head office reserves the items for the
+//! sale so that no other sale can refund them too. Items from another store are never refunded without a
+//! reservation. Items from this store are, because a sale must not wait for the WAN. Head office detects any
+//! duplicates later.
 
 use std::collections::BTreeMap;
 
@@ -18,59 +20,59 @@ use money::{Money, Quantity, Rounding, Unit, apportion};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, bounded, parse_quantity, paying, with_cart};
-use crate::people::{Who, reasoned};
+use crate::decide::{Decision, parse_quantity, refuse_if_paying, truncate_text, with_cart};
+use crate::people::{Operator, require_reason};
 use crate::{
     Cart, CartPhase, Context, Event, LINES_MAX, Line, LineData, LineDetail, LineTotal,
-    NoReceiptReturn, PartTotal, PromotionTotal, Receipt, ReceiptCode, Refusal, Register, TaxDetail,
-    goods, receipt_code,
+    PromotionTotal, Receipt, ReceiptCode, Refusal, Register, TaxDetail, TaxPartTotal,
+    UnreceiptedReturn, goods, receipt_code,
 };
 
 /// A receipt with its returns, as the store knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SoldReceipt {
     pub receipt: Receipt,
-    /// Thousandths returned of each line so far, as far as this lane knows.
+    /// The quantity returned so far from each line, in thousandths, as far as this lane knows.
     pub returned_milli: BTreeMap<u32, i64>,
-    /// The refunds to each of its tenders so far, counted from 1, in minor units; all cash counts as its first
-    /// cash tender.
+    /// The amount refunded so far in minor units, by 1-based tender position. All cash is attributed to the
+    /// first cash tender.
     pub refunded_minor: BTreeMap<u32, i64>,
-    /// Whether another store of the chain sold it.
-    pub is_others: bool,
+    /// Whether another store in the chain issued the receipt.
+    pub is_from_other_store: bool,
 }
 
 impl SoldReceipt {
-    /// A receipt without returns.
+    /// Wraps a receipt that has no returns yet.
     pub fn new(receipt: Receipt) -> SoldReceipt {
         SoldReceipt {
             receipt,
             returned_milli: BTreeMap::new(),
             refunded_minor: BTreeMap::new(),
-            is_others: false,
+            is_from_other_store: false,
         }
     }
 
-    /// As this store names it, see [`ReceiptCode::name`].
+    /// Returns the receipt's local name. See [`ReceiptCode::name`].
     pub fn name(&self) -> String {
-        match self.is_others {
+        match self.is_from_other_store {
             true => self.receipt.code(),
             false => self.receipt.id.clone(),
         }
     }
 
-    /// Thousandths returned of a line so far.
+    /// Returns the quantity returned so far from a line, in thousandths.
     pub fn returned_milli(&self, line: u32) -> i64 {
         self.returned_milli.get(&line).copied().unwrap_or(0)
     }
 
-    /// Whether the units of a line cost differently and are returned in a fixed order.
+    /// Whether a line's units have different prices and must be returned in a fixed order.
     fn units_differ(&self, line: u32) -> bool {
         let mut totals = self.receipt.totals.lines.iter();
         totals.any(|total| total.line == line && !total.units.is_empty())
     }
 
-    /// Thousandths of one of its lines that can still be returned.
-    pub fn left_milli(&self, line: &Line) -> i64 {
+    /// Returns the quantity of a line that can still be returned, in thousandths.
+    pub fn returnable_milli(&self, line: &Line) -> i64 {
         let left = line.quantity.milli() - self.returned_milli(line.number);
         left.max(0)
     }
@@ -78,36 +80,37 @@ impl SoldReceipt {
 
 /// The origin of a return line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct ReturnOf {
-    /// The receipt's name in the store that accepts the return.
+pub struct ReturnOrigin {
+    /// The receipt's local name in the store that accepts the return.
     pub receipt: String,
     pub line: u32,
-    /// Thousandths of that line that were returned before.
+    /// The quantity previously returned from that line, in thousandths.
     pub before_milli: i64,
-    /// The refund: the amounts of the sale, negated.
+    /// The refund, which is the original amounts negated.
     pub cost: LineTotal,
     pub reason: String,
-    /// Whether the goods go back to stock to be sold again.
+    /// Whether the items go back into stock.
     pub restock: bool,
-    /// Whether they came with a gift receipt: then the refund is store credit for the person who returns them.
+    /// Whether a gift receipt was presented, in which case the refund is store credit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gift: bool,
-    /// Set for a return without a receipt; then `receipt` is empty and `line` is 0.
+    /// Set for a return without a receipt. In that case `receipt` is empty and `line` is 0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unreceipted: Option<Box<NoReceiptReturn>>,
+    pub unreceipted: Option<Box<UnreceiptedReturn>>,
 }
 
 impl Line {
-    /// Its returns with a receipt: the receipt's name, its line, and thousandths of that.
-    pub fn takes_back(&self) -> Option<(&str, u32, i64)> {
-        let of = self.detail.returned.as_ref()?;
-        let has_receipt = of.unreceipted.is_none();
-        has_receipt.then_some((of.receipt.as_str(), of.line, self.quantity.milli()))
+    /// For a receipted return, returns the original receipt's name, the line number and the quantity in
+    /// thousandths.
+    pub fn receipted_return(&self) -> Option<(&str, u32, i64)> {
+        let origin = self.detail.returned.as_ref()?;
+        let has_receipt = origin.unreceipted.is_none();
+        has_receipt.then_some((origin.receipt.as_str(), origin.line, self.quantity.milli()))
     }
 }
 
-/// The return as the command states it.
-pub(crate) struct Asked<'a> {
+/// The arguments of a return command.
+pub(crate) struct ReturnArgs<'a> {
     pub receipt: &'a str,
     pub line: u32,
     pub quantity: Option<&'a str>,
@@ -116,16 +119,16 @@ pub(crate) struct Asked<'a> {
     pub serial: Option<&'a str>,
 }
 
-pub(crate) fn take_back(
+pub(crate) fn add_return(
     register: &Register,
-    who: &Who<'_>,
-    asked: &Asked<'_>,
+    operator: &Operator<'_>,
+    args: &ReturnArgs<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    // Before any refusal, so that the person who approves sees what head office knows.
-    ctx.needs_receipt(asked.receipt);
-    who.may(Permission::Return, ctx)?;
-    if let Some(refusal) = register.cart.as_ref().and_then(paying) {
+    // Request the receipt before any refusal, so that an approver can see head office's data.
+    ctx.needs_receipt(args.receipt);
+    operator.require(Permission::Return, ctx)?;
+    if let Some(refusal) = register.cart.as_ref().and_then(refuse_if_paying) {
         return Err(refusal);
     }
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
@@ -133,26 +136,26 @@ pub(crate) fn take_back(
         return Err(Refusal::CartFull { lines });
     }
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
-    let line = return_line(register, asked, number, ctx)?;
-    not_back_yet(&line, register.cart.as_ref(), ctx)?;
+    let line = return_line(register, args, number, ctx)?;
+    check_serial_not_returned(&line, register.cart.as_ref(), ctx)?;
     let others = register.cart.iter().flat_map(Cart::live_lines);
-    let back = others.chain([&line]).map(given_for);
-    let back = back.fold(Money::zero(line.unit_price.currency()), |sum, one| {
+    let refund = others.chain([&line]).map(refund_amount);
+    let refund = refund.fold(Money::zero(line.unit_price.currency()), |sum, one| {
         sum + one
     });
-    who.within(back, |limits| limits.return_minor, ctx)?;
-    // Only now: a reservation lasts until a sale ends, and a refusal begins none.
-    ctx.needs_return(register, asked.receipt, [asked.line]);
+    operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
+    // Reserve last: a reservation is released when its sale ends, and a refused command does not open a sale.
+    ctx.needs_return(register, args.receipt, [args.line]);
     with_cart(register, ctx, |cart| Event::LineAdded { cart, line })
 }
 
-/// The refund of a line for goods with a receipt.
-fn given_for(line: &Line) -> Money {
+/// Returns the refund amount of a receipted return line.
+fn refund_amount(line: &Line) -> Money {
     let zero = Money::zero(line.unit_price.currency());
     match &line.detail.returned {
-        Some(of) if of.unreceipted.is_none() => {
+        Some(origin) if origin.unreceipted.is_none() => {
             // The amounts of returns are negative.
-            zero - of.cost.net() - of.cost.deposit - of.cost.tax_on_top(&line.tax)
+            zero - origin.cost.net() - origin.cost.deposit - origin.cost.added_tax(&line.tax)
         }
         _ => zero,
     }
@@ -160,12 +163,12 @@ fn given_for(line: &Line) -> Money {
 
 fn return_line(
     register: &Register,
-    asked: &Asked<'_>,
+    args: &ReturnArgs<'_>,
     number: u32,
     ctx: &Context<'_>,
 ) -> Result<Line, Refusal> {
-    let reason = reasoned(asked.reason)?;
-    let (name, sold) = receipt_code::find(asked.receipt, ctx)?;
+    let reason = require_reason(args.reason)?;
+    let (name, sold) = receipt_code::find(args.receipt, ctx)?;
     let id = name.as_str();
     if let Some(by) = &sold.receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {
@@ -173,21 +176,22 @@ fn return_line(
             by: by.clone(),
         });
     }
-    let source = sold.receipt.lines.iter().find(|l| l.number == asked.line);
+    let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
     let source = source.filter(|line| line.detail.returned.is_none());
-    let source = source.ok_or(Refusal::NoSuchLine { line: asked.line })?;
+    let source = source.ok_or(Refusal::NoSuchLine { line: args.line })?;
     let item = ctx.reference.item(&source.item);
-    let is_kept = item.is_some_and(|item| item.selling.not_returnable);
-    if is_kept || source.is_money() {
+    let is_final_sale = item.is_some_and(|item| item.selling.not_returnable);
+    if is_final_sale || source.is_non_merchandise() {
         return Err(Refusal::NotReturnable {
             description: source.description.clone(),
         });
     }
-    goods::same_piece(source, asked.serial, ctx)?;
-    let before = sold.returned_milli(asked.line) + in_cart(register.cart.as_ref(), id, asked.line);
+    goods::check_serial_matches(source, args.serial, ctx)?;
+    let before =
+        sold.returned_milli(args.line) + returned_in_cart(register.cart.as_ref(), id, args.line);
     let whole = source.quantity.milli();
     let left = whole - before;
-    let quantity = match asked.quantity {
+    let quantity = match args.quantity {
         Some(text) => parse_quantity(text, source.quantity.unit())?,
         None => quantity(left, source.quantity.unit()),
     };
@@ -202,25 +206,30 @@ fn return_line(
         .totals
         .lines
         .iter()
-        .find(|l| l.line == asked.line);
-    let total = total.ok_or(Refusal::NoSuchLine { line: asked.line })?;
+        .find(|l| l.line == args.line);
+    let total = total.ok_or(Refusal::NoSuchLine { line: args.line })?;
     let part = (before, before + quantity.milli());
     let cost = refund_of(total, number, part, whole);
-    let of = ReturnOf {
+    let origin = ReturnOrigin {
         receipt: id.to_owned(),
-        line: asked.line,
+        line: args.line,
         before_milli: before,
         cost,
-        reason: bounded(&reason),
-        restock: asked.restock,
-        gift: ReceiptCode::is_gift(asked.receipt),
+        reason: truncate_text(&reason),
+        restock: args.restock,
+        gift: ReceiptCode::is_gift(args.receipt),
         unreceipted: None,
     };
-    Ok(back(source, number, quantity, of))
+    Ok(build_return_line(source, number, quantity, origin))
 }
 
-/// The return line for a quantity of a line.
-pub(crate) fn back(source: &Line, number: u32, quantity: Quantity, of: ReturnOf) -> Line {
+/// Builds the line that returns `quantity` of `source`.
+pub(crate) fn build_return_line(
+    source: &Line,
+    number: u32,
+    quantity: Quantity,
+    origin: ReturnOrigin,
+) -> Line {
     let sold = &source.detail;
     Line::from(LineData {
         number,
@@ -228,11 +237,11 @@ pub(crate) fn back(source: &Line, number: u32, quantity: Quantity, of: ReturnOf)
         price_override: None,
         voided: false,
         detail: LineDetail {
-            returned: Some(Box::new(of)),
+            returned: Some(Box::new(origin)),
             marks: sold.marks.clone(),
             kit: sold.kit.clone(),
             fee: sold.fee,
-            holds: sold.holds,
+            package_quantity: sold.package_quantity,
             by_lot: sold.by_lot,
             gift_card: sold.gift_card.clone(),
             account: sold.account.clone(),
@@ -253,32 +262,37 @@ fn quantity_text(milli: i64, unit: Unit) -> String {
     quantity(milli, unit).to_string()
 }
 
-/// Refuses goods if another lane has returned some of them since they were added to this cart, or if
-/// earlier ones were removed from it: their refund was computed without that.
-pub(crate) fn still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+/// Refuses a return whose refund is out of date, either because another lane has since returned some of the
+/// same items or because an earlier return line was removed from this cart.
+pub(crate) fn check_still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let mut seen: Vec<(&str, u32)> = Vec::new();
-    if planted::is("goods-taken-back-twice") {
+    if failpoints::is("items-refunded-twice") {
         return Ok(());
     }
     for line in cart.live_lines() {
         let returned = line.detail.returned.as_ref();
-        let Some(of) = returned.filter(|of| of.unreceipted.is_none()) else {
+        let Some(origin) = returned.filter(|origin| origin.unreceipted.is_none()) else {
             continue;
         };
-        // Only the first of several lines depends on what was known before this cart.
-        if seen.contains(&(&of.receipt, of.line)) {
+        // When several lines return the same original line, only the first depends on returns outside this
+        // cart.
+        if seen.contains(&(&origin.receipt, origin.line)) {
             continue;
         }
-        seen.push((&of.receipt, of.line));
-        let sold = ctx.queries.receipt(&of.receipt);
-        let known = sold.as_ref().map_or(0, |sold| sold.returned_milli(of.line));
-        let differ = sold.iter().any(|sold| sold.units_differ(of.line));
+        seen.push((&origin.receipt, origin.line));
+        let sold = ctx.queries.receipt(&origin.receipt);
+        let known = sold
+            .as_ref()
+            .map_or(0, |sold| sold.returned_milli(origin.line));
+        let differ = sold.iter().any(|sold| sold.units_differ(origin.line));
         let mut source = sold.iter().flat_map(|sold| &sold.receipt.lines);
-        let source = source.find(|source| source.number == of.line);
+        let source = source.find(|source| source.number == origin.line);
         let left = source.map(|source| source.quantity.milli() - known);
-        // A line that was voided leaves a gap, so where the first one starts says nothing about the sum.
-        let fits = left.is_none_or(|left| in_cart(Some(cart), &of.receipt, of.line) <= left);
-        if fits && known <= of.before_milli && (!differ || follow_on(cart, of, known)) {
+        // A voided line leaves a gap, so check the total quantity as well as the first line's offset.
+        let fits = left
+            .is_none_or(|left| returned_in_cart(Some(cart), &origin.receipt, origin.line) <= left);
+        if fits && known <= origin.before_milli && (!differ || are_contiguous(cart, origin, known))
+        {
             continue;
         }
         return Err(Refusal::AlreadyReturned {
@@ -286,14 +300,15 @@ pub(crate) fn still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Ref
             left: quantity_text(left.unwrap_or(0).max(0), line.quantity.unit()),
         });
     }
-    let mut back = cart
+    let mut returns = cart
         .live_lines()
         .filter(|line| line.detail.returned.is_some());
-    back.try_for_each(|line| not_back_yet(line, Some(cart), ctx))
+    returns.try_for_each(|line| check_serial_not_returned(line, Some(cart), ctx))
 }
 
-/// Refuses a piece with a serial number that has come back before or comes back in another line, with or without a receipt.
-pub(crate) fn not_back_yet(
+/// Refuses a serialized item that was already returned, either earlier or on another line of this cart, with
+/// or without a receipt.
+pub(crate) fn check_serial_not_returned(
     line: &Line,
     cart: Option<&Cart>,
     ctx: &Context<'_>,
@@ -301,12 +316,17 @@ pub(crate) fn not_back_yet(
     let is_twin = |other: &Line| {
         other.number != line.number
             && other.detail.returned.is_some()
-            && other.piece() == line.piece()
+            && other.serialized_item() == line.serialized_item()
     };
-    let is_twice = line.piece().is_some()
-        && goods::asks_serial(&line.item, ctx)
+    let is_twice = line.serialized_item().is_some()
+        && goods::requires_serial(&line.item, ctx)
         && cart.into_iter().flat_map(Cart::live_lines).any(is_twin);
-    match is_twice || is_back(line, line.takes_back().map(|(receipt, ..)| receipt), ctx) {
+    match is_twice
+        || is_serial_returned(
+            line,
+            line.receipted_return().map(|(receipt, ..)| receipt),
+            ctx,
+        ) {
         true => Err(Refusal::AlreadyReturned {
             description: line.description.clone(),
             left: quantity_text(0, line.quantity.unit()),
@@ -315,55 +335,57 @@ pub(crate) fn not_back_yet(
     }
 }
 
-/// Whether the books have the piece of a line back already. One that another store sold may have been here before.
-pub(crate) fn is_back(line: &Line, receipt: Option<&str>, ctx: &Context<'_>) -> bool {
+/// Whether the ledger shows this line's serialized item as already returned. Items sold by another store are
+/// skipped, because this store's record of them may be out of date.
+pub(crate) fn is_serial_returned(line: &Line, receipt: Option<&str>, ctx: &Context<'_>) -> bool {
     let piece = line
-        .piece()
-        .filter(|_| !receipt.is_some_and(ReceiptCode::is_others));
+        .serialized_item()
+        .filter(|_| !receipt.is_some_and(ReceiptCode::is_from_other_store));
     piece.is_some_and(|piece| {
-        goods::asks_serial(&line.item, ctx) && ctx.queries.is_back(&piece, receipt)
+        goods::requires_serial(&line.item, ctx) && ctx.queries.is_serial_returned(&piece, receipt)
     })
 }
 
-/// Whether the returns of a line in a cart start after the first `known_milli` units and have no gaps.
-fn follow_on(cart: &Cart, line: &ReturnOf, known_milli: i64) -> bool {
+/// Whether the cart's returns of a line are contiguous and start right after the first `known_milli`
+/// thousandths.
+fn are_contiguous(cart: &Cart, line: &ReturnOrigin, known_milli: i64) -> bool {
     let mut next = known_milli;
     let lines = cart.live_lines();
     let mut of_line = lines.filter_map(|own| {
-        let of = own.detail.returned.as_ref()?;
-        let is_same = of.receipt == line.receipt && of.line == line.line;
-        is_same.then_some((of.before_milli, own.quantity.milli()))
+        let origin = own.detail.returned.as_ref()?;
+        let is_same = origin.receipt == line.receipt && origin.line == line.line;
+        is_same.then_some((origin.before_milli, own.quantity.milli()))
     });
     of_line.all(|(before, milli)| before == std::mem::replace(&mut next, before + milli))
 }
 
-/// Refuses to refund goods that head office has not reserved for this sale: another sale has returned them, or
-/// they are from another store and head office cannot be reached.
-pub(crate) fn kept_for_it(
+/// Refuses to refund items that head office has not reserved for this sale, either because another sale has
+/// returned them or because they are from another store and head office is unreachable.
+pub(crate) fn check_reserved(
     register: &Register,
     cart: &Cart,
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
-    // In training nothing is refunded, and a reservation from the start of payment still holds.
+    // Training mode refunds nothing, and a reservation made when payment began is still valid.
     let is_settled = register.is_training || matches!(cart.phase, CartPhase::Paying { .. });
-    if is_settled || planted::is("goods-taken-back-twice") {
+    if is_settled || failpoints::is("items-refunded-twice") {
         return Ok(());
     }
     for line in cart.live_lines() {
-        let Some((receipt, of, _)) = line.takes_back() else {
+        let Some((receipt, origin, _)) = line.receipted_return() else {
             continue;
         };
-        match ctx.queries.kept_milli(cart.id, receipt, of) {
-            Some(kept) if kept >= in_cart(Some(cart), receipt, of) => {}
+        match ctx.queries.reserved_return_milli(cart.id, receipt, origin) {
+            Some(reserved) if reserved >= returned_in_cart(Some(cart), receipt, origin) => {}
             Some(left) => {
                 return Err(Refusal::AlreadyReturned {
                     description: line.description.clone(),
                     left: quantity_text(left.max(0), line.quantity.unit()),
                 });
             }
-            None if ReceiptCode::is_others(receipt) => {
+            None if ReceiptCode::is_from_other_store(receipt) => {
                 let receipt = receipt.to_owned();
-                return Err(Refusal::NoHeadOffice { receipt });
+                return Err(Refusal::HeadOfficeUnreachable { receipt });
             }
             None => {}
         }
@@ -371,48 +393,49 @@ pub(crate) fn kept_for_it(
     Ok(())
 }
 
-/// What the open cart already returns of a line.
-fn in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
+/// Returns the quantity of a receipt line that the open cart already returns, in thousandths.
+fn returned_in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     lines
         .filter(|own| {
             let returned = own.detail.returned.as_ref();
-            returned.is_some_and(|of| of.receipt == receipt && of.line == line)
+            returned.is_some_and(|origin| origin.receipt == receipt && origin.line == line)
         })
         .map(|own| own.quantity.milli())
         .sum()
 }
 
-/// The refund for the units of a line after `from` up to `to` of `whole`, in thousandths; negative amounts.
+/// Computes the refund, as negative amounts, for the range `part` of a line whose quantity is `whole`.
+/// Quantities are in thousandths.
 pub(crate) fn refund_of(total: &LineTotal, line: u32, part: (i64, i64), whole: i64) -> LineTotal {
     if total.units.is_empty() {
-        given_back(total, line, part, whole)
+        uniform_refund(total, line, part, whole)
     } else {
-        units_given_back(total, line, part, whole)
+        per_unit_refund(total, line, part, whole)
     }
 }
 
-/// The same for a line whose units all cost the same.
-pub(crate) fn given_back(
+/// Computes the refund for a line whose units all have the same price.
+pub(crate) fn uniform_refund(
     total: &LineTotal,
     line: u32,
     (from, to): (i64, i64),
     whole: i64,
 ) -> LineTotal {
     let share = |amount: Money, milli| amount.ratio(milli, whole, Rounding::Down);
-    let back = without_tax(total, line, (from, to), whole, &|milli| {
+    let refund = refund_before_tax(total, line, (from, to), whole, &|milli| {
         let net = total.net().ratio(milli, whole, Rounding::Up);
         let extended = share(total.extended, milli);
         if net > extended { extended } else { net }
     });
-    with_tax_of(back, total, &|amount| {
+    with_tax_of(refund, total, &|amount| {
         share(amount, from) - share(amount, to)
     })
 }
 
-/// The same for a line whose units cost differently and are returned in a fixed order: each for its own
-/// price, with tax in proportion.
-fn units_given_back(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: i64) -> LineTotal {
+/// Computes the refund for a line whose units have different prices. Units are returned in a fixed order,
+/// each at its own price and with proportional tax.
+fn per_unit_refund(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: i64) -> LineTotal {
     let net = |milli: i64| {
         let (mut left, mut sum) = (milli / 1000, Money::zero(total.extended.currency()));
         for units in &total.units {
@@ -422,18 +445,18 @@ fn units_given_back(total: &LineTotal, line: u32, (from, to): (i64, i64), whole:
         }
         sum
     };
-    let taxable = |milli| -without_tax(total, line, (0, milli), whole, &net).tax_base();
-    let back = without_tax(total, line, (from, to), whole, &net);
+    let taxable = |milli| -refund_before_tax(total, line, (0, milli), whole, &net).tax_base();
+    let refund = refund_before_tax(total, line, (from, to), whole, &net);
     let all = taxable(whole).minor().max(1);
-    with_tax_of(back, total, &|amount| {
+    with_tax_of(refund, total, &|amount| {
         let up_to = |milli| amount.ratio(taxable(milli).minor(), all, Rounding::Down);
         up_to(from) - up_to(to)
     })
 }
 
-/// Both without tax: `net` is the price of a number of thousandths after promotions. It never decreases, so no
-/// refund is negative; the discount is the rest of the price.
-fn without_tax(
+/// Computes a refund before tax. `net` maps a quantity in thousandths to its price after promotions. It must
+/// be monotonic, so that no refund is negative. The discount is the remainder of the price.
+fn refund_before_tax(
     total: &LineTotal,
     line: u32,
     (from, to): (i64, i64),
@@ -442,7 +465,10 @@ fn without_tax(
 ) -> LineTotal {
     let share = |amount: Money, milli| amount.ratio(milli, whole, Rounding::Down);
     let off = |milli| share(total.extended, milli) - net(milli);
-    let weights = total.promotions.iter().map(|of| of.amount.minor().max(0));
+    let weights = total
+        .promotions
+        .iter()
+        .map(|origin| origin.amount.minor().max(0));
     let weights: Vec<i64> = weights.collect();
     let offs = apportion(off(from), &weights)
         .into_iter()
@@ -465,14 +491,14 @@ fn without_tax(
     }
 }
 
-/// Part of a line with its share of the tax.
-fn with_tax_of(back: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
-    let parts = total.tax_detail.parts.iter().map(|of| PartTotal {
-        taxable: part(of.taxable),
-        amount: part(of.amount),
-        ..of.clone()
+/// Adds the proportional share of tax to a partial refund.
+fn with_tax_of(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
+    let parts = total.tax_detail.parts.iter().map(|origin| TaxPartTotal {
+        taxable: part(origin.taxable),
+        amount: part(origin.amount),
+        ..origin.clone()
     });
-    let parts: Vec<PartTotal> = parts.collect();
+    let parts: Vec<TaxPartTotal> = parts.collect();
     let zero = Money::zero(total.tax.currency());
     LineTotal {
         // Each part is rounded separately, so the tax is their sum.
@@ -482,9 +508,9 @@ fn with_tax_of(back: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money
         },
         tax_detail: TaxDetail {
             parts,
-            food_stamps: total.tax_detail.food_stamps.map(part),
+            ebt_paid: total.tax_detail.ebt_paid.map(part),
             ..total.tax_detail.clone()
         },
-        ..back
+        ..refund
     }
 }

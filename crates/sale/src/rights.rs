@@ -1,80 +1,82 @@
-//! The one gate through which everything scarce is spent.
+//! The single gate through which all limited resources are spent.
 //!
-//! The store grants a lane *shares*. A sale *draws* on them, in the lane's journal, and then *holds* those rights
-//! until it ends, on whichever lane that is. Commands know nothing of this: [`gate`] looks at the sale that their
-//! events lead to. Why nothing can be spent twice is explained in the README of `ledger`.
+//! The store grants *shares* to a lane. A sale *draws* on those shares, which is recorded in the lane's
+//! journal, and then *holds* the reservations until it ends, even if it moves to another lane. Commands are
+//! unaware of this: [`gate`] inspects the cart that results from their events. The `ledger` README explains
+//! why nothing can be spent twice.
 
-use catalog::{CutOffRule, Permission, RightKind};
+use catalog::{OfflineRule, Permission, ResourceKind};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, decide_as};
-use crate::people::{Who, reasoned};
-use crate::scarce::{demands, of_stock};
+use crate::people::{Operator, require_reason};
+use crate::scarce::{demands, stock_demands};
 use crate::{
-    BusinessDay, CardWork, Cart, CartPhase, Command, Context, Demand, DocumentKind, Event, LaneId,
-    OverrideReason, Refusal, Register, Right, Scarce, drawer, evolve,
+    BusinessDay, CardOperation, Cart, CartPhase, Command, Context, Demand, DocumentKind, Event,
+    LaneId, LimitedResource, OverrideReason, Refusal, Register, Reservation, drawer, evolve,
 };
 
-/// The id of a share on its lane.
+/// The id of a share, unique within its lane.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 pub struct ShareId {
-    /// The journal entry with which the process started that asked for it.
+    /// The journal entry that started the incarnation that requested the share.
     pub started: u64,
     pub number: u64,
 }
 
-/// A right that the store granted to one lane, or a part of it.
+/// A reservation that the store granted to one lane, or part of one.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 pub struct Share {
     pub id: ShareId,
-    pub right: Right,
+    pub reservation: Reservation,
 }
 
-/// Why the store granted less than was needed.
+/// The reason the store granted less than was requested.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Shortage {
-    /// The lane with this number has it.
+    /// The lane with this number holds the resource.
     AtLane(u32),
-    /// The suspended sale with this slip has it.
-    OnSlip(String),
-    /// It is spent, or has not reached the store yet.
-    NotThere,
+    /// The suspended sale with this ticket holds the resource.
+    OnTicket(String),
+    /// The resource is spent, or the store does not know about it yet.
+    Unavailable,
 }
 
-/// Rights that a sale took without the store's word.
+/// Resources that a sale used without confirmation from the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Risk {
     pub taken: Vec<Demand>,
     pub day: BusinessDay,
-    /// Who took the risk; nobody if the settings accept it.
+    /// The employee who accepted the risk. `None` if the settings accept it automatically.
     pub by: Option<OverrideReason>,
-    /// The next entry of each journal at this lane. The store blames nobody before it knows as much.
+    /// The next sequence number of each journal as seen by this lane. The store reports no conflict until it
+    /// has applied at least these entries.
     pub seen: Vec<(LaneId, u64)>,
 }
 
-fn worth(demands: &[Demand]) -> i64 {
+fn total_value(demands: &[Demand]) -> i64 {
     demands
         .iter()
         .fold(0, |sum, one| sum.saturating_add(one.worth_minor))
 }
 
-/// What a lane has risked on the last day on which it did.
+/// The amount a lane has risked on the most recent day that it took a risk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DayRisk {
     day: BusinessDay,
-    /// In sales that have left the lane, in minor units.
+    /// The amount risked in completed or suspended sales, in minor units.
     minor: i64,
-    /// In the open sale. What it gives back was not risked.
+    /// The risks in the open sale. Reservations that the sale releases are removed.
     open: Vec<Demand>,
 }
 
-/// Follows the risks of a register.
+/// Updates a register's daily risk total for an event.
 pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
-    if let Event::RightsHeld {
+    if let Event::ReservationsHeld {
         risk: Some(risk), ..
     } = event
     {
@@ -91,78 +93,83 @@ pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
     }
     let Some(risked) = risked else { return };
     match event {
-        Event::RightsHeld { rights, .. } => risked.open.retain(|Demand { right, .. }| {
-            right.what.kind() == RightKind::Sale || held(rights, &right.what) > 0
-        }),
+        Event::ReservationsHeld { reservations, .. } => {
+            risked.open.retain(|Demand { reservation, .. }| {
+                reservation.resource.kind() == ResourceKind::Sale
+                    || held_units(reservations, &reservation.resource) > 0
+            })
+        }
         Event::Completed { .. } | Event::Suspended { .. } => {
             risked.minor = risked
                 .minor
-                .saturating_add(worth(&std::mem::take(&mut risked.open)));
+                .saturating_add(total_value(&std::mem::take(&mut risked.open)));
         }
         Event::CartVoided { .. } | Event::Surrendered { .. } => risked.open.clear(),
         _ => {}
     }
 }
 
-/// What a lane may spend while it decides.
+/// The resources available to a lane while it decides a command.
 #[derive(Clone, Copy, Debug)]
-pub struct Rights<'a> {
+pub struct Reservations<'a> {
     shares: Option<&'a [Share]>,
-    is_cut_off: bool,
-    /// Who takes the risk of this command.
+    is_offline: bool,
+    /// The employee who accepts the risk for this command.
     risked_by: Option<&'a OverrideReason>,
-    /// What the lane has risked today, in minor units.
+    /// The amount the lane has risked today, in minor units.
     risked_minor: i64,
 }
 
-impl<'a> Rights<'a> {
-    /// For a register that competes with nobody, as in training.
-    pub const SOLE: Rights<'static> = Rights {
+impl<'a> Reservations<'a> {
+    /// For a register that does not compete with other lanes, as in training mode.
+    pub const UNCONTENDED: Reservations<'static> = Reservations {
         shares: None,
-        is_cut_off: false,
+        is_offline: false,
         risked_by: None,
         risked_minor: 0,
     };
 
-    pub fn of(shares: &'a [Share], is_cut_off: bool) -> Rights<'a> {
-        Rights {
+    pub fn of(shares: &'a [Share], is_offline: bool) -> Reservations<'a> {
+        Reservations {
             shares: Some(shares),
-            is_cut_off,
-            ..Rights::SOLE
+            is_offline,
+            ..Reservations::UNCONTENDED
         }
     }
 
-    pub(crate) fn today(register: &Register, ctx: &Context<'a>) -> Rights<'a> {
+    pub(crate) fn today(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
         let risked = register.risked.as_ref();
         let today = risked.filter(|risked| risked.day == drawer::day(register, ctx));
-        Rights {
-            risked_minor: today
-                .map_or(0, |risked| risked.minor.saturating_add(worth(&risked.open))),
-            ..ctx.rights
+        Reservations {
+            risked_minor: today.map_or(0, |risked| {
+                risked.minor.saturating_add(total_value(&risked.open))
+            }),
+            ..ctx.reservations
         }
     }
 
-    pub(crate) fn is_sole(&self) -> bool {
+    pub(crate) fn is_uncontended(&self) -> bool {
         self.shares.is_none()
     }
 
-    /// The parts of shares that cover a right as far as they can, oldest first, and the units still missing.
-    pub fn draw(&self, right: &Right) -> (Vec<Share>, i64) {
-        let (mut drawn, mut missing) = (Vec::new(), right.units);
+    /// Draws as much of a reservation as possible from the lane's shares, oldest first. Returns the parts
+    /// drawn and the number of units still missing.
+    pub fn draw(&self, reservation: &Reservation) -> (Vec<Share>, i64) {
+        let (mut drawn, mut missing) = (Vec::new(), reservation.units);
         for share in self
             .shares
             .unwrap_or_default()
             .iter()
-            .filter(|share| share.right.what == right.what)
+            .filter(|share| share.reservation.resource == reservation.resource)
         {
-            let units = share.right.units.min(missing);
+            let units = share.reservation.units.min(missing);
             if units > 0 {
                 missing -= units;
                 drawn.push(Share {
                     id: share.id,
-                    right: Right {
+                    reservation: Reservation {
                         units,
-                        ..right.clone()
+                        ..reservation.clone()
                     },
                 });
             }
@@ -171,79 +178,88 @@ impl<'a> Rights<'a> {
     }
 }
 
-/// How the demands of one command are met.
+/// The shares drawn and the risks taken to meet one command's demands.
 #[derive(Default)]
-pub(crate) struct Cover {
+pub(crate) struct Allocation {
     drawn: Vec<Share>,
     risked: Vec<Demand>,
 }
 
-pub(crate) fn held(rights: &[Right], what: &Scarce) -> i64 {
-    rights
+pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResource) -> i64 {
+    reservations
         .iter()
-        .find(|right| right.what == *what)
-        .map_or(0, |right| right.units)
+        .find(|reservation| reservation.resource == *resource)
+        .map_or(0, |reservation| reservation.units)
 }
 
-impl Cover {
-    /// Meets a demand from what the sale holds, then from shares, then at a risk. An error has the missing units.
+impl Allocation {
+    /// Meets a demand from the sale's existing reservations, then from the lane's shares, and finally by
+    /// taking a risk. On failure, returns the number of missing units with the refusal.
     pub fn meet(
         &mut self,
         demand: &Demand,
-        holds: &[Right],
+        holds: &[Reservation],
         ctx: &Context<'_>,
     ) -> Result<(), (i64, Refusal)> {
-        let Right { what, units } = &demand.right;
-        let more = units - held(holds, what);
+        let Reservation { resource, units } = &demand.reservation;
+        let more = units - held_units(holds, resource);
         if more <= 0 {
             return Ok(());
         }
-        if let Scarce::Coupon(coupon) = what {
-            unused(what, coupon, ctx).map_err(|refusal| (more, refusal))?;
+        if let LimitedResource::Coupon(coupon) = resource {
+            check_coupon_unused(resource, coupon, ctx).map_err(|refusal| (more, refusal))?;
         }
-        if let Some(refusal) = on_the_counter(&demand.right, more, ctx) {
-            ctx.rights.risked_by.ok_or((more, refusal))?;
-            self.risked.push(Demand::new(what.clone(), more, 0));
+        if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
+            ctx.reservations.risked_by.ok_or((more, refusal))?;
+            self.risked.push(Demand::new(resource.clone(), more, 0));
             return Ok(());
         }
-        let (drawn, missing) = ctx.rights.draw(&Right {
-            what: what.clone(),
+        let (drawn, missing) = ctx.reservations.draw(&Reservation {
+            resource: resource.clone(),
             units: more,
         });
         self.drawn.extend(drawn);
         if missing <= 0 {
             return self
-                .without_head_office(demand, ctx)
+                .risk_unconfirmed_coupon(demand, ctx)
                 .map_err(|refusal| (more, refusal));
         }
         let part = i128::from(demand.worth_minor.max(0)) * i128::from(missing) / i128::from(*units);
         let rest = Demand::new(
-            what.clone(),
+            resource.clone(),
             missing,
             i64::try_from(part).unwrap_or(i64::MAX),
         );
-        self.may_risk(&rest, ctx)
+        self.check_risk(&rest, ctx)
             .map_err(|refusal| (missing, refusal))?;
         self.risked.push(rest);
         Ok(())
     }
 
-    /// What the lane may still risk today, in minor units.
+    /// Returns the amount the lane may still risk today, in minor units.
     fn risk_left(&self, ctx: &Context<'_>) -> i64 {
         let settings = ctx.reference.settings();
-        let risked = ctx.rights.risked_minor.saturating_add(worth(&self.risked));
+        let risked = ctx
+            .reservations
+            .risked_minor
+            .saturating_add(total_value(&self.risked));
         settings
-            .cut_off
+            .offline
             .risk_max(settings.currency)
             .saturating_sub(risked)
             .max(0)
     }
 
-    /// A coupon that this store has granted is still a risk if another store may have taken it.
-    fn without_head_office(&mut self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let what = &demand.right.what;
-        if let Scarce::Coupon(coupon) = what
-            && ctx.queries.is_unconfirmed(what)
+    /// Treats a coupon as a risk if another store may have redeemed it, even though this store has granted
+    /// it.
+    fn risk_unconfirmed_coupon(
+        &mut self,
+        demand: &Demand,
+        ctx: &Context<'_>,
+    ) -> Result<(), Refusal> {
+        let resource = &demand.reservation.resource;
+        if let LimitedResource::Coupon(coupon) = resource
+            && ctx.queries.is_unconfirmed(resource)
         {
             if demand.worth_minor > self.risk_left(ctx) {
                 return Err(Refusal::CouponUnconfirmed {
@@ -255,40 +271,43 @@ impl Cover {
         Ok(())
     }
 
-    /// Asks the store. Only if that does not answer may the kind's rule allow a risk.
-    fn may_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let (rights, thing) = (&ctx.rights, &demand.right.what);
+    /// Requests the reservation from the store. If the store cannot be reached, applies the offline rule for
+    /// the resource's kind.
+    fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let (reservations, thing) = (&ctx.reservations, &demand.reservation.resource);
         let settings = ctx.reference.settings();
-        let what = thing.name().said(settings.language);
-        let shortage = (!rights.is_cut_off)
-            .then(|| ctx.needs_right(&demand.right))
+        let what = thing.name().localize(settings.language);
+        let shortage = (!reservations.is_offline)
+            .then(|| ctx.needs_reservation(&demand.reservation))
             .flatten();
-        match shortage.filter(|_| !planted::is("denial-ignored")) {
+        match shortage.filter(|_| !failpoints::is("denial-ignored")) {
             Some(Shortage::AtLane(lane)) if lane != ctx.lane_number => {
                 return Err(Refusal::InUse { what, lane });
             }
-            Some(Shortage::OnSlip(slip)) => return Err(Refusal::InUseOnSlip { what, slip }),
+            Some(Shortage::OnTicket(slip)) => {
+                return Err(Refusal::InUseBySuspendedSale { what, slip });
+            }
             Some(_) => return Err(Refusal::NotConfirmed { what }),
-            None if !rights.is_cut_off && planted::is("denial-ignored") => return Ok(()),
+            None if !reservations.is_offline && failpoints::is("denial-ignored") => return Ok(()),
             None => {}
         }
         let rule = match thing {
-            // Whoever resumes an unpaid sale a second time has to pay a second time.
-            Scarce::Slip(_) if demand.worth_minor == 0 => CutOffRule::Accept,
-            _ => planted::instead(
-                "given-while-cut-off",
-                CutOffRule::Accept,
-                settings.cut_off.rule(thing.kind()),
+            // Resuming an unpaid sale twice risks nothing, because each copy has to be paid for.
+            LimitedResource::SuspendedSale(_) if demand.worth_minor == 0 => OfflineRule::Accept,
+            _ => failpoints::instead(
+                "offer-redeemed-offline",
+                OfflineRule::Accept,
+                settings.offline.rule(thing.kind()),
             ),
         };
         let money = |minor| Money::from_minor(minor, settings.currency);
         let left = self.risk_left(ctx);
-        let is_allowed = rule == CutOffRule::Accept
-            || (rule == CutOffRule::Manager && rights.risked_by.is_some());
+        let is_allowed = rule == OfflineRule::Accept
+            || (rule == OfflineRule::Manager && reservations.risked_by.is_some());
         match rule {
             _ if is_allowed && demand.worth_minor <= left => Ok(()),
-            _ if !rights.is_cut_off => Err(Refusal::NotConfirmed { what }),
-            CutOffRule::Refuse => Err(Refusal::CutOff { what }),
+            _ if !reservations.is_offline => Err(Refusal::NotConfirmed { what }),
+            OfflineRule::Refuse => Err(Refusal::Offline { what }),
             _ if demand.worth_minor > left => Err(Refusal::RiskLimit {
                 what,
                 left: money(left),
@@ -304,176 +323,200 @@ impl Cover {
         self,
         register: &Register,
         cart: &Cart,
-        rights: Vec<Right>,
+        reservations: Vec<Reservation>,
         ctx: &Context<'_>,
     ) -> Event {
         let risk = (!self.risked.is_empty()).then(|| {
             Box::new(Risk {
                 taken: self.risked,
                 day: drawer::day(register, ctx),
-                by: ctx.rights.risked_by.cloned(),
+                by: ctx.reservations.risked_by.cloned(),
                 seen: ctx.queries.journal_ends(),
             })
         });
-        Event::RightsHeld {
+        Event::ReservationsHeld {
             cart: cart.id,
-            rights,
+            reservations,
             drawn: self.drawn,
             risk,
         }
     }
 }
 
-fn unused(what: &Scarce, code: &str, ctx: &Context<'_>) -> Result<(), Refusal> {
+fn check_coupon_unused(
+    resource: &LimitedResource,
+    code: &str,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
     let coupon = code.to_owned();
     if let Some(receipt) = ctx.queries.coupon_used(code) {
         return Err(Refusal::CouponUsed { coupon, receipt });
     }
     ctx.needs_coupon(code)?;
-    match ctx.reference.settings().cut_off.coupons_need_head_office
-        && ctx.queries.is_unconfirmed(what)
+    match ctx.reference.settings().offline.coupons_need_head_office
+        && ctx.queries.is_unconfirmed(resource)
     {
         true => Err(Refusal::CouponUnconfirmed { coupon }),
         false => Ok(()),
     }
 }
 
-/// Why the books say that goods cannot be sold. The goods are on the counter, so a manager may overrule them.
-fn on_the_counter(Right { what, units }: &Right, more: i64, ctx: &Context<'_>) -> Option<Refusal> {
-    match what {
-        Scarce::Serial { serial, .. } => {
+/// Returns a refusal if the ledger shows an item as unavailable. The item is physically at the register, so a
+/// manager may override this.
+fn stock_conflict(
+    Reservation { resource, units }: &Reservation,
+    more: i64,
+    ctx: &Context<'_>,
+) -> Option<Refusal> {
+    match resource {
+        LimitedResource::Serial { serial, .. } => {
             let serial = serial.clone();
-            (ctx.queries.supply(what) < *units).then_some(Refusal::SerialSold { serial })
+            (ctx.queries.supply(resource) < *units).then_some(Refusal::SerialSold { serial })
         }
-        Scarce::Stock(item) => {
-            let (slip, ordered) = ctx.queries.ordered(item)?;
+        LimitedResource::Stock(item) => {
+            let (slip, ordered) = ctx.queries.reserved_by_orders(item)?;
             let item = item.to_string();
-            (ctx.queries.supply(what).saturating_sub(ordered) < more)
-                .then_some(Refusal::Ordered { item, slip })
+            (ctx.queries.supply(resource).saturating_sub(ordered) < more)
+                .then_some(Refusal::ReservedForOrder { item, slip })
         }
         _ => None,
     }
 }
 
-/// Sets what a suspended sale holds: what it has paid with, and for an order as much of its goods as can be had.
-fn put_aside(open: &mut Cart, ctx: &Context<'_>) -> Cover {
-    if open.phase == CartPhase::Selling || planted::is("slip-drops-its-rights") {
-        open.rights.retain(Right::is_stock);
+/// Sets the reservations of a suspended sale: the resources it has paid with and, for an order, as much of
+/// its stock as is available.
+fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
+    if open.phase == CartPhase::Selling || failpoints::is("suspend-drops-reservations") {
+        open.reservations.retain(Reservation::is_stock);
     }
-    let mut cover = Cover::default();
+    let mut allocation = Allocation::default();
     if is_order(open) {
-        let (wanted, before) = (of_stock(open, true, ctx), open.rights.clone());
-        open.rights.retain(|right| !right.is_stock());
+        let (wanted, before) = (stock_demands(open, true, ctx), open.reservations.clone());
+        open.reservations
+            .retain(|reservation| !reservation.is_stock());
         for mut demand in wanted {
-            if let Err((missing, _)) = cover.meet(&demand, &before, ctx) {
-                demand.right.units -= missing;
+            if let Err((missing, _)) = allocation.meet(&demand, &before, ctx) {
+                demand.reservation.units -= missing;
             }
-            open.rights
-                .extend((demand.right.units > 0).then_some(demand.right));
+            open.reservations
+                .extend((demand.reservation.units > 0).then_some(demand.reservation));
         }
     }
-    cover
+    allocation
 }
 
 fn is_order(cart: &Cart) -> bool {
-    cart.kept
+    cart.document
         .as_ref()
         .is_some_and(|kept| kept.kind == DocumentKind::Order)
 }
 
-/// Whether a sale that is not being paid needs rights from now on.
-fn begins_to_need(event: &Event) -> bool {
+/// Whether this event makes a sale need reservations before payment begins.
+fn starts_reserving(event: &Event) -> bool {
     match event {
         Event::Suspended { open, .. } => is_order(open),
-        _ => matches!(event, Event::LimitsKnown { .. }),
+        _ => matches!(event, Event::LimitsUpdated { .. }),
     }
 }
 
-/// Carries out a payment, or resumes a sale, at the risk of whoever may take it.
+/// Executes a payment or resumes a sale, with an authorized employee accepting the risk.
 pub(crate) fn at_risk(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     reason: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::TakeRisk, ctx)?;
+    operator.require(Permission::AcceptRisk, ctx)?;
     let by = OverrideReason {
-        by: who.id(),
-        reason: reasoned(reason)?,
+        by: operator.id(),
+        reason: require_reason(reason)?,
     };
-    let rights = Rights {
+    let reservations = Reservations {
         risked_by: Some(&by),
-        ..ctx.rights
+        ..ctx.reservations
     };
-    let events = decide_as(register, who, command, &Context { rights, ..*ctx })?;
-    // An approval of a risk is no approval of anything else.
+    let events = decide_as(
+        register,
+        operator,
+        command,
+        &Context {
+            reservations,
+            ..*ctx
+        },
+    )?;
+    // Approving a risk must not approve any other kind of command.
     match events
         .iter()
-        .any(|event| pays(event) || matches!(event, Event::Resumed { .. }))
+        .any(|event| moves_money(event) || matches!(event, Event::Resumed { .. }))
     {
         true => Ok(events),
         false => Err(Refusal::NothingToPay),
     }
 }
 
-/// Whether money moves, or is about to.
-fn pays(event: &Event) -> bool {
+/// Whether this event moves money or starts to.
+fn moves_money(event: &Event) -> bool {
     match event {
         Event::Tendered { .. } | Event::Completed { .. } => true,
-        Event::CardAsked { ask } => {
-            ask.inherited.is_none() && !matches!(ask.work, CardWork::Reverse { of: None, .. })
+        Event::CardRequested { request } => {
+            request.inherited.is_none()
+                && !matches!(
+                    request.operation,
+                    CardOperation::Reverse { source: None, .. }
+                )
         }
         _ => false,
     }
 }
 
-/// The right to go on with a sale that comes from elsewhere.
-fn to_resume(event: &Event) -> Option<Demand> {
+/// Returns the reservation needed to resume or take over a sale.
+fn resume_demand(event: &Event) -> Option<Demand> {
     let Event::Resumed {
-        slip, open, from, ..
+        ticket, open, from, ..
     } = event
     else {
         return None;
     };
-    let what = match from {
-        None if planted::is("slip-goes-around-rights") => return None,
-        None => Scarce::Slip(slip.clone()),
-        Some(from) => Scarce::OpenSale {
+    let resource = match from {
+        None if failpoints::is("resume-skips-reservation") => return None,
+        None => LimitedResource::SuspendedSale(ticket.clone()),
+        Some(from) => LimitedResource::OpenSale {
             lane: from.lane,
-            handover: slip.clone(),
+            takeover_id: ticket.clone(),
             steps: from.steps,
         },
     };
-    // A sale in payment carries rights, even if no money was handed over.
-    let least = i64::from(!open.rights.iter().all(Right::is_stock));
+    // A sale in the payment phase can hold reservations even if nothing has been paid yet.
+    let least = i64::from(!open.reservations.iter().all(Reservation::is_stock));
     let due_back = match open.phase {
         CartPhase::Paying { due, .. } => -due.minor(),
         CartPhase::Selling => 0,
     };
     Some(Demand::new(
-        what,
+        resource,
         1,
         open.paid().map_or(0, Money::minor).max(due_back).max(least),
     ))
 }
 
-/// Adds to a command's events what the sale holds afterwards, or refuses the command.
+/// Adds an event that records the sale's reservations after the command, or refuses the command if they
+/// cannot be obtained.
 pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_>) -> Decision {
-    let is_paying = events.iter().any(pays);
-    let resumed = events.iter().find_map(to_resume);
+    let is_paying = events.iter().any(moves_money);
+    let resumed = events.iter().find_map(resume_demand);
     let is_involved = register
         .cart
         .as_ref()
-        .is_some_and(|cart| !cart.rights.is_empty() || !cart.offers.is_empty())
-        || events.iter().any(begins_to_need);
-    if ctx.rights.is_sole() || !(is_paying || is_involved || resumed.is_some()) {
+        .is_some_and(|cart| !cart.reservations.is_empty() || !cart.offers.is_empty())
+        || events.iter().any(starts_reserving);
+    if ctx.reservations.is_uncontended() || !(is_paying || is_involved || resumed.is_some()) {
         return Ok(events);
     }
     let leaves = |event: &Event| {
         matches!(
             event,
-            Event::Completed { .. } | Event::Suspended { .. } | Event::CardAsked { .. }
+            Event::Completed { .. } | Event::Suspended { .. } | Event::CardRequested { .. }
         )
     };
     let place = events.iter().position(leaves).unwrap_or(events.len());
@@ -488,54 +531,57 @@ pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_
         return Ok(events);
     };
     if let Some(Event::Suspended { open, .. }) = events.get_mut(place) {
-        let cover = put_aside(open, ctx);
-        if !cover.drawn.is_empty() || !cover.risked.is_empty() {
-            let held = cover.into_event(register, &cart, open.rights.clone(), ctx);
+        let allocation = reserve_for_suspend(open, ctx);
+        if !allocation.drawn.is_empty() || !allocation.risked.is_empty() {
+            let held = allocation.into_event(register, &cart, open.reservations.clone(), ctx);
             events.insert(place, held);
         }
         return Ok(events);
     }
 
-    let (mut cover, mut rights, mut refused) = (Cover::default(), Vec::new(), None);
+    let (mut allocation, mut reservations, mut refused) = (Allocation::default(), Vec::new(), None);
     if let Some(demand) = &resumed {
-        cover
+        allocation
             .meet(demand, &[], ctx)
             .map_err(|(_, refusal)| refusal)?;
     }
     let may_grow = is_paying || (cart.phase == CartPhase::Selling && resumed.is_none());
     for mut demand in demands(&cart, ctx) {
         if !may_grow {
-            demand.right.units = demand
-                .right
+            demand.reservation.units = demand
+                .reservation
                 .units
-                .min(held(&cart.rights, &demand.right.what));
+                .min(held_units(&cart.reservations, &demand.reservation.resource));
         }
-        // The others are still looked at, so that one round trip fetches all of them.
-        if let Err((missing, refusal)) = cover.meet(&demand, &cart.rights, ctx) {
-            demand.right.units -= missing;
+        // Keep going after a failure, so that all missing reservations are fetched in one round trip.
+        if let Err((missing, refusal)) = allocation.meet(&demand, &cart.reservations, ctx) {
+            demand.reservation.units -= missing;
             refused.get_or_insert(refusal);
         }
-        rights.extend((demand.right.units > 0).then_some(demand.right));
+        reservations.extend((demand.reservation.units > 0).then_some(demand.reservation));
     }
     if let Some(refusal) = refused.filter(|_| is_paying) {
         return Err(refusal);
     }
-    if rights != cart.rights || resumed.is_some() {
-        events.insert(place, cover.into_event(register, &cart, rights, ctx));
+    if reservations != cart.reservations || resumed.is_some() {
+        events.insert(
+            place,
+            allocation.into_event(register, &cart, reservations, ctx),
+        );
     }
     Ok(events)
 }
 
-impl Right {
+impl Reservation {
     pub(crate) fn is_stock(&self) -> bool {
-        self.what.kind() == RightKind::Stock
+        self.resource.kind() == ResourceKind::Stock
     }
 
-    /// Whether less than was asked for is of any use.
+    /// Whether a partial grant is still useful.
     pub fn is_divisible(&self) -> bool {
         matches!(
-            self.what.kind(),
-            RightKind::Offer | RightKind::CustomerLimit
+            self.resource.kind(),
+            ResourceKind::Offer | ResourceKind::CustomerLimit
         )
     }
 }

@@ -1,18 +1,19 @@
-//! Turns a scan into a line: finds the item, and refuses goods that must not be sold.
+//! Turns a scan into a line: finds the item and refuses items that must not be sold.
 
 use catalog::{
-    CodeRules, CouponCode, CustomerId, EmbeddedLayout, Gtin, Item, ItemCode, KitPart, Marks,
-    PastBestBefore, ScannedCode, completed_codes, possible_lots, retyped_codes,
+    CodeRules, CouponCode, CustomerId, EmbeddedLayout, Gtin, Item, ItemCode, KitPart,
+    PastBestBefore, ScannedCode, UnitDetails, keyboard_layout_candidates, possible_lots,
+    truncation_candidates,
 };
 use money::{Money, Quantity, Unit};
 
-use crate::decide::{Decision, bounded_cost, parse_quantity, paying, with_cart_all};
+use crate::decide::{Decision, check_line_cost, parse_quantity, refuse_if_paying, with_cart_all};
 use crate::{
-    Cart, Context, Event, HandedCoupon, LINES_MAX, Line, LineData, LineDetail, LineTax, Reason,
+    Cart, Context, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, PresentedCoupon, Reason,
     Refusal, Register, goods, kits, terms,
 };
 
-/// Details that were given with a code.
+/// Details entered along with a code.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct ScanDetails<'a> {
     pub quantity: Option<&'a str>,
@@ -20,12 +21,12 @@ pub(crate) struct ScanDetails<'a> {
     pub serial: Option<&'a str>,
     /// The codes of the choices for a kit.
     pub chosen: &'a [String],
-    /// For goods whose code does not contain it.
+    /// The lot number, if the code does not include it.
     pub lot: Option<&'a str>,
 }
 
 impl ScanDetails<'_> {
-    fn is_nothing(&self) -> bool {
+    fn is_empty(&self) -> bool {
         let nothing = self.quantity.is_none() && self.price.is_none() && self.serial.is_none();
         nothing && self.chosen.is_empty() && self.lot.is_none()
     }
@@ -34,10 +35,10 @@ impl ScanDetails<'_> {
 pub(crate) fn scan(
     register: &Register,
     code: &str,
-    given: &ScanDetails<'_>,
+    details: &ScanDetails<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    if let Some(refusal) = register.cart.as_ref().and_then(paying) {
+    if let Some(refusal) = register.cart.as_ref().and_then(refuse_if_paying) {
         return Err(refusal);
     }
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
@@ -47,41 +48,43 @@ pub(crate) fn scan(
     let code = code.trim();
     let found = match find(code, ctx)? {
         Found::Item(found) => *found,
-        Found::Coupon(handed) if given.is_nothing() => return take(register, handed, ctx),
+        Found::Coupon(presented) if details.is_empty() => {
+            return add_coupon(register, presented, ctx);
+        }
         Found::Coupon(_) => {
             return Err(Refusal::quantity(Reason::CouponsOneByOne));
         }
     };
-    add(register, found, code, given, ctx)
+    add(register, found, code, details, ctx)
 }
 
-/// Adds an item, and whatever is sold along with it.
+/// Adds an item and its linked items.
 pub(crate) fn add(
     register: &Register,
     mut found: FoundItem,
     code: &str,
-    given: &ScanDetails<'_>,
+    details: &ScanDetails<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
     let cart = register.cart.as_ref();
-    let along = goods::linked(&found.item, ctx)?;
-    goods::lot(&mut found, code, given.lot)?;
-    let chosen = kits::chosen(&found.item, code, given.chosen, ctx)?;
+    let linked = goods::linked(&found.item, ctx)?;
+    goods::lot(&mut found, code, details.lot)?;
+    let chosen = kits::chosen_items(&found.item, code, details.chosen, ctx)?;
     let parts = kits::fixed_parts(&found.item, ctx);
-    let all = [&found].into_iter().chain(&along);
+    let all = [&found].into_iter().chain(&linked);
     for found in all.chain(&chosen).chain(&parts) {
-        may_be_sold(found, ctx)?;
+        check_sellable(found, ctx)?;
         crate::bans::check_item(&found.item, ctx)?;
-        old_enough(found, code, cart)?;
+        check_age(found, code, cart)?;
     }
     found.kit = kits::parts(&found.item.selling, &chosen);
-    goods::asked_for(&mut found, code, given, cart, ctx)?;
+    goods::apply_details(&mut found, code, details, cart, ctx)?;
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
-    let line = line_for(found, code, number, given.quantity, cart, ctx)?;
+    let line = line_for(found, code, number, details.quantity, cart, ctx)?;
     let mut added = vec![line];
-    for (number, found) in (number + 1..).zip(along) {
-        let line = goods::along_with(&added[0], found, number, cart, ctx)?;
+    for (number, found) in (number + 1..).zip(linked) {
+        let line = goods::linked_line(&added[0], found, number, cart, ctx)?;
         added.push(line);
     }
     if lines + added.len() > LINES_MAX {
@@ -93,8 +96,8 @@ pub(crate) fn add(
     })
 }
 
-/// Asks for the buyer's age, unless it was already confirmed for the sale.
-fn old_enough(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result<(), Refusal> {
+/// Requires an age check, unless a sufficient age was already confirmed for this sale.
+fn check_age(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result<(), Refusal> {
     let confirmed = cart.map_or(0, |cart| cart.age_confirmed);
     match found.item.age_min.filter(|years| *years > confirmed) {
         Some(years) => Err(Refusal::AgeCheck {
@@ -106,69 +109,70 @@ fn old_enough(found: &FoundItem, code: &str, cart: Option<&Cart>) -> Result<(), 
     }
 }
 
-/// Takes a coupon by its code.
+/// Adds a coupon by its code.
 pub(crate) fn coupon(register: &Register, code: &str, ctx: &Context<'_>) -> Decision {
     match find(code.trim(), ctx) {
-        Ok(Found::Coupon(handed)) => take(register, handed, ctx),
+        Ok(Found::Coupon(presented)) => add_coupon(register, presented, ctx),
         Ok(Found::Item(_)) | Err(Refusal::UnknownCode { .. } | Refusal::BadCode { .. }) => {
             Err(Refusal::CouponUnknown {
-                coupon: shown(code),
+                coupon: display_code(code),
             })
         }
         Err(other) => Err(other),
     }
 }
 
-fn take(register: &Register, coupon: Coupon, ctx: &Context<'_>) -> Decision {
+fn add_coupon(register: &Register, coupon: Coupon, ctx: &Context<'_>) -> Decision {
     match coupon {
-        Coupon::OfBook(handed) => terms::take_coupon(register, handed, ctx),
-        Coupon::Standard(code) => terms::take_standard(register, &code, ctx),
+        Coupon::InBook(presented) => terms::add_coupon(register, presented, ctx),
+        Coupon::Standard(code) => terms::add_standard_coupon(register, &code, ctx),
     }
 }
 
-/// The meaning of a code.
+/// The result of looking up a code.
 enum Found {
     Item(Box<FoundItem>),
     Coupon(Coupon),
 }
 
 enum Coupon {
-    /// A coupon that promotions name by the scanned text.
-    OfBook(HandedCoupon),
+    /// A coupon whose code is listed in the promotion book.
+    InBook(PresentedCoupon),
     /// A coupon with a standard code.
     Standard(Box<CouponCode>),
 }
 
-/// The item of a code, and the data in the code itself.
+/// The item for a code, and any data embedded in the code.
 pub(crate) struct FoundItem {
     pub item: Item,
     pub price: Option<Money>,
     /// The price that was typed for an open-price item, per piece or kilogram.
     pub typed_price: Option<Money>,
     pub quantity: Option<Quantity>,
-    pub marks: Marks,
-    /// The parts that leave stock for each one, instead of the item itself.
+    pub marks: UnitDetails,
+    /// For a kit, the components deducted from stock per unit instead of the item itself.
     pub kit: Vec<KitPart>,
-    /// The code that it was found by, after any repair.
+    /// The code that matched, after correcting any scanner errors.
     pub read_as: Option<String>,
 }
 
 impl FoundItem {
-    /// An item by its own number, which contains nothing else.
+    /// Wraps an item that was found by a code with no embedded data.
     pub fn plain(item: Item) -> FoundItem {
         FoundItem {
             price: None,
             typed_price: None,
             read_as: None,
             quantity: None,
-            marks: Marks::default(),
+            marks: UnitDetails::default(),
             kit: kits::parts(&item.selling, &[]),
             item,
         }
     }
 }
 
-/// Finds what a code means. Exact codes of items and customers come first, then labels of scales, then guesses.
+/// Looks up a code. Exact item and customer codes are tried first, then scale labels, then corrections of
+/// garbled input.
 fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
     let refusal = match read(code, &[], ctx) {
         Ok(found) => return Ok(found),
@@ -185,20 +189,21 @@ fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
     read(code, layouts, ctx).or_else(|refusal| guess(code, layouts, ctx).unwrap_or(Err(refusal)))
 }
 
-/// The only item that a garbled code can mean, or what is wrong with the scanner.
+/// Tries to correct a garbled code. Returns the item if exactly one matches, or a refusal if the scanner's
+/// keyboard layout is wrong.
 fn guess(
     code: &str,
     layouts: &[EmbeddedLayout],
     ctx: &Context<'_>,
 ) -> Option<Result<Found, Refusal>> {
-    let retyped = retyped_codes(code);
+    let retyped = keyboard_layout_candidates(code);
     let whole = retyped
         .iter()
         .map(|code| read(code, &[], ctx).or_else(|_| read(code, layouts, ctx)));
     let numbers = retyped.iter().map(String::as_str).chain([code]);
-    // A price is never read from a label whose check digit was made up.
+    // Never read a price from a label whose check digit was guessed.
     let completed = numbers
-        .flat_map(completed_codes)
+        .flat_map(truncation_candidates)
         .map(|code| read(&code, &[], ctx));
     let mut items = whole.chain(completed).filter_map(|found| match found {
         Ok(Found::Item(found)) => Some(found),
@@ -217,15 +222,15 @@ fn guess(
     })
 }
 
-/// Looks a code up as it is written.
+/// Looks up a code exactly as written.
 fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Found, Refusal> {
-    // The store's own numbers come first: some are as long as a GTIN but have no check digit.
+    // Try internal codes first, because some are as long as a GTIN but have no check digit.
     let internal = ItemCode::Internal(code.to_owned());
     if let Some(item) = ctx.reference.item_by_code(&internal) {
         return Ok(Found::Item(Box::new(FoundItem::plain(item))));
     }
-    if let Some(handed) = terms::coupon_in(ctx.book, code) {
-        return Ok(Found::Coupon(Coupon::OfBook(handed)));
+    if let Some(presented) = terms::find_coupon(ctx.book, code) {
+        return Ok(Found::Coupon(Coupon::InBook(presented)));
     }
     let settings = ctx.reference.settings();
     let rules = CodeRules {
@@ -234,7 +239,7 @@ fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Fou
         this_year: ctx.now.year(),
     };
     let scanned = ScannedCode::parse(code, &rules).map_err(|error| Refusal::BadCode {
-        scanned: shown(code),
+        scanned: display_code(code),
         reason: Box::new(error.into()),
     })?;
     let scanned = match scanned {
@@ -243,9 +248,10 @@ fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Fou
     };
     let item = ctx.reference.item_by_code(&scanned.code);
     let item = item.ok_or_else(|| Refusal::UnknownCode {
-        scanned: shown(code),
+        scanned: display_code(code),
     })?;
-    // A maker's code may tell what a pack weighs. A scale's label is there for its weight alone.
+    // A manufacturer's code may include the weight of a pack sold by the piece, but a scale label with a
+    // weight only makes sense for a weighed item.
     if matches!(scanned.code, ItemCode::Embedded(_))
         && scanned.weight.is_some()
         && item.sold_by == Unit::Each
@@ -262,28 +268,29 @@ fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Fou
     })))
 }
 
-/// The goods with a code.
+/// Looks up an item by its code, refusing coupons.
 pub(crate) fn find_item(code: &str, ctx: &Context<'_>) -> Result<FoundItem, Refusal> {
     match find(code, ctx)? {
         Found::Item(found) => Ok(*found),
         Found::Coupon(_) => Err(Refusal::BadCode {
-            scanned: shown(code),
-            reason: Box::new(Reason::CouponNoGoods),
+            scanned: display_code(code),
+            reason: Box::new(Reason::CouponNotAnItem),
         }),
     }
 }
 
-/// A code for display: without control characters, and shortened.
-fn shown(code: &str) -> String {
+/// Prepares a code for display by removing control characters and truncating it.
+fn display_code(code: &str) -> String {
     const SHOWN_CHARS_MAX: usize = 60;
     let visible = code.chars().filter(|c| !c.is_control());
     visible.take(SHOWN_CHARS_MAX).collect()
 }
 
-/// Refuses expired goods and recalled lots. Goods past their best-before date are sold if the store allows it.
-pub(crate) fn may_be_sold(found: &FoundItem, ctx: &Context<'_>) -> Result<(), Refusal> {
+/// Refuses expired items and recalled lots. Items past their best-before date are sold if the store allows
+/// it.
+pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(), Refusal> {
     let description = || found.item.description.clone();
-    // ISO dates sort as text.
+    // ISO dates can be compared as strings.
     let is_past = |day: &&String| **day < ctx.now.business_day().0;
     if let Some(expires) = found.marks.expires.as_ref().filter(is_past) {
         return Err(Refusal::Expired {
@@ -330,21 +337,25 @@ pub(crate) fn line_for(
         read_as,
         kit,
     } = found;
-    let cart = cart.filter(|_| !planted::is("price-not-pinned"));
+    let cart = cart.filter(|_| !failpoints::is("price-not-pinned"));
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
-    let usual = item.price_at(pinned);
-    let fixed = fixed.and_then(|fixed| fixed.to(item.sold_by));
-    // A label with a price is one piece at that price, whatever the item's unit and quantity.
-    let (unit, unit_price, holds) = match (price, typed_price) {
-        (Some(price), _) => (Unit::Each, price, goods::held(&item, fixed, price, usual)),
+    let regular_price = item.price_at(pinned);
+    let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));
+    // A price label counts as one piece at that price, regardless of the item's unit and quantity.
+    let (unit, unit_price, package_quantity) = match (price, typed_price) {
+        (Some(price), _) => (
+            Unit::Each,
+            price,
+            goods::package_quantity(&item, fixed, price, regular_price),
+        ),
         (None, Some(typed)) => (item.sold_by, typed, None),
-        (None, None) => (item.sold_by, usual, None),
+        (None, None) => (item.sold_by, regular_price, None),
     };
     let fixed = fixed.filter(|_| price.is_none());
-    let (quantity, tare_grams) = how_much(&item, unit, fixed, quantity, code, ctx)?;
-    let pieces = holds.and_then(Quantity::pieces).unwrap_or(1);
+    let (quantity, tare_grams) = resolve_quantity(&item, unit, fixed, quantity, code, ctx)?;
+    let pieces = package_quantity.and_then(Quantity::pieces).unwrap_or(1);
     let deposit = item.deposit.map(|deposit| deposit.times(pieces));
-    bounded_cost(quantity, unit_price, deposit).map_err(Refusal::quantity)?;
+    check_line_cost(quantity, unit_price, deposit).map_err(Refusal::quantity)?;
     let gift_card = match item.selling.gift_card {
         true => marks.serial.take(),
         false => None,
@@ -376,16 +387,16 @@ pub(crate) fn line_for(
             gift_card,
             attributes: item.selling.attributes,
             fee: item.selling.fee,
-            holds,
+            package_quantity,
             by_lot: item.selling.by_lot,
             ..LineDetail::default()
         },
     }))
 }
 
-/// The quantity, and the packaging subtracted from it: the quantity in the code times the typed number, the
-/// typed quantity, or the weight on the scale.
-fn how_much(
+/// Returns a line's net quantity and its tare. The quantity is the one embedded in the code times the typed
+/// count, or else the typed quantity, or else the weight on the scale.
+fn resolve_quantity(
     item: &Item,
     unit: Unit,
     fixed: Option<Quantity>,
@@ -393,19 +404,19 @@ fn how_much(
     code: &str,
     ctx: &Context<'_>,
 ) -> Result<(Quantity, i64), Refusal> {
-    let without_packing = |gross: &str| {
+    let subtract_tare = |gross: &str| {
         let tare_grams = match unit.is_weight() {
             true => item.selling.tare_grams.max(0),
             false => 0,
         };
         let gross = parse_quantity(gross, unit)?;
-        Ok((goods::net(gross, tare_grams)?, tare_grams))
+        Ok((goods::net_weight(gross, tare_grams)?, tare_grams))
     };
     match (fixed, typed) {
-        // The weight in a code is net.
+        // A weight embedded in a code is already net.
         (Some(fixed), None) => Ok((fixed, 0)),
-        (Some(fixed), Some(text)) => Ok((goods::times(fixed, text)?, 0)),
-        (None, Some(text)) => without_packing(text),
+        (Some(fixed), Some(text)) => Ok((goods::multiply_quantity(fixed, text)?, 0)),
+        (None, Some(text)) => subtract_tare(text),
         (None, None) if unit == Unit::Each => Ok((Quantity::ONE, 0)),
         (None, None) if !unit.is_weight() => Err(Refusal::MeasureNeeded {
             scanned: code.to_owned(),
@@ -413,8 +424,8 @@ fn how_much(
             unit,
         }),
         (None, None) => match ctx.weight() {
-            // With its unit, which may differ from the item's.
-            Some(weight) => without_packing(&weight.to_string()),
+            // The string includes the scale's unit, which may differ from the item's.
+            Some(weight) => subtract_tare(&weight.to_string()),
             None => Err(Refusal::WeightNeeded {
                 scanned: code.to_owned(),
                 description: item.description.clone(),

@@ -1,25 +1,25 @@
-//! The things that must not be spent twice, and how much of each a sale uses.
+//! Limited resources, which must not be spent twice, and the amount of each that a sale uses.
 
 use std::collections::BTreeMap;
 
-use catalog::{CustomerId, ItemId, RightKind};
+use catalog::{CustomerId, ItemId, ResourceKind};
 use i18n::{Note, scarce};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    BusinessDay, Cart, CartPhase, Context, HandedCoupon, LaneId, Line, ReceiptCode, Tender,
-    credit_note_label, price, unreceipted,
+    BusinessDay, Cart, CartPhase, Context, LaneId, Line, PresentedCoupon, ReceiptCode, Tender,
+    price, store_credit_label, unreceipted,
 };
 
-/// Something of which the store has only so much.
+/// Something that must not be spent twice, such as a gift card balance or a promotion limit.
 #[derive(
     Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
-pub enum Scarce {
-    /// The times that a promotion is given: on one day or all, to one customer or all.
+pub enum LimitedResource {
+    /// The uses of a limited promotion, optionally restricted to one day or one customer.
     Offer {
         promotion: String,
         day: Option<BusinessDay>,
@@ -28,16 +28,17 @@ pub enum Scarce {
     },
     Coupon(String),
     Voucher(String),
-    /// In minor units.
+    /// A gift card balance, in minor units.
     GiftCard(String),
-    /// In minor units.
-    CreditNote(String),
+    /// A store credit balance, in minor units.
+    StoreCredit(String),
     Points(CustomerId),
-    /// What a customer may still owe, in minor units.
+    /// A customer's remaining credit limit, in minor units.
     Account(CustomerId),
-    /// All that is left of a receipt. One sale refunds it at a time, because a refund depends on those before it.
+    /// The refundable remainder of a receipt. Only one sale may refund a receipt at a time, because each
+    /// refund depends on the previous ones.
     Refund(String),
-    /// In minor units.
+    /// A person's daily limit for returns without a receipt, in minor units.
     Unreceipted {
         day: BusinessDay,
         person: String,
@@ -46,167 +47,173 @@ pub enum Scarce {
         item: ItemId,
         serial: String,
     },
-    /// In thousandths. It is scarce only while an order has reserved some.
+    /// An item's stock, in thousandths. Stock is only limited while an order has reserved some of it.
     Stock(ItemId),
-    /// What the store accepts of cards that have yet to be charged, in minor units.
+    /// The store's limit for uncharged offline card payments, in minor units.
     OfflineCards,
     /// A suspended sale.
-    Slip(String),
-    /// The open sale of a lane, by [`Cart::handover`], after this many events.
+    SuspendedSale(String),
+    /// A lane's open sale, identified by [`Cart::takeover_id`], after `steps` events.
     OpenSale {
         lane: LaneId,
-        handover: String,
+        takeover_id: String,
         steps: u64,
     },
 }
 
-impl Scarce {
-    pub fn kind(&self) -> RightKind {
+impl LimitedResource {
+    pub fn kind(&self) -> ResourceKind {
         match self {
-            Scarce::Offer { customer: None, .. } => RightKind::Offer,
-            Scarce::Offer { .. } => RightKind::CustomerLimit,
-            Scarce::Coupon(_) => RightKind::Coupon,
-            Scarce::Voucher(_) => RightKind::Voucher,
-            Scarce::GiftCard(_) | Scarce::CreditNote(_) => RightKind::StoredValue,
-            Scarce::Points(_) => RightKind::Points,
-            Scarce::Account(_) => RightKind::Account,
-            Scarce::Refund(_) => RightKind::Refund,
-            Scarce::Unreceipted { .. } => RightKind::UnreceiptedRefund,
-            Scarce::Serial { .. } => RightKind::Serial,
-            Scarce::Stock(_) => RightKind::Stock,
-            Scarce::OfflineCards => RightKind::OfflineCards,
-            Scarce::Slip(_) | Scarce::OpenSale { .. } => RightKind::Sale,
+            LimitedResource::Offer { customer: None, .. } => ResourceKind::Offer,
+            LimitedResource::Offer { .. } => ResourceKind::CustomerLimit,
+            LimitedResource::Coupon(_) => ResourceKind::Coupon,
+            LimitedResource::Voucher(_) => ResourceKind::Voucher,
+            LimitedResource::GiftCard(_) | LimitedResource::StoreCredit(_) => {
+                ResourceKind::StoredValue
+            }
+            LimitedResource::Points(_) => ResourceKind::Points,
+            LimitedResource::Account(_) => ResourceKind::Account,
+            LimitedResource::Refund(_) => ResourceKind::Refund,
+            LimitedResource::Unreceipted { .. } => ResourceKind::UnreceiptedRefund,
+            LimitedResource::Serial { .. } => ResourceKind::Serial,
+            LimitedResource::Stock(_) => ResourceKind::Stock,
+            LimitedResource::OfflineCards => ResourceKind::OfflineCards,
+            LimitedResource::SuspendedSale(_) | LimitedResource::OpenSale { .. } => {
+                ResourceKind::Sale
+            }
         }
     }
 
-    /// Its name for a person, without a code that could be spent.
+    /// Returns a human-readable name that does not reveal any spendable code.
     pub fn name(&self) -> Note {
         let end = |code: &str| {
             String::from_iter(code.chars().skip(code.chars().count().saturating_sub(4)))
         };
         match self {
-            Scarce::Offer { promotion, .. } => scarce::Offer { promotion }.note(),
-            Scarce::Coupon(code) => scarce::Coupon { end: end(code) }.note(),
-            Scarce::Voucher(code) => scarce::Voucher { end: end(code) }.note(),
-            Scarce::GiftCard(code) => scarce::GiftCard { end: end(code) }.note(),
-            Scarce::CreditNote(code) => scarce::CreditNote {
-                number: credit_note_label(code),
+            LimitedResource::Offer { promotion, .. } => scarce::Offer { promotion }.note(),
+            LimitedResource::Coupon(code) => scarce::Coupon { end: end(code) }.note(),
+            LimitedResource::Voucher(code) => scarce::Voucher { end: end(code) }.note(),
+            LimitedResource::GiftCard(code) => scarce::GiftCard { end: end(code) }.note(),
+            LimitedResource::StoreCredit(code) => scarce::CreditNote {
+                number: store_credit_label(code),
             }
             .note(),
-            Scarce::Points(customer) => scarce::Points { customer }.note(),
-            Scarce::Account(customer) => scarce::Account { customer }.note(),
-            Scarce::Refund(receipt) => scarce::Refund { receipt }.note(),
-            Scarce::Unreceipted { .. } => scarce::UNRECEIPTED.note(),
-            Scarce::Serial { serial, .. } => scarce::Serial { serial }.note(),
-            Scarce::Stock(item) => scarce::Stock { item }.note(),
-            Scarce::OfflineCards => scarce::OFFLINE_CARDS.note(),
-            Scarce::Slip(slip) => scarce::Slip { slip }.note(),
-            Scarce::OpenSale { .. } => scarce::OPEN_SALE.note(),
+            LimitedResource::Points(customer) => scarce::Points { customer }.note(),
+            LimitedResource::Account(customer) => scarce::Account { customer }.note(),
+            LimitedResource::Refund(receipt) => scarce::Refund { receipt }.note(),
+            LimitedResource::Unreceipted { .. } => scarce::UNRECEIPTED.note(),
+            LimitedResource::Serial { serial, .. } => scarce::Serial { serial }.note(),
+            LimitedResource::Stock(item) => scarce::Stock { item }.note(),
+            LimitedResource::OfflineCards => scarce::OFFLINE_CARDS.note(),
+            LimitedResource::SuspendedSale(slip) => scarce::Slip { slip }.note(),
+            LimitedResource::OpenSale { .. } => scarce::OPEN_SALE.note(),
         }
     }
 
-    /// Units of it as a person reads them.
-    pub fn amount(&self, units: i64, currency: money::Currency) -> String {
+    /// Formats a number of units of this resource for display.
+    pub fn format_amount(&self, units: i64, currency: money::Currency) -> String {
         match self.kind() {
-            RightKind::StoredValue
-            | RightKind::Account
-            | RightKind::UnreceiptedRefund
-            | RightKind::OfflineCards => Money::from_minor(units, currency).to_string(),
-            RightKind::Stock => units.unsigned_abs().div_ceil(1000).to_string(),
-            RightKind::Refund => units.min(1).to_string(),
+            ResourceKind::StoredValue
+            | ResourceKind::Account
+            | ResourceKind::UnreceiptedRefund
+            | ResourceKind::OfflineCards => Money::from_minor(units, currency).to_string(),
+            ResourceKind::Stock => units.unsigned_abs().div_ceil(1000).to_string(),
+            ResourceKind::Refund => units.min(1).to_string(),
             _ => units.to_string(),
         }
     }
 }
 
-/// An amount of something scarce.
+/// An amount of a limited resource.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
-pub struct Right {
-    pub what: Scarce,
+pub struct Reservation {
+    pub resource: LimitedResource,
     pub units: i64,
 }
 
-/// A right that a sale needs.
+/// A reservation that a sale needs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Demand {
-    pub right: Right,
-    /// What the store loses if it is spent twice, in minor units.
+    pub reservation: Reservation,
+    /// The store's loss if the resource is spent twice, in minor units.
     pub worth_minor: i64,
 }
 
 impl Demand {
-    pub fn new(what: Scarce, units: i64, worth_minor: i64) -> Demand {
+    pub fn new(resource: LimitedResource, units: i64, worth_minor: i64) -> Demand {
         Demand {
-            right: Right { what, units },
+            reservation: Reservation { resource, units },
             worth_minor,
         }
     }
 }
 
 impl Line {
-    /// The piece that it sells or takes back, if that has a serial number.
-    pub fn piece(&self) -> Option<Scarce> {
+    /// Returns the serialized item that this line sells or returns, if any.
+    pub fn serialized_item(&self) -> Option<LimitedResource> {
         let serial = self
             .detail
             .marks
             .serial
             .as_ref()
-            .filter(|_| !self.is_money())?
+            .filter(|_| !self.is_non_merchandise())?
             .to_ascii_uppercase();
-        Some(Scarce::Serial {
+        Some(LimitedResource::Serial {
             item: self.item.clone(),
             serial,
         })
     }
 }
 
-/// What a sale needs. Offers count from the scan, because the customer is told the price; the rest counts once
-/// payment begins, so that an abandoned basket blocks nothing.
+/// Returns the reservations that a sale needs. Promotions are reserved at scan time, because the customer
+/// sees the price. Everything else is reserved when payment begins, so that an abandoned cart blocks nothing.
 pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     let mut all = cart.offers.clone();
-    all.extend(of_stock(cart, false, ctx));
+    all.extend(stock_demands(cart, false, ctx));
     if cart.phase == CartPhase::Selling {
         return all;
     }
     let tenders = cart
         .tenders
         .iter()
-        .filter_map(|tender| of_tender(tender, ctx));
-    let lines = cart.live_lines().flat_map(|line| of_line(line, &cart.day));
+        .filter_map(|tender| tender_demand(tender, ctx));
+    let lines = cart
+        .live_lines()
+        .flat_map(|line| line_demands(line, &cart.day));
     let voided = cart
         .voids
         .iter()
-        .map(|of| Demand::new(Scarce::Refund(of.receipt.clone()), 1, 0));
+        .map(|of| Demand::new(LimitedResource::Refund(of.receipt.clone()), 1, 0));
     for more in tenders
         .chain(lines)
         .chain(voided)
-        .chain(of_coupons(cart, ctx))
+        .chain(coupon_demands(cart, ctx))
     {
         match all
             .iter_mut()
-            .find(|known| known.right.what == more.right.what)
+            .find(|known| known.reservation.resource == more.reservation.resource)
         {
             Some(known) => {
-                known.right.units += more.right.units;
+                known.reservation.units += more.reservation.units;
                 known.worth_minor += more.worth_minor;
             }
             None => all.push(more),
         }
     }
-    for Demand { right, .. } in &mut all {
-        if right.what.kind() == RightKind::Refund {
-            right.units = ctx.queries.supply(&right.what).max(1);
+    for Demand { reservation, .. } in &mut all {
+        if reservation.resource.kind() == ResourceKind::Refund {
+            reservation.units = ctx.queries.supply(&reservation.resource).max(1);
         }
     }
-    all.retain(|demand| demand.right.units > 0);
+    all.retain(|demand| demand.reservation.units > 0);
     all
 }
 
-/// An order reserves what is in stock. Any other sale keeps what it has reserved, and competes for an item only while
-/// an order holds some of it.
-pub(crate) fn of_stock(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> Vec<Demand> {
+/// Returns a sale's stock demands. An order reserves available stock. Any other sale keeps its existing
+/// reservations and competes for an item only while an order holds some of it.
+pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> Vec<Demand> {
     let is_paying = cart.phase != CartPhase::Selling;
-    if !(is_order || is_paying || cart.rights.iter().any(Right::is_stock)) {
+    if !(is_order || is_paying || cart.reservations.iter().any(Reservation::is_stock)) {
         return Vec::new();
     }
     let mut sold: BTreeMap<&ItemId, i128> = BTreeMap::new();
@@ -215,70 +222,72 @@ pub(crate) fn of_stock(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> Vec<De
     }
     let mut all = Vec::new();
     for (item, milli) in sold {
-        let what = Scarce::Stock(item.clone());
-        let most = match ctx.queries.ordered(item) {
+        let resource = LimitedResource::Stock(item.clone());
+        let max = match ctx.queries.reserved_by_orders(item) {
             ordered if is_order => {
                 let ordered = ordered.map_or(0, |(_, milli)| milli);
-                ctx.queries.supply(&what).saturating_sub(ordered)
+                ctx.queries.supply(&resource).saturating_sub(ordered)
             }
-            Some(_) if is_paying => ctx.queries.supply(&what),
+            Some(_) if is_paying => ctx.queries.supply(&resource),
             _ => 0,
         };
-        let most = most.max(crate::rights::held(&cart.rights, &what));
-        let units = i64::try_from(milli.clamp(0, most.into())).unwrap_or(most);
-        all.extend((units > 0).then(|| Demand::new(what, units, 0)));
+        let max = max.max(crate::rights::held_units(&cart.reservations, &resource));
+        let units = i64::try_from(milli.clamp(0, max.into())).unwrap_or(max);
+        all.extend((units > 0).then(|| Demand::new(resource, units, 0)));
     }
     all
 }
 
-fn of_tender(tender: &Tender, ctx: &Context<'_>) -> Option<Demand> {
+fn tender_demand(tender: &Tender, ctx: &Context<'_>) -> Option<Demand> {
     let minor = tender.amount().minor();
-    let (what, units) = match tender {
-        Tender::GiftCard { .. } if planted::is("tender-goes-around-rights") => return None,
-        Tender::GiftCard { number, .. } => (Scarce::GiftCard(number.clone()), minor),
-        Tender::StoreCredit { number, .. } => (Scarce::CreditNote(number.clone()), minor),
+    let (resource, units) = match tender {
+        Tender::GiftCard { .. } if failpoints::is("tender-skips-reservation") => return None,
+        Tender::GiftCard { number, .. } => (LimitedResource::GiftCard(number.clone()), minor),
+        Tender::StoreCredit { number, .. } => (LimitedResource::StoreCredit(number.clone()), minor),
         Tender::Points {
             customer, points, ..
-        } => (Scarce::Points(customer.clone()), *points),
-        Tender::Voucher { number, .. } => (Scarce::Voucher(number.clone()), minor.signum()),
+        } => (LimitedResource::Points(customer.clone()), *points),
+        Tender::Voucher { number, .. } => {
+            (LimitedResource::Voucher(number.clone()), minor.signum())
+        }
         Tender::Account { customer, .. } => {
             ctx.reference.settings().account_limit_minor?;
-            (Scarce::Account(customer.clone()), minor)
+            (LimitedResource::Account(customer.clone()), minor)
         }
         Tender::Card { card, .. } if tender.is_charged_later() => {
-            (Scarce::OfflineCards, card.approval.amount.minor())
+            (LimitedResource::OfflineCards, card.approval.amount.minor())
         }
-        // No wildcard: a new tender must say here what it spends.
+        // No wildcard arm, so that each new tender has to declare what it spends.
         Tender::Cash { .. }
         | Tender::Rounding { .. }
         | Tender::ForeignCash { .. }
-        | Tender::Cheque { .. }
-        | Tender::FoodStamps { .. }
+        | Tender::Check { .. }
+        | Tender::Ebt { .. }
         | Tender::Card { .. } => return None,
     };
-    Some(Demand::new(what, units, minor))
+    Some(Demand::new(resource, units, minor))
 }
 
-fn of_line(line: &Line, day: &BusinessDay) -> Vec<Demand> {
+fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
     let is_sold = line.detail.returned.is_none();
     let mut all = Vec::from_iter(
-        line.piece()
-            .map(|piece| Demand::new(piece, if is_sold { 1 } else { -1 }, 0)),
+        line.serialized_item()
+            .map(|serialized_item| Demand::new(serialized_item, if is_sold { 1 } else { -1 }, 0)),
     );
-    // Head office holds the goods of other stores, see `returns`.
-    if let Some((receipt, ..)) = line.takes_back()
-        && !ReceiptCode::is_others(receipt)
-        && !planted::is("refund-goes-around-rights")
+    // Head office reserves items sold by other stores. See the `returns` module.
+    if let Some((receipt, ..)) = line.receipted_return()
+        && !ReceiptCode::is_from_other_store(receipt)
+        && !failpoints::is("refund-skips-reservation")
     {
         all.push(Demand::new(
-            Scarce::Refund(receipt.to_owned()),
+            LimitedResource::Refund(receipt.to_owned()),
             1,
-            line.given_back_minor(),
+            line.refund_minor(),
         ));
     }
-    if let Some((person, minor)) = unreceipted::given(line) {
+    if let Some((person, minor)) = unreceipted::refund_by_returner(line) {
         all.push(Demand::new(
-            Scarce::Unreceipted {
+            LimitedResource::Unreceipted {
                 day: day.clone(),
                 person,
             },
@@ -290,7 +299,7 @@ fn of_line(line: &Line, day: &BusinessDay) -> Vec<Demand> {
         && !is_sold
     {
         all.push(Demand::new(
-            Scarce::GiftCard(number.clone()),
+            LimitedResource::GiftCard(number.clone()),
             line.unit_price.minor(),
             0,
         ));
@@ -298,16 +307,16 @@ fn of_line(line: &Line, day: &BusinessDay) -> Vec<Demand> {
     all
 }
 
-fn of_coupons(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
-    let spoilt = cart.voids.iter().flat_map(|of| &of.coupons);
+fn coupon_demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
+    let revoked = cart.voids.iter().flat_map(|of| &of.coupons);
     let singles: Vec<String> = cart
         .terms
         .coupons
         .iter()
-        .chain(spoilt)
-        .filter_map(HandedCoupon::single)
+        .chain(revoked)
+        .filter_map(PresentedCoupon::single_use_id)
         .collect();
-    if singles.is_empty() || planted::is("coupon-goes-around-rights") {
+    if singles.is_empty() || failpoints::is("coupon-skips-reservation") {
         return Vec::new();
     }
     let total = |cart: &Cart| {
@@ -319,10 +328,10 @@ fn of_coupons(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     without
         .terms
         .coupons
-        .retain(|coupon| coupon.single().is_none());
+        .retain(|coupon| coupon.single_use_id().is_none());
     let each = (total(&without) - total(cart)).max(0) / singles.len() as i64;
     singles
         .into_iter()
-        .map(|code| Demand::new(Scarce::Coupon(code), 1, each))
+        .map(|code| Demand::new(LimitedResource::Coupon(code), 1, each))
         .collect()
 }

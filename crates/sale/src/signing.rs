@@ -1,28 +1,28 @@
-//! Fiscal signing, as the law of several countries requires: a chain of signatures over receipts, voided sales
-//! and training receipts.
+//! Fiscal signing, which several countries require: a chain of signatures over receipts, voided sales and
+//! training receipts.
 //!
-//! Nothing here talks to the device. Once something is in the journal, the lane has it signed and journals the
-//! signature after it, so what is signed never changes and has only one number. A failing device does not stop
-//! sales: the receipt says so, and is signed later at its place in the chain.
+//! This module does not talk to the device. After an entry is journaled, the lane has it signed and then
+//! journals the signature, so the signed data never changes and gets exactly one number. A device failure
+//! does not stop sales: the receipt is marked as unsigned and is signed later, in order.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{Event, LocalTime, Receipt, Register};
 
-/// Whether a receipt is signed.
+/// The signing status of a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Signature {
-    /// The device has not signed it yet.
-    Due,
-    Signed(Box<Signed>),
+    /// The device has not signed the receipt yet.
+    Pending,
+    Signed(Box<SignatureLink>),
 }
 
-/// A signature: a link of the lane's chain.
+/// One link in the lane's signature chain.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Signed {
-    /// Its place in the lane's chain, from 1.
+pub struct SignatureLink {
+    /// The 1-based position in the chain.
     pub number: u64,
     /// The journal entry that is signed.
     pub entry: u64,
@@ -35,49 +35,49 @@ pub struct Signed {
     pub signature: String,
 }
 
-impl Signed {
-    /// The text of the QR code on the receipt, which the next link includes.
+impl SignatureLink {
+    /// Returns the contents of the receipt's QR code. The next link includes this string.
     pub fn code(&self) -> String {
         format!("{}_{}", self.text, self.signature)
     }
 }
 
-/// Events of the signing device.
+/// An event from the signing device.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Signing {
+pub enum SigningEvent {
     /// The device starts signing.
-    Begun {
+    Started {
         /// The model of the device.
         signer: String,
-        /// Its public key, in base64.
+        /// The device's public key, in base64.
         key: String,
-        /// The journal entry before this one.
+        /// The sequence number of the preceding journal entry.
         after: u64,
     },
-    /// The lane works without a device again.
+    /// The lane no longer uses a signing device.
     Ended,
     Signed {
-        link: Box<Signed>,
+        link: Box<SignatureLink>,
     },
 }
 
-/// The register's state of its signing device.
+/// The register's fiscal signing state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct SignatureChain {
-    /// The public key of the device; none while nothing is signed.
+    /// The device's public key, or `None` while signing is off.
     pub key: Option<String>,
     /// The last link of the chain.
-    pub last: Option<Box<Signed>>,
+    pub last: Option<Box<SignatureLink>>,
     /// The journal entry up to which everything is signed.
-    pub through: u64,
-    /// How many entries wait to be signed.
-    pub due: u64,
+    pub signed_through: u64,
+    /// The number of entries waiting to be signed.
+    pub pending: u64,
 }
 
 impl SignatureChain {
-    pub(crate) fn is_plain(&self) -> bool {
+    pub(crate) fn is_default(&self) -> bool {
         *self == SignatureChain::default()
     }
 
@@ -86,9 +86,9 @@ impl SignatureChain {
         self.last.as_ref().map_or(1, |last| last.number + 1)
     }
 
-    /// The signing state of a receipt made now.
-    pub(crate) fn of_new(&self) -> Option<Signature> {
-        self.key.as_ref().map(|_| Signature::Due)
+    /// Returns the signing status for a new receipt.
+    pub(crate) fn initial_status(&self) -> Option<Signature> {
+        self.key.as_ref().map(|_| Signature::Pending)
     }
 }
 
@@ -105,12 +105,12 @@ pub struct SigningInput<'a> {
 
 impl Event {
     /// The part of this event that has to be signed, if any.
-    pub fn to_sign(&self) -> Option<SigningInput<'_>> {
+    pub fn signing_input(&self) -> Option<SigningInput<'_>> {
         let (kind, at, cart, receipt) = match self {
             Event::Completed { receipt, .. } => ("receipt", receipt.priced_at, None, Some(receipt)),
             Event::CartVoided { cart, at, .. } => ("void", *at, Some(cart.number), None),
             Event::Signing {
-                what: Signing::Begun { .. },
+                event: SigningEvent::Started { .. },
                 at,
             } => ("begun", *at, None, None),
             Event::Training { event } => match event.as_ref() {
@@ -130,52 +130,53 @@ impl Event {
     }
 }
 
-/// The event for an answer of the signing device; none if it is already known or out of order.
-pub fn signing(register: &Register, what: Signing, at: LocalTime) -> Vec<Event> {
-    let known = &register.signatures;
+/// Returns the events that record a response from the signing device. Duplicate and out-of-order responses
+/// produce none.
+pub fn signing_events(register: &Register, what: SigningEvent, at: LocalTime) -> Vec<Event> {
+    let chain = &register.signatures;
     let is_new = match &what {
-        Signing::Begun { key, .. } => known.key.as_ref() != Some(key),
-        Signing::Ended => known.key.is_some(),
-        Signing::Signed { link } => {
-            link.number == known.next() && link.entry > known.through && known.due > 0
+        SigningEvent::Started { key, .. } => chain.key.as_ref() != Some(key),
+        SigningEvent::Ended => chain.key.is_some(),
+        SigningEvent::Signed { link } => {
+            link.number == chain.next() && link.entry > chain.signed_through && chain.pending > 0
         }
     };
-    let event = is_new.then_some(Event::Signing { what, at });
+    let event = is_new.then_some(Event::Signing { event: what, at });
     event.into_iter().collect()
 }
 
-/// Updates the chain. Only the lane's own register does this, because a training has no chain of its own.
+/// Updates the signature chain. Training registers are skipped, because they share the lane's chain.
 pub(crate) fn evolve(register: &mut Register, event: &Event) {
     if register.is_training {
         return;
     }
-    if let Event::Signing { what, .. } = event {
-        let known = &mut register.signatures;
+    if let Event::Signing { event: what, .. } = event {
+        let chain = &mut register.signatures;
         match what {
-            Signing::Begun { key, after, .. } => {
-                known.key = Some(key.clone());
+            SigningEvent::Started { key, after, .. } => {
+                chain.key = Some(key.clone());
                 // Entries that an earlier device left unsigned come first.
-                if known.due == 0 {
-                    known.through = *after;
+                if chain.pending == 0 {
+                    chain.signed_through = *after;
                 }
             }
-            Signing::Ended => known.key = None,
-            Signing::Signed { link } => {
-                known.due = known.due.saturating_sub(1);
-                known.through = link.entry;
-                known.last = Some(link.clone());
-                show(register, link);
+            SigningEvent::Ended => chain.key = None,
+            SigningEvent::Signed { link } => {
+                chain.pending = chain.pending.saturating_sub(1);
+                chain.signed_through = link.entry;
+                chain.last = Some(link.clone());
+                attach_to_last_receipt(register, link);
             }
         }
     }
-    let known = &mut register.signatures;
-    if known.key.is_some() && event.to_sign().is_some() {
-        known.due += 1;
+    let chain = &mut register.signatures;
+    if chain.key.is_some() && event.signing_input().is_some() {
+        chain.pending += 1;
     }
 }
 
-/// Adds the signature to the last receipt, if it belongs to it.
-fn show(register: &mut Register, link: &Signed) {
+/// Attaches a signature to the last receipt, if that is the receipt it signs.
+fn attach_to_last_receipt(register: &mut Register, link: &SignatureLink) {
     let in_training = register.training.as_mut();
     let in_training = in_training.and_then(|training| training.register.last_receipt.as_mut());
     let last = register.last_receipt.iter_mut().chain(in_training);

@@ -1,115 +1,120 @@
-//! Stock: changes by sales, deliveries, counts, corrections and transfers.
+//! Stock movements: sales, deliveries, counts, adjustments and transfers.
 //!
-//! Every movement says what it adds. A count adds the difference between what was there and what the lane
-//! expected. So sales that other lanes share later still count, and movements can be applied in any order.
+//! Every movement is recorded as a delta. A count records the difference between the counted and the expected
+//! quantity. Sales that other lanes replicate later are therefore still counted, and movements can be applied
+//! in any order.
 
 use catalog::{ItemId, Permission};
 use money::{Quantity, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, bounded, parse_quantity};
-use crate::people::{Who, reasoned};
+use crate::decide::{Decision, parse_quantity, truncate_text};
+use crate::people::{Operator, require_reason};
 use crate::scan::{FoundItem, find_item};
 use crate::{Context, Event, Line, Receipt, Refusal, goods};
 
-/// Why stock changes other than by sales.
+/// A stock movement other than a sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
-pub enum StockWork {
+pub enum StockOperation {
     /// A delivery.
     Receive {
-        /// Such as the number of the delivery note.
+        /// A reference such as the delivery note number.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         reference: Option<String>,
     },
-    /// A count: the quantity is everything that is there, and may be 0.
+    /// A physical count. The quantity is the total on hand, and may be 0.
     Count,
-    /// A correction: a negative quantity reduces stock.
+    /// A manual adjustment. A negative quantity reduces stock.
     Adjust { reason: String },
     TransferIn {
-        /// From another store.
+        /// The store that sent the items.
         from: String,
     },
     TransferOut {
-        /// To another store.
+        /// The store that receives the items.
         to: String,
     },
 }
 
-impl StockWork {
-    fn action(&self) -> Permission {
+impl StockOperation {
+    fn permission(&self) -> Permission {
         match self {
-            StockWork::Receive { .. } => Permission::ReceiveStock,
-            StockWork::Count => Permission::CountStock,
-            StockWork::Adjust { .. } => Permission::AdjustStock,
-            StockWork::TransferIn { .. } | StockWork::TransferOut { .. } => {
+            StockOperation::Receive { .. } => Permission::ReceiveStock,
+            StockOperation::Count => Permission::CountStock,
+            StockOperation::Adjust { .. } => Permission::AdjustStock,
+            StockOperation::TransferIn { .. } | StockOperation::TransferOut { .. } => {
                 Permission::TransferStock
             }
         }
     }
 
-    /// The same with texts as they are kept.
-    fn kept(&self) -> Result<StockWork, Refusal> {
+    /// Validates and truncates the text fields for storage.
+    fn sanitized(&self) -> Result<StockOperation, Refusal> {
         let place = |text: &str| match text.trim() {
-            "" => Err(Refusal::PlaceNeeded),
-            text => Ok(bounded(text)),
+            "" => Err(Refusal::TransferStoreNeeded),
+            text => Ok(truncate_text(text)),
         };
         Ok(match self {
-            StockWork::Receive { reference } => {
+            StockOperation::Receive { reference } => {
                 let reference = reference.as_deref().map(str::trim);
                 let reference = reference.filter(|text| !text.is_empty());
-                StockWork::Receive {
-                    reference: reference.map(bounded),
+                StockOperation::Receive {
+                    reference: reference.map(truncate_text),
                 }
             }
-            StockWork::Count => StockWork::Count,
-            StockWork::Adjust { reason } => StockWork::Adjust {
-                reason: reasoned(reason)?,
+            StockOperation::Count => StockOperation::Count,
+            StockOperation::Adjust { reason } => StockOperation::Adjust {
+                reason: require_reason(reason)?,
             },
-            StockWork::TransferIn { from } => StockWork::TransferIn { from: place(from)? },
-            StockWork::TransferOut { to } => StockWork::TransferOut { to: place(to)? },
+            StockOperation::TransferIn { from } => {
+                StockOperation::TransferIn { from: place(from)? }
+            }
+            StockOperation::TransferOut { to } => StockOperation::TransferOut { to: place(to)? },
         })
     }
 
-    /// The change in stock, in thousandths, given what was there before.
-    fn adds(&self, text: &str, unit: Unit, before_milli: i64) -> Result<i64, Refusal> {
+    /// Returns the change in stock in thousandths, given the previous level.
+    fn delta_milli(&self, text: &str, unit: Unit, before_milli: i64) -> Result<i64, Refusal> {
         let text = text.trim();
         let milli = |text: &str| Ok(parse_quantity(text, unit)?.milli());
         match (self, text.strip_prefix('-')) {
-            (StockWork::Adjust { .. }, Some(taken)) => Ok(-milli(taken)?),
-            (StockWork::Count, _) => {
+            (StockOperation::Adjust { .. }, Some(taken)) => Ok(-milli(taken)?),
+            (StockOperation::Count, _) => {
                 let nothing = text.contains('0') && text.chars().all(|c| matches!(c, '0' | '.'));
                 let counted = if nothing { 0 } else { milli(text)? };
                 Ok(counted.saturating_sub(before_milli))
             }
-            (StockWork::TransferOut { .. }, _) => Ok(-milli(text)?),
+            (StockOperation::TransferOut { .. }, _) => Ok(-milli(text)?),
             (
-                StockWork::Receive { .. } | StockWork::Adjust { .. } | StockWork::TransferIn { .. },
+                StockOperation::Receive { .. }
+                | StockOperation::Adjust { .. }
+                | StockOperation::TransferIn { .. },
                 _,
             ) => milli(text),
         }
     }
 }
 
-/// The movement as the command states it.
-pub(crate) struct Asked<'a> {
+/// The arguments of a stock command.
+pub(crate) struct StockArgs<'a> {
     pub code: &'a str,
     pub quantity: &'a str,
     pub lot: Option<&'a str>,
 }
 
-/// Moves the stock of a scanned item.
+/// Records a stock movement for a scanned item.
 pub(crate) fn move_stock(
-    who: &Who<'_>,
-    asked: &Asked<'_>,
-    work: &StockWork,
+    operator: &Operator<'_>,
+    args: &StockArgs<'_>,
+    operation: &StockOperation,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(work.action(), ctx)?;
-    let code = asked.code.trim();
+    operator.require(operation.permission(), ctx)?;
+    let code = args.code.trim();
     let mut found = find_item(code, ctx)?;
-    goods::lot(&mut found, code, asked.lot)?;
+    goods::lot(&mut found, code, args.lot)?;
     let FoundItem { item, marks, .. } = found;
     let lot = marks.lot.filter(|_| item.selling.by_lot);
     let description = item.description;
@@ -124,13 +129,13 @@ pub(crate) fn move_stock(
         None => ctx.queries.stock_milli(&item.id),
     };
     Ok(vec![Event::StockMoved {
-        work: work.kept()?,
-        milli: work.adds(asked.quantity, item.sold_by, before_milli.unwrap_or(0))?,
+        operation: operation.sanitized()?,
+        milli: operation.delta_milli(args.quantity, item.sold_by, before_milli.unwrap_or(0))?,
         before_milli,
         lot,
         item: item.id,
         code: code.to_owned(),
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }])
 }
@@ -139,15 +144,15 @@ pub(crate) fn move_stock(
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StockMove<'a> {
     pub item: &'a ItemId,
-    /// If its stock is kept by lot.
+    /// The lot, for lot-tracked items.
     pub lot: Option<&'a str>,
-    /// In thousandths of the item's unit; negative if it leaves stock.
+    /// The change in thousandths of the item's unit. Negative if stock decreases.
     pub milli: i128,
 }
 
 impl Line {
-    /// The changes that it makes to stock: none for returned goods that cannot be sold again. For a kit, its
-    /// parts change; fees and account payments have no stock.
+    /// Returns this line's stock movements. A kit moves its components. Fees, account payments and returns
+    /// that are not restocked move nothing.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
         let detail = &self.detail;
         let sign = match &detail.returned {
@@ -156,7 +161,7 @@ impl Line {
             Some(of) if of.restock => 1,
             Some(_) => return Vec::new(),
         };
-        let held_milli = detail.holds.map_or(1000, Quantity::milli);
+        let held_milli = detail.package_quantity.map_or(1000, Quantity::milli);
         let milli = i128::from(self.quantity.milli()) * i128::from(held_milli) / 1000 * sign;
         match detail.kit.as_slice() {
             [] => vec![StockMove {
@@ -177,14 +182,14 @@ impl Line {
 }
 
 impl Receipt {
-    /// The changes that its lines make to stock.
+    /// Returns the stock movements of all lines.
     pub fn stock_moves(&self) -> impl Iterator<Item = StockMove<'_>> {
         self.lines.iter().flat_map(Line::stock_moves)
     }
 }
 
 impl Event {
-    /// What it adds to stock.
+    /// Returns the stock movements caused by this event.
     pub fn stock_moves(&self) -> Vec<StockMove<'_>> {
         match self {
             Event::Completed { receipt, .. } => receipt.stock_moves().collect(),

@@ -1,121 +1,126 @@
-//! Queries about the whole store for decisions.
+//! The queries about store-wide state that decisions rely on.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 
 use crate::{
-    BusinessDay, Cart, CartId, LaneAtClose, LaneId, OpenSale, PromotionUses, PurchaseHistory,
-    Scarce, SoldReceipt,
+    BusinessDay, Cart, CartId, LaneAtClose, LaneId, LimitedResource, OpenSale, PromotionUses,
+    PurchaseHistory, SoldReceipt,
 };
 
-/// What the lanes of the store did, as far as this lane knows: what the store has applied, and
-/// entries on this lane that are not applied yet, its own and copies of its siblings'.
+/// Store-wide state as far as this lane knows it. This includes committed entries as well as this lane's
+/// tentative entries, both its own and those replicated from peers.
 pub trait StoreQueries {
-    /// A customer by their number, or by the number of a merged one.
+    /// Looks up a customer by number, following merges.
     fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
         reference.customer(id)
     }
-    /// Whether this lane's clock may be wrong, and nobody can correct it.
-    fn doubts_date(&self) -> bool {
+    /// Whether this lane's clock may be wrong and cannot be corrected automatically.
+    fn is_date_uncertain(&self) -> bool {
         false
     }
-    /// The units of something scarce that no receipt has spent.
-    fn supply(&self, _what: &Scarce) -> i64 {
+    /// Returns the units of a limited resource that no receipt has spent.
+    fn supply(&self, _what: &LimitedResource) -> i64 {
         1
     }
 
-    /// Whether a piece with a serial number has come back since it was sold, on this receipt if one is named.
-    fn is_back(&self, _piece: &Scarce, _receipt: Option<&str>) -> bool {
+    /// Whether a serialized item has been returned since it was sold. If `receipt` is given, only the sale on
+    /// that receipt is considered.
+    fn is_serial_returned(&self, _piece: &LimitedResource, _receipt: Option<&str>) -> bool {
         false
     }
 
-    /// Whether other stores accept the same thing.
-    fn is_chain_wide(&self, _what: &Scarce) -> bool {
+    /// Whether other stores also accept this resource.
+    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
         false
     }
 
-    /// Whether another store has a coupon, or may still hold a part of a balance.
-    fn is_elsewhere(&self, _what: &Scarce) -> bool {
+    /// Whether another store holds this coupon or may still hold part of this balance.
+    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
         false
     }
 
-    /// Whether there may be other stores, and head office has not said that a coupon is this store's.
-    fn is_unconfirmed(&self, _what: &Scarce) -> bool {
+    /// Whether other stores may exist and head office has not yet reserved this coupon for this store.
+    fn is_unconfirmed(&self, _what: &LimitedResource) -> bool {
         false
     }
 
-    /// The slip of an order that has reserved an item, and the thousandths that all orders have.
-    fn ordered(&self, _item: &ItemId) -> Option<(String, i64)> {
+    /// Returns the ticket of an order that has reserved this item, and the total that all orders have
+    /// reserved, in thousandths.
+    fn reserved_by_orders(&self, _item: &ItemId) -> Option<(String, i64)> {
         None
     }
 
-    /// The next entry of each journal that this lane holds.
+    /// Returns the next sequence number of each journal that this lane holds.
     fn journal_ends(&self) -> Vec<(LaneId, u64)> {
         Vec::new()
     }
 
-    /// The open sale of the lane with this number, unless it was taken over.
+    /// Returns the open sale of the lane with this number, unless it was taken over.
     fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
         None
     }
 
-    /// The number of the lane that took a sale over, once the store has agreed on that.
+    /// Returns the number of the lane that took over this sale, once the takeover is committed.
     fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {
         None
     }
 
-    /// Whether a request to a card terminal went to another lane with its sale, or came from one.
-    fn is_card_shared(&self, ask: &crate::CardAsk) -> bool {
-        ask.inherited.is_some()
+    /// Whether a card request was passed to or from another lane in a takeover.
+    fn is_card_shared(&self, request: &crate::CardRequest) -> bool {
+        request.inherited.is_some()
     }
 
-    /// The suspended sale of a slip, unless it was resumed.
-    fn suspended(&self, slip: &str) -> Option<Cart>;
-    /// Receipts of this lane that have not reached the store yet.
-    fn unshared_receipts(&self) -> u64;
-    /// Whether a business day of the whole store was closed.
+    /// Returns the suspended sale with this ticket, unless it was resumed.
+    fn suspended(&self, ticket: &str) -> Option<Cart>;
+    /// Returns the number of this lane's receipts that the store has not applied yet.
+    fn unreplicated_receipts(&self) -> u64;
+    /// Whether this business day was closed for the whole store.
     fn store_closed(&self, day: &BusinessDay) -> bool;
-    /// The status of every lane for a business day, in the order of their numbers.
+    /// Returns the status of every lane for a business day, ordered by lane number.
     fn lanes(&self, day: &BusinessDay) -> Vec<LaneAtClose>;
-    /// A receipt of any lane, by its name here ([`crate::ReceiptCode::name`]), with what was returned of it; or
-    /// of another store, if head office has sent it.
+    /// Looks up a receipt and its returns by local name ([`crate::ReceiptCode::name`]). Finds receipts from
+    /// any lane, and from other stores if head office has sent them.
     fn receipt(&self, name: &str) -> Option<SoldReceipt>;
-    /// Whether head office was asked about a receipt and has not answered.
+    /// Whether a request to head office for this receipt went unanswered.
     fn is_unanswered(&self, _receipt: &str) -> bool {
         false
     }
-    /// How much of a receipt's line head office has reserved for a sale, in thousandths; `None` if not known.
-    fn kept_milli(&self, _cart: CartId, _receipt: &str, _line: u32) -> Option<i64> {
+    /// Returns the quantity of a receipt line that head office has reserved for a sale, in thousandths, or
+    /// `None` if unknown.
+    fn reserved_return_milli(&self, _cart: CartId, _receipt: &str, _line: u32) -> Option<i64> {
         None
     }
-    /// The balance of a credit note by its number, or of a gift card by [`crate::gift_card_key`], in minor
-    /// units, or a customer's points by [`crate::points_key`]; `None` if there is no such note or card, or
-    /// never were any points.
+    /// Returns a balance: store credit by its number or a gift card by [`crate::gift_card_key`], both in
+    /// minor units, or a customer's points by [`crate::points_key`]. Returns `None` if no such balance has
+    /// ever existed.
     fn credit_minor(&self, number: &str) -> Option<i64>;
-    /// The receipt that used a single-use coupon, or a voucher by [`crate::voucher_key`].
+    /// Returns the receipt that redeemed a single-use coupon, or a voucher identified by
+    /// [`crate::voucher_key`].
     fn coupon_used(&self, single: &str) -> Option<String>;
-    /// The pieces of these items that a customer bought before, without zeros.
+    /// Returns how many units of each of these items a customer has bought. Items never bought are omitted.
     fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32>;
-    /// How often each of these promotions was given, in the same order: in the store, on a business day, and to
-    /// a customer.
-    fn given(
+    /// Returns the redemption counts of each promotion, in the order given: for the store, the business day
+    /// and the customer.
+    fn promotion_uses(
         &self,
         promotions: &[&str],
         day: &BusinessDay,
         customer: Option<&CustomerId>,
     ) -> Vec<PromotionUses>;
-    /// How much a customer bought before.
+    /// Returns a customer's purchase history.
     fn history(&self, customer: &CustomerId) -> PurchaseHistory;
-    /// The refunds without a receipt on a business day for the key of a [`crate::Returner`], in minor units.
+    /// Returns the total refunded without a receipt to one [`crate::Returner`] key on a business day, in
+    /// minor units.
     fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64;
-    /// An item's stock in thousandths; `None` if it has never changed.
+    /// Returns an item's stock in thousandths, or `None` if it has no stock movements.
     fn stock_milli(&self, item: &ItemId) -> Option<i64>;
-    /// The same for one lot; `None` if there is none.
+    /// Returns a lot's stock in thousandths, or `None` if the lot is unknown.
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64>;
 }
 
-/// A lane that only knows itself.
+/// A [`StoreQueries`] implementation with no store-wide data.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct NoOtherLanes;
 
@@ -124,7 +129,7 @@ impl StoreQueries for NoOtherLanes {
         None
     }
 
-    fn unshared_receipts(&self) -> u64 {
+    fn unreplicated_receipts(&self) -> u64 {
         0
     }
 
@@ -152,7 +157,7 @@ impl StoreQueries for NoOtherLanes {
         BTreeMap::new()
     }
 
-    fn given(
+    fn promotion_uses(
         &self,
         promotions: &[&str],
         _day: &BusinessDay,

@@ -1,19 +1,20 @@
 //! Suspended sales, which any lane can resume.
 //!
-//! The event contains the whole sale, so any lane that has it can continue. Resuming it takes a right, so only
-//! one lane does.
+//! The suspend event contains the whole cart, so any lane that has the event can continue the sale. Resuming
+//! requires a reservation, so only one lane can do it.
 //!
-//! A sale can also be saved as a document: a quote, whose prices are valid until a day, or an order that a
-//! customer collects. Both are suspended in the same way, with what was paid so far, and resumed to complete
-//! the sale. A quote that is resumed after its day gets current prices. An order reserves what is in stock.
+//! A sale can also be saved as a document: a quote, whose prices are valid until a given day, or an order
+//! that the customer picks up later. Both are suspended in the same way, including any payments so far, and
+//! are resumed to complete the sale. An expired quote is repriced when it is resumed. An order reserves
+//! available stock.
 
 use catalog::Permission;
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, paying};
-use crate::people::Who;
+use crate::decide::{Decision, refuse_if_paying};
+use crate::people::Operator;
 use crate::receipt_code::{SECRET_CHARS, check_secret, secret};
 use crate::{
     BusinessDay, Cart, Context, Event, Refusal, Register, Totals, drawer, offline, price, requote,
@@ -25,9 +26,9 @@ use crate::{
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum DocumentKind {
-    /// Its prices are valid until its day.
+    /// A quote, whose prices are valid until a given day.
     Quote,
-    /// A customer collects it on its day.
+    /// An order, which the customer picks up on a given day.
     Order,
 }
 
@@ -36,85 +37,95 @@ pub enum DocumentKind {
 pub struct SavedDocument {
     pub kind: DocumentKind,
     pub until: Option<BusinessDay>,
-    /// The price that the customer was told.
+    /// The total quoted to the customer.
     pub due: Money,
-    /// The totals behind it.
+    /// The breakdown of `due`.
     pub totals: Box<Totals>,
 }
 
-/// The first letter of a slip's number, so that it cannot be mistaken for a receipt or an item.
-const SLIP: &str = "S";
+/// The prefix of a ticket number, which distinguishes it from receipt numbers and item codes.
+const TICKET_PREFIX: &str = "S";
 
-/// The number on the slip of the lane's next suspended sale.
-fn slip(register: &Register, ctx: &Context<'_>) -> String {
-    format!("{SLIP}{}-{}", ctx.lane_number, register.slips + 1)
+/// Returns the number of the lane's next suspend ticket.
+fn ticket(register: &Register, ctx: &Context<'_>) -> String {
+    format!(
+        "{TICKET_PREFIX}{}-{}",
+        ctx.lane_number,
+        register.tickets + 1
+    )
 }
 
 impl Cart {
-    /// The barcode of its slip: the slip's number and 40 secret bits, `S3-17-9XW2M4TB`.
-    pub fn slip_barcode(&self, slip: &str) -> String {
-        match &self.slip_secret {
-            Some(secret) => format!("{slip}-{secret}"),
-            None => slip.to_owned(),
+    /// Returns the barcode of the cart's ticket, which is the ticket number plus 40 secret bits:
+    /// `S3-17-9XW2M4TB`.
+    pub fn ticket_barcode(&self, ticket: &str) -> String {
+        match &self.ticket_secret {
+            Some(secret) => format!("{ticket}-{secret}"),
+            None => ticket.to_owned(),
         }
     }
 }
 
-/// The number in the barcode of a slip, and its secret.
+/// Splits a ticket barcode into the ticket number and the secret.
 fn split(text: &str) -> (&str, Option<&str>) {
     match text.rsplit_once('-') {
-        Some((slip, secret)) if slip.contains('-') && secret.len() == SECRET_CHARS => {
-            (slip, Some(secret))
+        Some((ticket, secret)) if ticket.contains('-') && secret.len() == SECRET_CHARS => {
+            (ticket, Some(secret))
         }
         _ => (text, None),
     }
 }
 
-/// Whether a text is the number of a slip, `S3-17`, or its barcode.
-pub(crate) fn is_slip(text: &str) -> bool {
+/// Whether `text` is a ticket number, such as `S3-17`, or a ticket barcode.
+pub(crate) fn is_ticket(text: &str) -> bool {
     let digits = |part: &str| {
         !part.is_empty() && part.len() <= 18 && part.bytes().all(|b| b.is_ascii_digit())
     };
     split(text)
         .0
-        .strip_prefix(SLIP)
+        .strip_prefix(TICKET_PREFIX)
         .and_then(|rest| rest.split_once('-'))
         .is_some_and(|(lane, number)| digits(lane) && digits(number))
 }
 
-pub(crate) fn suspend(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
+pub(crate) fn suspend(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    who.may(Permission::Suspend, ctx)?;
-    offline::none_stored(cart)?;
-    Ok(put_aside(register, who, cart.clone(), ctx))
+    operator.require(Permission::Suspend, ctx)?;
+    offline::check_no_uncharged_cards(cart)?;
+    Ok(suspend_events(register, operator, cart.clone(), ctx))
 }
 
-fn put_aside(register: &Register, who: &Who<'_>, mut cart: Cart, ctx: &Context<'_>) -> Vec<Event> {
-    let slip = slip(register, ctx);
-    cart.slip_secret = Some(secret(&format!("slip {slip}"), ctx));
+fn suspend_events(
+    register: &Register,
+    operator: &Operator<'_>,
+    mut cart: Cart,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let slip = ticket(register, ctx);
+    cart.ticket_secret = Some(secret(&format!("slip {slip}"), ctx));
     vec![Event::Suspended {
-        slip,
+        ticket: slip,
         open: Box::new(cart),
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }]
 }
 
 /// Saves the open sale as a document.
-pub(crate) fn keep(
+pub(crate) fn save_document(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     kind: DocumentKind,
     until: Option<&BusinessDay>,
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    who.may(Permission::Suspend, ctx)?;
-    offline::none_stored(cart)?;
+    operator.require(Permission::Suspend, ctx)?;
+    offline::check_no_uncharged_cards(cart)?;
     if cart.live_lines().next().is_none() {
         return Err(Refusal::NothingToPay);
     }
-    match (kind, paying(cart)) {
+    match (kind, refuse_if_paying(cart)) {
         (DocumentKind::Quote, Some(refusal)) => return Err(refusal),
         (DocumentKind::Order, _) if cart.customer.is_none() => return Err(Refusal::CustomerNeeded),
         _ => {}
@@ -125,70 +136,70 @@ pub(crate) fn keep(
     });
     let currency = ctx.reference.settings().currency;
     let totals = price(cart, ctx.book, ctx.now, currency);
-    let mut kept = cart.clone();
-    kept.kept = Some(Box::new(SavedDocument {
+    let mut saved = cart.clone();
+    saved.document = Some(Box::new(SavedDocument {
         kind,
         until: until.transpose()?,
         due: totals.total,
         totals: Box::new(totals),
     }));
-    Ok(put_aside(register, who, kept, ctx))
+    Ok(suspend_events(register, operator, saved, ctx))
 }
 
-/// Resumes for the bearer of a slip, whose barcode must have its secret.
-pub(crate) fn scanned(
+/// Resumes a sale from a scanned ticket. The barcode must include the secret.
+pub(crate) fn resume_scanned(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     code: &str,
     ctx: &Context<'_>,
 ) -> Decision {
-    let events = resume(register, who, code, ctx)?;
+    let events = resume(register, operator, code, ctx)?;
     split(code.trim())
         .1
         .map(|_| events)
-        .ok_or(Refusal::NotGenuine)
+        .ok_or(Refusal::InvalidBarcode)
 }
 
 pub(crate) fn resume(
     register: &Register,
-    who: &Who<'_>,
-    slip: &str,
+    operator: &Operator<'_>,
+    ticket: &str,
     ctx: &Context<'_>,
 ) -> Decision {
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    who.may(Permission::Resume, ctx)?;
-    let (slip, shown) = split(slip.trim());
-    let open: Option<Cart> = ctx.queries.suspended(slip);
-    let mut open = open.ok_or_else(|| Refusal::UnknownSlip {
-        slip: slip.chars().take(40).collect(),
+    operator.require(Permission::Resume, ctx)?;
+    let (ticket, secret) = split(ticket.trim());
+    let open: Option<Cart> = ctx.queries.suspended(ticket);
+    let mut open = open.ok_or_else(|| Refusal::UnknownTicket {
+        slip: ticket.chars().take(40).collect(),
     })?;
-    if let Some(shown) = shown {
-        check_secret(shown, open.slip_secret.as_deref())?;
+    if let Some(secret) = secret {
+        check_secret(secret, open.ticket_secret.as_deref())?;
     }
-    let kept = open.kept.take();
+    let document = open.document.take();
     let today = drawer::day(register, ctx);
-    let is_over = |kept: &SavedDocument| {
-        let is_quote = kept.kind == DocumentKind::Quote;
-        is_quote && kept.until.as_ref().is_some_and(|until| *until < today)
+    let is_expired = |document: &SavedDocument| {
+        let is_quote = document.kind == DocumentKind::Quote;
+        is_quote && document.until.as_ref().is_some_and(|until| *until < today)
     };
-    let anew = kept.filter(|kept| is_over(kept));
-    let anew = anew.and_then(|kept| requote::costs_now(&open, kept.due, ctx));
-    // The sale counts on the day on which it is finished: its first day may be closed.
+    let repriced = document.filter(|document| is_expired(document));
+    let repriced = repriced.and_then(|document| requote::reprice_event(&open, document.due, ctx));
+    // Book the sale on the day it is completed, because its original day may be closed.
     open.day = today;
     let mut events = vec![Event::Resumed {
-        slip: slip.to_owned(),
+        ticket: ticket.to_owned(),
         open: Box::new(open),
         from: None,
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }];
-    events.extend(anew);
+    events.extend(repriced);
     Ok(events)
 }
 
-/// The running number in a slip's number, if it is this lane's.
-pub(crate) fn number_on(slip: &str) -> Option<u64> {
-    slip.rsplit_once('-')?.1.parse().ok()
+/// Returns the sequence number within a ticket number.
+pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
+    ticket.rsplit_once('-')?.1.parse().ok()
 }

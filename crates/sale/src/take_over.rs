@@ -1,84 +1,85 @@
-//! Going on with the open sale of another lane, which has died or cannot be used.
+//! Taking over the open sale of a lane that has crashed or is unusable.
 //!
-//! The sale is rebuilt from that lane's journal and resumed like a suspended one. A request to a card terminal that
-//! was under way comes along, and its terminal is asked for the outcome before anything else can happen. The old
-//! lane gives the sale up as soon as it learns of this, and reverses what it charged to a card before it knew.
+//! The sale is rebuilt from that lane's journal and resumed like a suspended sale. If a card request was in
+//! flight, the new lane inherits it and queries the terminal for the outcome before doing anything else. The
+//! old lane gives up the sale as soon as it learns of the takeover, and reverses any card charges it made in
+//! the meantime.
 
 use catalog::Permission;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::Decision;
-use crate::people::Who;
+use crate::people::Operator;
 use crate::{
-    CardAnswer, CardAsk, CardPaid, CardWork, Cart, CartId, Context, Event, LaneId, Refusal,
-    Register, drawer,
+    CardOperation, CardPayment, CardRequest, CardResponse, Cart, CartId, Context, Event, LaneId,
+    Refusal, Register, drawer,
 };
 
-/// Stands for the employee in what a rule does without anybody's command.
-pub const BY_RULE: &str = "rule";
+/// The employee id recorded for actions that the system takes automatically.
+pub const SYSTEM_EMPLOYEE: &str = "rule";
 
-/// The open sale of a lane, as another lane knows it.
+/// A lane's open sale, as seen from another lane.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OpenSale {
-    pub from: TakenFrom,
+    pub from: TakeoverSource,
     pub cart: Cart,
-    /// The request to the card terminal that it waits for.
-    pub card: Option<CardAsk>,
+    /// The card request that the sale is waiting for.
+    pub card: Option<CardRequest>,
 }
 
 /// The lane from which a sale was taken over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct TakenFrom {
+pub struct TakeoverSource {
     pub lane: LaneId,
     pub number: u32,
-    /// How many of the sale's events were known.
+    /// The number of the sale's events that were known at the takeover.
     pub steps: u64,
-    /// Whether a request to the card terminal was under way.
+    /// Whether a card request was in flight.
     pub has_card: bool,
 }
 
-/// Where a request to a card terminal was first made.
+/// The origin of a card request that was inherited in a takeover.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct InheritedAsk {
-    /// The number by which the terminal knows it.
+pub struct InheritedCardRequest {
+    /// The original request number, which the terminal knows.
     pub number: u64,
-    /// See [`Cart::handover`].
-    pub handover: String,
+    /// See [`Cart::takeover_id`].
+    pub takeover_id: String,
 }
 
-/// A card payment that a lane took for a sale that another lane had taken over without it.
+/// A card payment made at a lane for a sale that another lane had already taken over.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StrayCharge {
     pub cart: CartId,
-    pub card: CardPaid,
+    pub card: CardPayment,
 }
 
 impl CartId {
-    /// The name of the take-over that follows this many earlier ones.
-    pub fn handover(self, turn: u32) -> String {
-        format!("{self}/{turn}")
+    /// Returns the id of the takeover that follows `takeovers` earlier ones.
+    pub fn takeover_id(self, takeovers: u32) -> String {
+        format!("{self}/{takeovers}")
     }
 }
 
 impl Cart {
-    /// The name of its next take-over, which can happen only once.
-    pub fn handover(&self) -> String {
-        self.id.handover(self.turn)
+    /// Returns the id of this cart's next takeover. Each id can be used only once.
+    pub fn takeover_id(&self) -> String {
+        self.id.takeover_id(self.takeovers)
     }
 }
 
 pub(crate) fn take_over(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     (lane, wanted): (u32, Option<CartId>),
     ctx: &Context<'_>,
 ) -> Decision {
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    who.may(Permission::TakeOver, ctx)?;
-    // No right is asked for before the newest entries are here.
+    operator.require(Permission::TakeOver, ctx)?;
+    // Fetch the lane's latest entries before requesting a reservation.
     let is_current = ctx.needs_journal(lane);
     let open = ctx
         .queries
@@ -88,38 +89,44 @@ pub(crate) fn take_over(
         from,
         mut cart,
         card,
-    } = open.ok_or(Refusal::NoSaleThere { lane })?;
-    let handover = cart.handover();
-    cart.turn += 1;
-    // A card that was only read is never charged without a receipt. The customer shows it again.
+    } = open.ok_or(Refusal::NoSaleAtLane { lane })?;
+    let takeover_id = cart.takeover_id();
+    cart.takeovers += 1;
+    // An offline card payment is never charged without a receipt, so drop it. The customer presents the card
+    // again.
     cart.tenders.retain(|tender| !tender.is_charged_later());
     cart.day = drawer::day(register, ctx);
-    if planted::is("take-over-drops-tenders") {
+    if failpoints::is("takeover-drops-tenders") {
         cart.tenders.clear();
     }
     let mut events = vec![Event::Resumed {
-        slip: handover.clone(),
+        ticket: takeover_id.clone(),
         open: Box::new(cart),
         from: Some(from),
-        by: who.id(),
+        by: operator.id(),
         at: ctx.now,
     }];
-    if let Some(ask) = card.filter(|_| !planted::is("take-over-forgets-the-card")) {
-        let number = ask
+    if let Some(request) = card.filter(|_| !failpoints::is("takeover-forgets-the-card")) {
+        let number = request
             .inherited
             .as_ref()
-            .map_or(ask.number, |first| first.number);
-        let ask = Box::new(CardAsk {
-            number: register.cards.asked + 1,
-            inherited: Some(InheritedAsk { number, handover }),
-            ..ask
+            .map_or(request.number, |first| first.number);
+        let request = Box::new(CardRequest {
+            number: register.cards.last_number + 1,
+            inherited: Some(InheritedCardRequest {
+                number,
+                takeover_id,
+            }),
+            ..request
         });
-        events.push(Event::CardAsked { ask: ask.clone() });
+        events.push(Event::CardRequested {
+            request: request.clone(),
+        });
         if ctx.terminal.is_none() {
             let reason = Refusal::NoTerminal.words(ctx.reference.settings().language);
-            events.push(Event::CardAnswered {
-                ask,
-                answer: CardAnswer::Doubtful { reason },
+            events.push(Event::CardResponded {
+                request,
+                response: CardResponse::Unknown { reason },
                 late: false,
                 at: ctx.now,
             });
@@ -128,20 +135,20 @@ pub(crate) fn take_over(
     Ok(events)
 }
 
-/// The number of the lane that has taken this register's sale over.
-pub(crate) fn taken_by(register: &Register, ctx: &Context<'_>) -> Option<u32> {
+/// Returns the number of the lane that has taken over this register's sale.
+pub(crate) fn taken_over_by(register: &Register, ctx: &Context<'_>) -> Option<u32> {
     ctx.queries
         .taken_over_by(register.cart.as_ref()?)
-        .filter(|_| !planted::is("old-lane-not-fenced"))
+        .filter(|_| !failpoints::is("old-lane-not-fenced"))
 }
 
-/// Gives up a sale that another lane has taken over, once the card terminal has answered.
+/// Gives up a sale that another lane has taken over. Does nothing while a card request is in flight.
 pub fn surrender(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
     let taken = register
         .cart
         .as_ref()
-        .zip(taken_by(register, ctx))
-        .filter(|_| register.cards.open.is_none());
+        .zip(taken_over_by(register, ctx))
+        .filter(|_| register.cards.in_flight.is_none());
     Vec::from_iter(taken.map(|(cart, to)| Event::Surrendered {
         open: Box::new(cart.clone()),
         to,
@@ -149,24 +156,28 @@ pub fn surrender(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
     }))
 }
 
-/// Asks the terminal that made a stray charge to reverse it. No sale waits for the answer.
-pub fn reverse_stray(register: &Register, stray: &StrayCharge, ctx: &Context<'_>) -> Decision {
+/// Asks the terminal that made a stray charge to reverse it. No sale waits for the response.
+pub fn reverse_stray_charge(
+    register: &Register,
+    stray: &StrayCharge,
+    ctx: &Context<'_>,
+) -> Decision {
     ctx.terminal.ok_or(Refusal::NoTerminal)?;
     let StrayCharge { cart, card } = stray.clone();
-    let ask = Box::new(CardAsk {
-        number: register.cards.asked + 1,
+    let request = Box::new(CardRequest {
+        number: register.cards.last_number + 1,
         cart,
         terminal: card.terminal,
         route: card.route,
         inherited: None,
-        work: CardWork::Reverse {
+        operation: CardOperation::Reverse {
             amount: card.approval.amount,
             original: card.approval.transaction,
             tender: None,
-            of: None,
+            source: None,
         },
-        by: BY_RULE.into(),
+        by: SYSTEM_EMPLOYEE.into(),
         at: ctx.now,
     });
-    Ok(vec![Event::CardAsked { ask }])
+    Ok(vec![Event::CardRequested { request }])
 }

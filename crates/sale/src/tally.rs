@@ -1,8 +1,8 @@
-//! The sums of X and Z reports. They are the same however the events are divided.
+//! The totals for X and Z reports.
 //!
-//! A tally is a fold of events. The tallies of parts add up to that of the whole, so the reports of cashiers,
-//! lanes and hours use the same numbers. All amounts are in minor units of the store's currency. Sums saturate
-//! instead of overflowing: only forged events get there, and they must not stop a lane.
+//! A tally is a fold of events. Tallies of any partition of the events add up to the tally of the whole, so
+//! reports by cashier, lane and hour always agree. All amounts are in minor units of the store's currency.
+//! Totals saturate instead of overflowing, because a forged event must not crash a lane.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,10 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_plain;
-use crate::{Breakdown, CashMovement, Event, PartTotal, Receipt, Tender};
+use crate::terms::is_default;
+use crate::{Breakdown, CashMovement, Event, Receipt, TaxPartTotal, Tender};
 
-/// How often, and how much.
+/// A count and a total amount.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Sum {
     pub count: u64,
@@ -35,23 +35,23 @@ impl Sum {
 /// The results of drawer counts for one kind of money, in minor units of its currency.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
-pub struct CountSum {
-    /// How often it was counted, or should have been there.
+pub struct DrawerCountTotals {
+    /// The number of drawer counts in which this kind of money was counted or expected.
     pub counts: u64,
     pub expected: i64,
     pub counted: i64,
-    /// What went to the safe before; the store's own cash is in `drops`.
+    /// The amount moved to the safe before counting. Local cash is tracked in `drops` instead.
     #[serde(skip_serializing_if = "is_zero")]
     pub dropped: i64,
 }
 
-impl CountSum {
-    /// What was over (positive) or short (negative).
+impl DrawerCountTotals {
+    /// Returns the amount over (positive) or short (negative).
     pub fn over_short(&self) -> i64 {
         self.counted.saturating_sub(self.expected)
     }
 
-    fn merge(&mut self, other: &CountSum) {
+    fn merge(&mut self, other: &DrawerCountTotals) {
         self.counts = self.counts.saturating_add(other.counts);
         self.expected = self.expected.saturating_add(other.expected);
         self.counted = self.counted.saturating_add(other.counted);
@@ -59,7 +59,7 @@ impl CountSum {
     }
 }
 
-/// Sums by name, in the order of their names.
+/// Totals keyed by name.
 pub type Sums = BTreeMap<String, Sum>;
 
 pub(crate) fn add_to(sums: &mut Sums, name: &str, amount: i64) {
@@ -75,31 +75,31 @@ pub(crate) fn merge_all(sums: &mut Sums, more: &Sums) {
     }
 }
 
-/// The sums of a lane, a cashier or a store over a time.
+/// The totals for a lane, cashier or store over a period.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Tally {
     /// Receipts and their totals.
     pub receipts: Sum,
-    /// Lines before discounts.
+    /// Sales before discounts.
     pub gross: Sum,
-    /// Discounts by promotions, positive.
+    /// Discounts from promotions, as a positive amount.
     pub discount: Sum,
     pub deposits: Sum,
     pub tax_added: i64,
     pub tax_included: i64,
-    /// The amount kept of each kind of tender: tendered minus change.
+    /// The amount tendered minus change, by tender kind.
     pub tenders: Sums,
     /// Sales after discounts, by department.
     pub departments: Sums,
     /// Tax by its name and rate.
     pub taxes: Sums,
-    /// Taxable amounts, by the same names.
+    /// Taxable amounts, with the same keys as `taxes`.
     pub taxable: Sums,
     /// Tax by authority and rate, if there are several.
     #[serde(skip_serializing_if = "Sums::is_empty")]
     pub tax_parts: Sums,
-    /// Taxable amounts by authority, by the same names.
+    /// Taxable amounts, with the same keys as `tax_parts`.
     #[serde(skip_serializing_if = "Sums::is_empty")]
     pub taxable_parts: Sums,
     pub promotions: Sums,
@@ -119,28 +119,28 @@ pub struct Tally {
     pub drops: Sum,
     pub paid_in: Sum,
     pub paid_out: Sum,
-    /// Cash paid on sales that were suspended here, minus cash paid before on sales that were resumed here. A
-    /// receipt counts all of its cash where it is printed, but some of it may be in another drawer.
+    /// Cash paid on sales suspended here, minus cash previously paid on sales resumed here. This corrects the
+    /// expected drawer contents, because a receipt attributes all of its cash to the lane that completes it.
     #[serde(skip_serializing_if = "is_zero")]
-    pub set_aside: i64,
-    /// Over (positive) or short (negative), according to counts.
+    pub suspended_cash: i64,
+    /// The amount over (positive) or short (negative) in drawer counts.
     pub over_short: Sum,
-    /// The results of counts for everything in drawers: by the code of a currency, `cheque` and `voucher`.
+    /// Drawer count results, keyed by currency code, `check` or `voucher`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub counts: BTreeMap<String, CountSum>,
+    pub counts: BTreeMap<String, DrawerCountTotals>,
     /// Tips charged to cards.
-    #[serde(skip_serializing_if = "is_plain")]
+    #[serde(skip_serializing_if = "is_default")]
     pub tips: Sum,
     /// Surcharges that terminals added to card payments.
-    #[serde(skip_serializing_if = "is_plain")]
+    #[serde(skip_serializing_if = "is_default")]
     pub surcharges: Sum,
-    /// The parts of the sums above that are not sales, or were returned.
-    #[serde(skip_serializing_if = "is_plain")]
+    /// The parts of the totals above that are returns, voids or otherwise not sales.
+    #[serde(skip_serializing_if = "is_default")]
     pub breakdown: Breakdown,
 }
 
 impl Tally {
-    /// Whether an event changes a tally at all.
+    /// Whether an event affects a tally.
     pub fn counts(event: &Event) -> bool {
         matches!(
             event,
@@ -161,7 +161,7 @@ impl Tally {
         )
     }
 
-    /// Adds an event. Events that matter to no report change nothing.
+    /// Adds an event. Events that do not affect reports are ignored.
     pub fn add(&mut self, event: &Event) {
         match event {
             Event::Completed { receipt, .. } => self.add_receipt(receipt),
@@ -171,11 +171,11 @@ impl Tally {
             Event::TaxOverridden { .. } => self.tax_overrides += 1,
             Event::Surrendered { .. } | Event::Suspended { .. } => {
                 self.suspended += 1;
-                self.set_aside = self.set_aside.saturating_add(cash_effect(event));
+                self.suspended_cash = self.suspended_cash.saturating_add(cash_effect(event));
             }
             Event::Resumed { .. } => {
                 self.resumed += 1;
-                self.set_aside = self.set_aside.saturating_add(cash_effect(event));
+                self.suspended_cash = self.suspended_cash.saturating_add(cash_effect(event));
             }
             Event::Approved { .. } => self.approvals += 1,
             Event::NoSale { .. } => self.no_sales += 1,
@@ -185,13 +185,13 @@ impl Tally {
             } => match movement {
                 CashMovement::Drop => self.drops.add(amount.minor()),
                 CashMovement::PayIn => self.paid_in.add(amount.minor()),
-                CashMovement::PayOut if planted::is("pay-out-counted-as-pay-in") => {
+                CashMovement::PayOut if failpoints::is("pay-out-counted-as-pay-in") => {
                     self.paid_in.add(amount.minor());
                 }
                 CashMovement::PayOut => self.paid_out.add(amount.minor()),
             },
-            Event::TenderDropped { of, amount, .. } => {
-                let sum = self.counts.entry(of.clone()).or_default();
+            Event::TenderDropped { kind, amount, .. } => {
+                let sum = self.counts.entry(kind.clone()).or_default();
                 sum.dropped = sum.dropped.saturating_add(amount.minor());
             }
             Event::DrawerCounted {
@@ -203,8 +203,8 @@ impl Tally {
                 let over = counted.minor().saturating_sub(expected.minor());
                 self.over_short.add(over);
                 self.count(expected.currency().code(), *counted, *expected);
-                for (of, pile) in others {
-                    self.count(of, pile.counted, pile.expected);
+                for (kind, pile) in others {
+                    self.count(kind, pile.counted, pile.expected);
                 }
             }
             _ => {}
@@ -217,8 +217,10 @@ impl Tally {
         self.receipts.add(total);
         self.breakdown.add(receipt);
         if receipt.voids_duplicate() {
-            // Cash that was paid before the take-over stays where it is.
-            self.set_aside = self.set_aside.saturating_sub(cash_of(&receipt.tenders));
+            // Cash paid before the takeover stays in its original drawer.
+            self.suspended_cash = self
+                .suspended_cash
+                .saturating_sub(cash_of(&receipt.tenders));
         }
         add_to(&mut self.hours, &receipt.priced_at.hour(), total);
         add_to(&mut self.cashiers, &receipt.cashier.0, total);
@@ -267,7 +269,7 @@ impl Tally {
         self.counts
             .entry(of.to_owned())
             .or_default()
-            .merge(&CountSum {
+            .merge(&DrawerCountTotals {
                 counts: 1,
                 expected: expected.minor(),
                 counted: counted.minor(),
@@ -275,7 +277,7 @@ impl Tally {
             });
     }
 
-    fn add_part(&mut self, part: &PartTotal) {
+    fn add_part(&mut self, part: &TaxPartTotal) {
         let name = format!("{} {}", part.name, part.rate);
         add_to(&mut self.taxable_parts, &name, part.taxable.minor());
         add_to(&mut self.tax_parts, &name, part.amount.minor());
@@ -332,18 +334,18 @@ impl Tally {
         }
         self.tax_added = self.tax_added.saturating_add(other.tax_added);
         self.tax_included = self.tax_included.saturating_add(other.tax_included);
-        self.set_aside = self.set_aside.saturating_add(other.set_aside);
+        self.suspended_cash = self.suspended_cash.saturating_add(other.suspended_cash);
     }
 
-    /// What the drawer should contain: floats, cash taken and paid in, and cash paid on suspended sales, minus
-    /// drops and payouts.
+    /// Returns the expected cash in the drawer: floats, cash tenders, pay-ins and cash paid on suspended
+    /// sales, minus drops and payouts.
     pub fn cash(&self) -> i64 {
         let taken = self.tenders.get("cash").map_or(0, |sum| sum.amount);
         [
             self.floats.amount,
             taken,
             self.paid_in.amount,
-            self.set_aside,
+            self.suspended_cash,
         ]
         .into_iter()
         .chain([self.drops.amount, self.paid_out.amount].map(|out| -out))
@@ -351,7 +353,7 @@ impl Tally {
     }
 }
 
-/// The change that an event makes to the cash in an open drawer, in minor units.
+/// Returns the change that an event makes to the cash in an open drawer, in minor units.
 pub(crate) fn cash_effect(event: &Event) -> i64 {
     match event {
         Event::Completed { receipt, .. } if receipt.voids_duplicate() => 0,
@@ -365,8 +367,8 @@ pub(crate) fn cash_effect(event: &Event) -> i64 {
             CashMovement::PayIn => amount.minor(),
             CashMovement::Drop | CashMovement::PayOut => -amount.minor(),
         },
-        // What was paid so far stays in this drawer, whichever lane completes the sale.
-        Event::Suspended { .. } if planted::is("cash-put-aside-forgotten") => 0,
+        // Payments made so far stay in this drawer, no matter which lane completes the sale.
+        Event::Suspended { .. } if failpoints::is("suspended-cash-forgotten") => 0,
         Event::Surrendered { open, .. } | Event::Suspended { open, .. } => cash_of(&open.tenders),
         Event::Resumed { open, .. } => -cash_of(&open.tenders),
         _ => 0,
@@ -382,20 +384,20 @@ fn is_zero(amount: &i64) -> bool {
     *amount == 0
 }
 
-/// The amount kept of each tender of a receipt. Change is always cash.
+/// Returns the net amount of each tender on a receipt. Change is always deducted from cash.
 fn tendered(receipt: &Receipt) -> Vec<(&'static str, i64)> {
-    let mut kept: Vec<(&'static str, i64)> = receipt
+    let mut net: Vec<(&'static str, i64)> = receipt
         .tenders
         .iter()
         .map(|tender| (tender.kind(), tender.amount().minor()))
         .collect();
     let change: Money = receipt.change;
     if change.is_zero() {
-        return kept;
+        return net;
     }
-    match kept.iter_mut().rev().find(|(kind, _)| *kind == "cash") {
+    match net.iter_mut().rev().find(|(kind, _)| *kind == "cash") {
         Some((_, amount)) => *amount = amount.saturating_sub(change.minor()),
-        None => kept.push(("cash", -change.minor())),
+        None => net.push(("cash", -change.minor())),
     }
-    kept
+    net
 }

@@ -1,9 +1,9 @@
-//! The taxes of a sale: by one authority or several, added to prices or included, rounded per line or once per
-//! receipt.
+//! Sales tax: levied by one or more authorities, added to or included in prices, and rounded per line or once
+//! per receipt.
 //!
-//! The tax of a line is always the sum of its parts, and the tax of a sale the sum of its lines, so that a
-//! returned line refunds exactly what was paid. Everything that it depends on is in the cart: the taxes of its
-//! lines, the rules of the store, and the customer's exemption.
+//! A line's tax is always the sum of its parts, and a sale's tax is the sum of its lines, so a returned line
+//! refunds exactly what was paid. All inputs are stored in the cart: the lines' tax categories, the store's
+//! rules and the customer's exemption.
 
 use std::collections::BTreeMap;
 
@@ -12,22 +12,22 @@ use money::{Money, Rate, Rounding, apportion};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::terms::is_plain;
+use crate::terms::is_default;
 use crate::{Cart, Line, LineTax, LineTotal, LocalTime};
 
 /// The tax rules of a store. A sale keeps the rules that it began with.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TaxRules {
-    #[serde(skip_serializing_if = "is_plain")]
+    #[serde(skip_serializing_if = "is_default")]
     pub rounding: TaxRounding,
-    /// Whether a deposit is taxed like what it is charged with.
+    /// Whether a deposit is taxed at the same rate as its item.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposits_taxed: bool,
-    /// Whether exempt customers are also spared included tax.
+    /// Whether tax exemptions also apply to tax included in prices.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub exempt_from_included: bool,
-    /// Whether a manufacturer's coupon lowers the amount that tax is added to.
+    /// Whether a manufacturer coupon reduces the taxable amount.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub manufacturer_coupons_reduce_tax: bool,
 }
@@ -45,16 +45,16 @@ impl TaxRules {
 
 /// The tax of one authority.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PartTotal {
+pub struct TaxPartTotal {
     /// The authority, such as a state or a city.
     pub name: String,
     pub rate: Rate,
-    /// The taxable amount: zero below its threshold and on its holidays.
+    /// The taxable amount, which is zero below the authority's threshold and during its tax holidays.
     pub taxable: Money,
     pub amount: Money,
 }
 
-/// How the tax of a line differs from the ordinary.
+/// Special cases that affect a line's tax.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct TaxDetail {
@@ -64,20 +64,20 @@ pub struct TaxDetail {
     /// Whether the deposit was taxed, too.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub deposit_taxed: bool,
-    /// Whether the part that a manufacturer pays was taxed, too.
+    /// Whether the amount covered by manufacturer coupons was also taxed.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub coupons_taxed: bool,
-    /// The tax of each authority, if there are several, in their order.
+    /// The tax of each authority, if there are several, in the tax category's order.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub parts: Vec<PartTotal>,
-    /// What food stamps paid of the line, which is not taxed.
+    pub parts: Vec<TaxPartTotal>,
+    /// The part of the line that was paid with EBT and is therefore not taxed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub food_stamps: Option<Money>,
+    pub ebt_paid: Option<Money>,
 }
 
 impl TaxDetail {
-    pub fn is_plain(&self) -> bool {
-        is_plain(self)
+    pub fn is_default(&self) -> bool {
+        is_default(self)
     }
 }
 
@@ -85,7 +85,7 @@ impl LineTotal {
     /// The taxable amount, whether or not there is any tax on it.
     pub fn taxable(&self) -> Money {
         let base = self.tax_base();
-        match self.tax_detail.food_stamps {
+        match self.tax_detail.ebt_paid {
             None => base,
             Some(paid) if paid.minor().unsigned_abs() < base.minor().unsigned_abs() => base - paid,
             Some(_) => Money::zero(base.currency()),
@@ -99,7 +99,7 @@ impl LineTotal {
         }
     }
 
-    /// The price of the goods as the tax authority sees it.
+    /// Returns the price of the items for tax purposes.
     fn taxed_price(&self) -> Money {
         if self.tax_detail.coupons_taxed {
             self.net() + self.paid_by_manufacturers()
@@ -119,7 +119,7 @@ impl LineTotal {
     }
 
     /// The tax that is added to the price of the line.
-    pub(crate) fn tax_on_top(&self, tax: &LineTax) -> Money {
+    pub(crate) fn added_tax(&self, tax: &LineTax) -> Money {
         match tax.included && !self.tax_detail.exempt {
             true => Money::zero(self.tax.currency()),
             false => self.tax,
@@ -129,38 +129,38 @@ impl LineTotal {
 
 /// The tax of one authority on one line.
 struct Share<'a> {
-    /// The line's place.
-    place: usize,
-    /// The authority if there are several, otherwise the id of the category.
-    of: (bool, &'a str),
+    /// The line's index.
+    index: usize,
+    /// `(true, authority)` if the category has several authorities, and `(false, category id)` otherwise.
+    authority: (bool, &'a str),
     rate: Rate,
-    /// The tax is `rate / whole` of the taxable amount, in millionths.
-    whole: i64,
+    /// The tax is `rate / denominator` of the taxable amount, with both in millionths.
+    denominator: i64,
     taxable: Money,
     amount: Money,
 }
 
-/// Computes the tax of lines that sell, whose other amounts are known. `at` is the moment that they are priced
-/// for.
+/// Computes the tax on sold lines whose other amounts are already known. `at` is the time at which they are
+/// priced.
 pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTime) {
     let rules = cart.terms.place.tax;
-    let certified = cart.terms.standing.exemption.is_some();
+    let certified = cart.terms.customer_snapshot.exemption.is_some();
     let day = at.business_day().0;
     let mut shares: Vec<Share<'_>> = Vec::with_capacity(lines.len());
-    for (place, (line, total)) in lines.iter_mut().enumerate() {
+    for (index, (line, total)) in lines.iter_mut().enumerate() {
         total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);
         total.tax_detail.deposit_taxed = rules.deposits_taxed && !total.deposit.is_zero();
         let covered = cart
             .terms
-            .food_stamps
+            .ebt_by_line
             .iter()
             .find(|(of, _)| *of == line.number);
-        total.tax_detail.food_stamps = covered.map(|(_, paid)| *paid);
+        total.tax_detail.ebt_paid = covered.map(|(_, paid)| *paid);
         total.tax_detail.coupons_taxed = !line.tax.included
             && !rules.manufacturer_coupons_reduce_tax
             && !total.paid_by_manufacturers().is_zero();
         if line.tax.included || !certified {
-            add_shares(&mut shares, (place, line), total, &day);
+            add_shares(&mut shares, (index, line), total, &day);
         }
     }
     match rules.rounding {
@@ -168,14 +168,14 @@ pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTim
         TaxRounding::Invoice => round_together(&mut shares),
     }
     for share in shares {
-        let (_, total) = &mut lines[share.place];
+        let (_, total) = &mut lines[share.index];
         let amount = match total.tax_detail.exempt {
             true => Money::zero(share.amount.currency()) - share.amount,
             false => share.amount,
         };
         total.tax += amount;
-        if let (true, name) = share.of {
-            total.tax_detail.parts.push(PartTotal {
+        if let (true, name) = share.authority {
+            total.tax_detail.parts.push(TaxPartTotal {
                 name: name.to_owned(),
                 rate: share.rate,
                 taxable: share.taxable,
@@ -188,16 +188,16 @@ pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTim
 /// Adds the taxes on one line.
 fn add_shares<'a>(
     shares: &mut Vec<Share<'a>>,
-    (place, line): (usize, &'a Line),
+    (index, line): (usize, &'a Line),
     total: &LineTotal,
     day: &str,
 ) {
     let zero = Money::zero(total.extended.currency());
-    let share = |of, rate, taxable| Share {
-        place,
-        of,
+    let share = |authority, rate, taxable| Share {
+        index,
+        authority,
         rate,
-        whole: Rate::WHOLE,
+        denominator: Rate::WHOLE,
         taxable,
         amount: zero,
     };
@@ -209,22 +209,22 @@ fn add_shares<'a>(
             total.taxable(),
         )),
         parts => shares.extend(parts.iter().map(|part| {
-            let taxable = taxed_by(part, line, total, day);
+            let taxable = taxable_for(part, line, total, day);
             share((true, &part.name), part.rate, taxable)
         })),
     }
-    // A price with included tax includes only the taxes that apply.
+    // A tax-inclusive price includes only the taxes that actually apply to it.
     if line.tax.included {
         let own = &mut shares[first..];
         let taken = own.iter().filter(|share| !share.taxable.is_zero());
         let rates: i64 = taken.map(|share| share.rate.millionths()).sum();
-        own.iter_mut().for_each(|share| share.whole += rates);
+        own.iter_mut().for_each(|share| share.denominator += rates);
     }
 }
 
-/// The taxable amount for an authority. Its limits refer to the price of a piece after discounts, without
-/// deposit; a weighed line is one piece.
-fn taxed_by(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Money {
+/// Returns the taxable amount for one authority. Thresholds apply to the price per piece after discounts,
+/// excluding deposit. A weighed line counts as one piece.
+fn taxable_for(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Money {
     let net = total.taxed_price();
     let none = Money::zero(net.currency());
     let pieces = i128::from(line.quantity.pieces().unwrap_or(1).max(1));
@@ -249,35 +249,37 @@ fn taxed_by(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Money 
 
 impl Share<'_> {
     fn round(&mut self) {
-        self.amount = self.of_taxable(self.taxable);
+        self.amount = self.tax_on(self.taxable);
     }
 
-    fn of_taxable(&self, taxable: Money) -> Money {
-        let rounding = match self.whole {
-            Rate::WHOLE => planted::instead("tax-rounded-down", Rounding::Down, Rounding::HalfUp),
+    fn tax_on(&self, taxable: Money) -> Money {
+        let rounding = match self.denominator {
+            Rate::WHOLE => {
+                failpoints::instead("tax-rounded-down", Rounding::Down, Rounding::HalfUp)
+            }
             _ => Rounding::HalfUp,
         };
-        taxable.ratio(self.rate.millionths(), self.whole, rounding)
+        taxable.ratio(self.rate.millionths(), self.denominator, rounding)
     }
 }
 
-/// Rounds once per authority and rate, and divides the result by largest remainder.
+/// Rounds once per authority and rate, then allocates the result to lines by the largest remainder method.
 fn round_together(shares: &mut [Share<'_>]) {
     let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-    for (place, share) in shares.iter().enumerate() {
-        let key = (share.of, share.rate, share.whole);
-        groups.entry(key).or_default().push(place);
+    for (index, share) in shares.iter().enumerate() {
+        let key = (share.authority, share.rate, share.denominator);
+        groups.entry(key).or_default().push(index);
     }
-    for places in groups.values() {
-        let Some(first) = places.first().map(|place| &shares[*place]) else {
+    for indices in groups.values() {
+        let Some(first) = indices.first().map(|index| &shares[*index]) else {
             continue;
         };
-        let taxable: Vec<Money> = places.iter().map(|place| shares[*place].taxable).collect();
+        let taxable: Vec<Money> = indices.iter().map(|index| shares[*index].taxable).collect();
         let zero = Money::zero(first.taxable.currency());
-        let tax = first.of_taxable(taxable.iter().fold(zero, |sum, one| sum + *one));
+        let tax = first.tax_on(taxable.iter().fold(zero, |sum, one| sum + *one));
         let weights: Vec<i64> = taxable.iter().map(|one| one.minor()).collect();
-        for (place, amount) in places.iter().zip(apportion(tax, &weights)) {
-            shares[*place].amount = amount;
+        for (index, amount) in indices.iter().zip(apportion(tax, &weights)) {
+            shares[*index].amount = amount;
         }
     }
 }

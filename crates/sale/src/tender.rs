@@ -1,7 +1,7 @@
-//! Payment and refunds, with any number of tenders.
+//! Payments and refunds, split across any number of tenders.
 //!
-//! The amount due is fixed when payment begins; if negative, it is owed to the customer. Tenders minus change
-//! always equal the total, to the cent: cash rounding is a tender of its own.
+//! The amount due is fixed when payment begins. A negative amount is owed to the customer. Tenders minus
+//! change always equal the total exactly, because cash rounding is recorded as a separate tender.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -13,28 +13,28 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::decide::{Decision, parse_amount};
-use crate::eligible::{self, FOOD_STAMPS};
-use crate::people::Who;
+use crate::eligible::{self, EBT};
+use crate::people::Operator;
 use crate::price::price_with;
-use crate::receipt_code::credit_note_of;
-use crate::refunds::{Refunds, Way};
+use crate::receipt_code::store_credit_number;
+use crate::refunds::{RefundMethod, RefundPlan};
 use crate::{
-    Cart, CartPhase, Context, Event, PaidWith, Reason, Receipt, ReceiptDetail, Refusal, Register,
-    Tender, Totals, accounts, card, drawer, gift_cards, points, price, requote, returns, terms,
-    unreceipted, vouchers,
+    Cart, CartPhase, Context, Event, Reason, Receipt, ReceiptDetail, RefundableTender, Refusal,
+    Register, Tender, Totals, accounts, card, drawer, gift_cards, points, price, requote, returns,
+    terms, unreceipted, vouchers,
 };
 
-/// The largest cash tender, scaled to its currency: anything larger is a typing mistake.
+/// The maximum cash tender in dollars, scaled for other currencies. Anything larger is assumed to be a typo.
 const CASH_DOLLARS_MAX: i64 = 100_000;
-/// The most tenders of one sale.
+/// The maximum number of tenders in one sale.
 const TENDERS_MAX: usize = 50;
-/// The most characters of a voucher's or cheque's number.
+/// The maximum length of a voucher or check number, in characters.
 const NUMBER_CHARS_MAX: usize = 40;
 
-/// Tenders other than the store's own cash.
+/// A payment method other than cash in the store's currency.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
-pub enum PayWith {
+pub enum PaymentMethod {
     /// Foreign cash that the store accepts.
     ForeignCash {
         currency: String,
@@ -42,24 +42,24 @@ pub enum PayWith {
     Voucher {
         number: String,
     },
-    Cheque {
+    Check {
         number: String,
     },
-    /// A credit note; without an amount, as much of what is due as its balance covers.
+    /// Store credit. The amount defaults to as much of the amount due as the balance covers.
     StoreCredit {
         number: String,
     },
-    /// A gift card; without an amount, as much of what is due as its balance covers.
+    /// A gift card. The amount defaults to as much of the amount due as the balance covers.
     GiftCard {
         number: String,
     },
-    /// The customer's loyalty points; without an amount, as many as possible.
+    /// The customer's loyalty points. The amount defaults to as many points as possible.
     Points,
-    /// Food stamps (SNAP); without an amount, all that eligible goods cost without tax.
-    FoodStamps,
-    /// The customer of the sale pays later.
+    /// EBT (SNAP benefits). The amount defaults to the pre-tax cost of all eligible items.
+    Ebt,
+    /// A charge to the account of the sale's customer.
     Account,
-    /// A card, at the terminal of the lane; money goes back to the card that paid for the goods.
+    /// A card at the lane's terminal. Refunds go to the card that originally paid.
     Card {
         /// A tip on top of the amount.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -67,77 +67,77 @@ pub enum PayWith {
     },
 }
 
-impl PayWith {
+impl PaymentMethod {
     /// The kind of the resulting tender, see [`Tender::kind`].
     pub fn kind(&self) -> &'static str {
         match self {
-            PayWith::ForeignCash { .. } => "foreign-cash",
-            PayWith::Voucher { .. } => "voucher",
-            PayWith::Cheque { .. } => "cheque",
-            PayWith::StoreCredit { .. } => "store-credit",
-            PayWith::GiftCard { .. } => "gift-card",
-            PayWith::Points => "points",
-            PayWith::FoodStamps => FOOD_STAMPS,
-            PayWith::Account => "account",
-            PayWith::Card { .. } => "card",
+            PaymentMethod::ForeignCash { .. } => "foreign-cash",
+            PaymentMethod::Voucher { .. } => "voucher",
+            PaymentMethod::Check { .. } => "check",
+            PaymentMethod::StoreCredit { .. } => "store-credit",
+            PaymentMethod::GiftCard { .. } => "gift-card",
+            PaymentMethod::Points => "points",
+            PaymentMethod::Ebt => EBT,
+            PaymentMethod::Account => "account",
+            PaymentMethod::Card { .. } => "card",
         }
     }
 }
 
 /// The state of a sale during payment.
-pub(crate) struct Paying<'a> {
+pub(crate) struct PaymentState<'a> {
     pub cart: Cow<'a, Cart>,
-    /// Its promotion book.
+    /// The cart's promotion book.
     book: &'a CompiledBook,
     settings: Arc<Settings>,
-    /// Its totals, if it was just priced.
+    /// The cart's totals, if they were just computed.
     totals: Option<Totals>,
     due: Money,
-    before: Money,
+    already_paid: Money,
     reference: &'a dyn catalog::Reference,
-    /// Starts the payment if necessary.
+    /// The events produced so far, including those that start the payment.
     events: Vec<Event>,
     at: crate::LocalTime,
 }
 
-impl<'a> Paying<'a> {
-    /// Starts the payment with a tender, or continues.
-    pub fn with(
+impl<'a> PaymentState<'a> {
+    /// Starts or continues a payment with the given tender kind.
+    pub fn begin(
         register: &'a Register,
         tender: &str,
         ctx: &Context<'a>,
-    ) -> Result<Paying<'a>, Refusal> {
+    ) -> Result<PaymentState<'a>, Refusal> {
         let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
         if cart.live_lines().next().is_none() {
             return Err(Refusal::NothingToPay);
         }
         if cart.tenders.len() >= TENDERS_MAX {
-            return Err(Refusal::amount(Reason::TendersFull(TENDERS_MAX)));
+            return Err(Refusal::amount(Reason::TooManyTenders(TENDERS_MAX)));
         }
         ctx.needs_before_paying(register, cart);
-        returns::still_returnable(cart, ctx)?;
-        returns::kept_for_it(register, cart, ctx)?;
-        unreceipted::still_within_limits(cart, ctx)?;
+        returns::check_still_returnable(cart, ctx)?;
+        returns::check_reserved(register, cart, ctx)?;
+        unreceipted::recheck_daily_limit(cart, ctx)?;
         let settings = ctx.reference.settings();
         crate::bans::check_cart(cart, ctx)?;
         let (mut cart, book, mut events) = match cart.phase {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
-                crate::printed_coupons::still_earned(cart, ctx)?;
-                if eligible::exchanges_food_stamps(cart, ctx) {
-                    return Err(Refusal::FoodStampsExchanged);
+                crate::printed_coupons::check_still_earned(cart, ctx)?;
+                if eligible::exchanges_ebt_items(cart, ctx) {
+                    return Err(Refusal::EbtExchange);
                 }
-                let quoted = requote::as_paying_begins(cart, ctx);
+                let quoted = requote::prepare_for_payment(cart, ctx);
                 (quoted.cart, quoted.book, quoted.events)
             }
         };
-        terms::costs_the_same_with(&cart, book, tender, settings.currency, ctx)?;
+        terms::check_price_for_tender(&cart, book, tender, settings.currency, ctx)?;
         let (at, due, totals) = match cart.phase {
             CartPhase::Paying { at, due } => (at, due, None),
             CartPhase::Selling => {
                 let at = (ctx.now, cart.promotions_at(ctx.now));
                 let totals = price_with(&cart, book, at, settings.currency);
-                let as_of = requote::kept_as_of(&cart, book, ctx);
+                let as_of = requote::pinned_promotion_time(&cart, book, ctx);
                 if as_of.is_some() {
                     cart.to_mut().terms.as_of = as_of;
                 }
@@ -150,10 +150,10 @@ impl<'a> Paying<'a> {
                 (ctx.now, totals.total, Some(totals))
             }
         };
-        Ok(Paying {
+        Ok(PaymentState {
             book,
             totals,
-            before: cart.paid().unwrap_or(Money::zero(settings.currency)),
+            already_paid: cart.paid().unwrap_or(Money::zero(settings.currency)),
             settings,
             reference: ctx.reference,
             cart,
@@ -163,17 +163,17 @@ impl<'a> Paying<'a> {
         })
     }
 
-    /// Continues a payment without further checks.
-    fn going_on(register: &'a Register, ctx: &Context<'a>) -> Option<Paying<'a>> {
+    /// Resumes a payment in progress without rerunning the checks.
+    fn in_progress(register: &'a Register, ctx: &Context<'a>) -> Option<PaymentState<'a>> {
         let cart = register.cart.as_ref()?;
         let CartPhase::Paying { at, due } = cart.phase else {
             return None;
         };
         let settings = ctx.reference.settings();
-        Some(Paying {
+        Some(PaymentState {
             cart: Cow::Borrowed(cart),
             book: ctx.book,
-            before: cart.paid().unwrap_or(Money::zero(settings.currency)),
+            already_paid: cart.paid().unwrap_or(Money::zero(settings.currency)),
             settings,
             reference: ctx.reference,
             totals: None,
@@ -183,43 +183,44 @@ impl<'a> Paying<'a> {
         })
     }
 
-    /// The events that start the payment, if it has not started.
-    pub fn begun(self) -> Vec<Event> {
+    /// Returns the events that start the payment, which are empty if it had already started.
+    pub fn into_events(self) -> Vec<Event> {
         self.events
     }
 
-    /// The amount still due; if negative, to be refunded.
-    pub fn left(&self) -> Money {
-        self.due - self.before
+    /// Returns the amount still due. A negative amount is to be refunded.
+    pub fn remaining(&self) -> Money {
+        self.due - self.already_paid
     }
 
     fn priced(&self) -> Totals {
         price(&self.cart, self.book, self.at, self.settings.currency)
     }
 
-    /// How much of what is due is for goods that a tender may pay for. Refuses it if there are none.
+    /// Returns the part of the amount due that this tender is allowed to pay. Refuses the tender if no items
+    /// are eligible.
     pub fn payable(&self, tender: &str) -> Result<Money, Refusal> {
-        let left = self.left();
+        let left = self.remaining();
         if left.minor() <= 0 || eligible::restriction(&self.settings, tender).is_none() {
             return Ok(left);
         }
-        let most = eligible::payable_minor(&self.cart, &self.priced(), self.reference, tender);
-        match Money::from_minor(most, left.currency()) {
-            most if most.is_zero() => Err(not_for_goods(tender, most)),
-            most => Ok(least(most, left)),
+        let max = eligible::payable_minor(&self.cart, &self.priced(), self.reference, tender);
+        match Money::from_minor(max, left.currency()) {
+            max if max.is_zero() => Err(not_eligible(tender, max)),
+            max => Ok(min_amount(max, left)),
         }
     }
 
-    /// Prices the sale again after food stamps were added or taken away, which changes its tax.
-    fn cover(&mut self, covered: Vec<(u32, Money)>) {
-        self.cart.to_mut().terms.food_stamps = covered;
+    /// Reprices the sale after an EBT tender was added or removed, which changes the tax.
+    fn set_ebt_coverage(&mut self, covered: Vec<(u32, Money)>) {
+        self.cart.to_mut().terms.ebt_by_line = covered;
         let totals = self.priced();
         self.due = totals.total;
         self.totals = Some(totals);
     }
 
-    /// The event that says what is due now.
-    fn restated(&self) -> Event {
+    /// Returns an event that records the new amount due.
+    fn amount_due_event(&self) -> Event {
         Event::TenderStarted {
             cart: self.cart.id,
             at: self.at,
@@ -228,25 +229,27 @@ impl<'a> Paying<'a> {
         }
     }
 
-    /// Makes a tender of food stamps, and takes the tax off what they pay.
-    fn food_stamps(&mut self, asked: Option<Money>) -> Result<Tender, Refusal> {
+    /// Builds an EBT tender and removes the tax from the amount it covers.
+    fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
         let settings = self.settings.clone();
-        let rule = eligible::restriction(&settings, FOOD_STAMPS).ok_or(Refusal::NoFoodStamps)?;
-        let (totals, payable) = (self.priced(), self.payable(FOOD_STAMPS)?);
-        let mut most = least(asked.unwrap_or(payable), payable);
-        // Less tax leaves less to pay, and food stamps never get change. A smaller tender only raises the tax, so
-        // the second round is the last.
+        let rule = eligible::restriction(&settings, EBT).ok_or(Refusal::EbtNotAccepted)?;
+        let (totals, payable) = (self.priced(), self.payable(EBT)?);
+        let mut max = min_amount(requested.unwrap_or(payable), payable);
+        // Removing tax lowers the amount due, and EBT never gives change, so the tender may have to shrink. A
+        // smaller tender only raises the tax, so this loop runs at most twice.
         loop {
-            let tender = eligible::food_stamps(&self.cart, &totals, (rule, self.reference), most);
+            let tender = eligible::ebt_tender(&self.cart, &totals, (rule, self.reference), max);
             let amount = tender.amount();
-            if amount.is_zero() || asked.is_some_and(|asked| asked > amount) {
-                return Err(not_for_goods(FOOD_STAMPS, amount));
+            if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
+                return Err(not_eligible(EBT, amount));
             }
-            self.cover(eligible::covered(self.cart.tenders.iter().chain([&tender])));
-            most = self.left();
-            if amount <= most {
+            self.set_ebt_coverage(eligible::ebt_by_line(
+                self.cart.tenders.iter().chain([&tender]),
+            ));
+            max = self.remaining();
+            if amount <= max {
                 if self.due != totals.total {
-                    self.events.push(self.restated());
+                    self.events.push(self.amount_due_event());
                 }
                 return Ok(tender);
             }
@@ -254,32 +257,32 @@ impl<'a> Paying<'a> {
     }
 
     /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
-    pub fn may_pay(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
-        let left = self.left();
+    pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
+        let left = self.remaining();
         let Some(rule) = self.settings.tenders.get(tender) else {
             return Ok(());
         };
         let payable = self.payable(tender)?;
-        if least(amount, left) > payable {
-            return Err(not_for_goods(tender, payable));
+        if min_amount(amount, left) > payable {
+            return Err(not_eligible(tender, payable));
         }
         let minor = |minor| Money::from_minor(minor, left.currency());
-        let (tender, counts) = (tender.to_owned(), least(amount, left));
-        if counts.minor() < rule.least_minor {
-            let least = minor(rule.least_minor);
+        let (tender, counts) = (tender.to_owned(), min_amount(amount, left));
+        if counts.minor() < rule.min_minor {
+            let least = minor(rule.min_minor);
             return Err(Refusal::TenderTooSmall { tender, least });
         }
         let same = self.cart.tenders.iter().filter(|t| t.kind() == tender);
         let before = same.fold(0_i64, |sum, t| sum.saturating_add(t.amount().minor()));
-        let most = rule.most_minor.unwrap_or(i64::MAX).saturating_sub(before);
-        if counts.minor() > most {
-            let left = minor(most.max(0));
+        let max = rule.max_minor.unwrap_or(i64::MAX).saturating_sub(before);
+        if counts.minor() > max {
+            let left = minor(max.max(0));
             return Err(Refusal::TenderTooLarge { tender, left });
         }
         if rule.whole && amount < left {
-            return Err(Refusal::TenderWhole { tender, left });
+            return Err(Refusal::TenderMustCoverTotal { tender, left });
         }
-        match rule.over_minor {
+        match rule.overpay_max_minor {
             Some(over) if amount.minor().saturating_sub(left.minor()) > over => {
                 let left = minor(left.minor().saturating_add(over));
                 Err(Refusal::OverTender { left })
@@ -288,46 +291,50 @@ impl<'a> Paying<'a> {
         }
     }
 
-    /// The most that can be handed over with a tender that gets change.
-    fn with_change(&self, tender: &str) -> Money {
+    /// Returns the maximum amount that can be tendered, including any overpayment allowed for this tender.
+    fn max_tender(&self, tender: &str) -> Money {
         let rule = self.settings.tenders.get(tender);
-        let over = rule.and_then(|rule| rule.over_minor).unwrap_or(0);
-        let left = self.left();
+        let over = rule.and_then(|rule| rule.overpay_max_minor).unwrap_or(0);
+        let left = self.remaining();
         Money::from_minor(left.minor().saturating_add(over), left.currency())
     }
 
-    /// What is owed to the customer, and the tenders to refund.
-    pub fn refunds(&self, ctx: &Context<'_>) -> Refunds {
-        Refunds::of(&self.cart, &self.cart.tenders, -self.due, ctx)
+    /// Returns the amount owed to the customer and the tenders to refund it to.
+    pub fn refunds(&self, ctx: &Context<'_>) -> RefundPlan {
+        RefundPlan::of(&self.cart, &self.cart.tenders, -self.due, ctx)
     }
 
-    /// Refuses a refund that is not allowed for goods without a receipt. `amount` is positive.
-    pub fn is_within_limits(&self, way: Way, amount: Money) -> Result<(), Refusal> {
+    /// Refuses a refund that exceeds the limits for returns without a receipt. `amount` is positive.
+    pub fn check_unreceipted_limits(
+        &self,
+        method: RefundMethod,
+        amount: Money,
+    ) -> Result<(), Refusal> {
         let limits = &self.settings.unreceipted_returns;
-        unreceipted::may_give(&self.cart, way.kind(), amount, -self.due, limits)
+        unreceipted::check_refund_tender(&self.cart, method.kind(), amount, -self.due, limits)
     }
 
-    /// Takes these tenders, and completes the sale if it is paid.
-    fn take(
+    /// Applies these tenders and completes the sale if it is fully paid.
+    fn apply_tenders(
         mut self,
         register: &Register,
-        who: &Who<'_>,
+        operator: &Operator<'_>,
         mut tenders: Vec<Tender>,
         ctx: &Context<'_>,
     ) -> Decision {
         let handed = tenders.iter().map(Tender::amount);
-        let over = handed.fold(self.before, |sum, amount| sum + amount) - self.due;
+        let over = handed.fold(self.already_paid, |sum, amount| sum + amount) - self.due;
         if !self.due.is_negative() && over.minor() > 0 {
-            drawer::is_theirs(register, who, &self.settings)?;
-            // Change is always rounded to existing coins.
-            let change = in_cash(over, &self.settings);
+            drawer::check_assigned(register, operator, &self.settings)?;
+            // Change is always rounded to the smallest coin.
+            let change = round_to_cash(over, &self.settings);
             if change != over {
                 let amount = change - over;
                 tenders.push(Tender::Rounding { amount });
             }
         }
         let mut all = self.cart.tenders.clone();
-        let mut paid = self.before;
+        let mut paid = self.already_paid;
         for tender in tenders {
             paid += tender.amount();
             self.events.push(Event::Tendered {
@@ -341,7 +348,7 @@ impl<'a> Paying<'a> {
             false => paid >= self.due,
         };
         if settled {
-            let receipt = self.receipt(register, who, all, paid - self.due, ctx);
+            let receipt = self.receipt(register, operator, all, paid - self.due, ctx);
             self.events.push(Event::Completed {
                 cart: self.cart.id,
                 receipt: Box::new(receipt),
@@ -353,7 +360,7 @@ impl<'a> Paying<'a> {
     fn receipt(
         &mut self,
         register: &Register,
-        who: &Who<'_>,
+        operator: &Operator<'_>,
         tenders: Vec<Tender>,
         change: Money,
         ctx: &Context<'_>,
@@ -366,7 +373,7 @@ impl<'a> Paying<'a> {
             crate::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
         let refunds = match self.due.is_negative() && !ctx.in_training {
-            true => Refunds::of(cart, &tenders, -self.due, ctx).made(),
+            true => RefundPlan::of(cart, &tenders, -self.due, ctx).recorded(),
             false => Vec::new(),
         };
         let secret = (!register.is_training)
@@ -376,8 +383,8 @@ impl<'a> Paying<'a> {
             cart: cart.id,
             lane_name: ctx.lane_name.to_owned(),
             store_name: self.settings.store_name.clone(),
-            cashier: who.cashier.employee.clone(),
-            cashier_name: who.cashier.name.clone(),
+            cashier: operator.cashier.employee.clone(),
+            cashier_name: operator.cashier.name.clone(),
             customer: cart.customer.as_ref().map(|(id, _, _)| id.clone()),
             day: cart.day.clone(),
             opened_at: cart.opened_at,
@@ -387,7 +394,7 @@ impl<'a> Paying<'a> {
             lines: cart.live_lines().cloned().collect(),
             totals,
             tenders,
-            change: planted::instead(
+            change: failpoints::instead(
                 "change-forgotten",
                 Money::zero(self.settings.currency),
                 change,
@@ -398,48 +405,49 @@ impl<'a> Paying<'a> {
                 notes: cart.notes.clone(),
                 terms: cart.terms.clone(),
                 coupons_used,
-                points_lost: crate::points::lost_elsewhere(cart, ctx),
+                points_lost: crate::points::deducted_for_other_stores(cart, ctx),
                 coupons_printed,
                 tracked: crate::history::tracked(cart, self.book, at),
                 refunds,
-                refund_otherwise: cart.refund_otherwise.as_deref().cloned(),
+                refund_override: cart.refund_override.as_deref().cloned(),
                 voids: cart.voids.clone(),
                 voided_by: None,
                 training: register.is_training,
-                signature: register.signatures.of_new(),
+                signature: register.signatures.initial_status(),
             },
         }
     }
 }
 
-fn not_for_goods(tender: &str, left: Money) -> Refusal {
+fn not_eligible(tender: &str, left: Money) -> Refusal {
     let tender = tender.to_owned();
-    Refusal::TenderNotForGoods { tender, left }
+    Refusal::TenderNotEligible { tender, left }
 }
 
 pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> String {
-    // The number of a training receipt cannot be mistaken for a real one.
+    // The prefix distinguishes training receipts from real ones.
     let mark = if register.is_training { "T" } else { "" };
     format!("{mark}{}-{:06}", ctx.lane_number, receipt_number(register))
 }
 
 fn receipt_number(register: &Register) -> u64 {
-    register.receipts + u64::from(!planted::every(7, "receipt-number-used-again"))
+    register.receipts + u64::from(!failpoints::every(7, "receipt-number-reused"))
 }
 
-/// Takes tenders that were already decided on, whatever happened since, and completes the sale if it is paid.
-pub(crate) fn tendered_by(
+/// Applies tenders that were already accepted, without rechecking them, and completes the sale if it is fully
+/// paid.
+pub(crate) fn apply_accepted_tenders(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     tenders: Vec<Tender>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let paying = Paying::going_on(register, ctx).ok_or(Refusal::NotPaying)?;
-    paying.take(register, who, tenders, ctx)
+    let paying = PaymentState::in_progress(register, ctx).ok_or(Refusal::NotPaying)?;
+    paying.apply_tenders(register, operator, tenders, ctx)
 }
 
-/// An amount rounded to what can be paid in cash.
-fn in_cash(amount: Money, settings: &Settings) -> Money {
+/// Rounds an amount to the smallest coin.
+fn round_to_cash(amount: Money, settings: &Settings) -> Money {
     let step = settings.cash_rounding_minor;
     if step <= 1 {
         return amount;
@@ -447,21 +455,22 @@ fn in_cash(amount: Money, settings: &Settings) -> Money {
     amount.ratio(1, step, Rounding::HalfUp).times(step)
 }
 
-/// Takes cash, or refunds it if money is owed to the customer.
+/// Accepts cash, or refunds it if money is owed to the customer.
 pub(crate) fn cash(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let paying = Paying::with(register, "cash", ctx)?;
-    drawer::is_theirs(register, who, &paying.settings)?;
-    let left = paying.left();
-    let to_pay = in_cash(left, &paying.settings);
+    let paying = PaymentState::begin(register, "cash", ctx)?;
+    drawer::check_assigned(register, operator, &paying.settings)?;
+    let left = paying.remaining();
+    let to_pay = round_to_cash(left, &paying.settings);
     let amount = match amount {
-        None if left.is_negative() => {
-            in_cash(-paying.refunds(ctx).usual(Way::Cash), &paying.settings)
-        }
+        None if left.is_negative() => round_to_cash(
+            -paying.refunds(ctx).default_amount(RefundMethod::Cash),
+            &paying.settings,
+        ),
         None => to_pay,
         Some(text) => {
             let given = parse_amount(text, left)?;
@@ -471,12 +480,14 @@ pub(crate) fn cash(
     check_cash(amount, left, to_pay)?;
     match left.is_negative() {
         true => {
-            paying.is_within_limits(Way::Cash, -amount)?;
-            // Rounding never refunds more than is owed.
+            paying.check_unreceipted_limits(RefundMethod::Cash, -amount)?;
+            // The extra amount from rounding up does not count against the refundable amount.
             let owed = if amount <= to_pay { left } else { amount };
-            paying.refunds(ctx).may(Way::Cash, -owed)?;
+            paying
+                .refunds(ctx)
+                .check_allowed(RefundMethod::Cash, -owed)?;
         }
-        false => paying.may_pay("cash", amount)?,
+        false => paying.check_tender_rules("cash", amount)?,
     }
     let settles = match left.is_negative() {
         true => amount <= to_pay,
@@ -487,154 +498,164 @@ pub(crate) fn cash(
         let amount = left - to_pay;
         tenders.push(Tender::Rounding { amount });
     }
-    paying.take(register, who, tenders, ctx)
+    paying.apply_tenders(register, operator, tenders, ctx)
 }
 
 fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {
     let bad = |reason| Err(Refusal::amount(reason));
-    if amount.minor().abs() > amount.currency().like_dollars(CASH_DOLLARS_MAX) {
+    if amount.minor().abs() > amount.currency().roughly_dollars(CASH_DOLLARS_MAX) {
         return bad(Reason::TooMuchCash(amount));
     }
     if left.is_negative() && amount < to_pay {
-        return bad(Reason::GiveBackAtMost(-to_pay));
+        return bad(Reason::RefundTooLarge(-to_pay));
     }
     if amount.is_zero() && !to_pay.is_zero() {
-        return bad(Reason::NothingHandedOver);
+        return bad(Reason::ZeroTender);
     }
     Ok(())
 }
 
-/// Takes a tender other than the store's own cash.
+/// Pays or refunds with any method other than cash in the store's currency.
 pub(crate) fn pay_with(
     register: &Register,
-    who: &Who<'_>,
-    with: &PayWith,
+    operator: &Operator<'_>,
+    with: &PaymentMethod,
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    if let PayWith::Card { tip } = with {
-        return card::pay(register, who, tip.as_deref(), amount, ctx);
+    if let PaymentMethod::Card { tip } = with {
+        return card::pay(register, operator, tip.as_deref(), amount, ctx);
     }
-    let mut paying = Paying::with(register, with.kind(), ctx)?;
-    let left = paying.left();
+    let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
+    let left = paying.remaining();
     if left.is_negative() {
-        return give_back(register, who, paying, with, amount, ctx);
+        return refund(register, operator, paying, with, amount, ctx);
     }
-    if let PayWith::ForeignCash { currency } = with {
-        drawer::is_theirs(register, who, &paying.settings)?;
-        let tender = foreign(&paying, currency, amount)?;
-        paying.may_pay(with.kind(), tender.amount())?;
-        return paying.take(register, who, vec![tender], ctx);
+    if let PaymentMethod::ForeignCash { currency } = with {
+        drawer::check_assigned(register, operator, &paying.settings)?;
+        let tender = foreign_cash_tender(&paying, currency, amount)?;
+        paying.check_tender_rules(with.kind(), tender.amount())?;
+        return paying.apply_tenders(register, operator, vec![tender], ctx);
     }
-    let asked = amount.map(|text| parse_amount(text, left)).transpose()?;
+    let requested = amount.map(|text| parse_amount(text, left)).transpose()?;
     let left = paying.payable(with.kind())?;
-    let amount = asked.unwrap_or(left);
+    let amount = requested.unwrap_or(left);
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::NothingHandedOver));
+        return Err(Refusal::amount(Reason::ZeroTender));
     }
-    let most = paying.with_change(with.kind());
-    if amount > most && !matches!(with, PayWith::Voucher { .. }) {
-        return Err(Refusal::OverTender { left: most });
+    let max = paying.max_tender(with.kind());
+    if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
+        return Err(Refusal::OverTender { left: max });
     }
     let tender = match with {
-        PayWith::ForeignCash { .. } | PayWith::Card { .. } => unreachable!("taken above"),
-        PayWith::Voucher { number } => {
-            vouchers::spend_voucher(&paying.cart, number, amount, most, ctx)?
+        PaymentMethod::ForeignCash { .. } | PaymentMethod::Card { .. } => {
+            unreachable!("handled above")
         }
-        PayWith::Cheque { number } => {
-            who.may(Permission::TakeCheque, ctx)?;
-            Tender::Cheque {
-                number: number_of(number)?,
+        PaymentMethod::Voucher { number } => {
+            vouchers::spend_voucher(&paying.cart, number, amount, max, ctx)?
+        }
+        PaymentMethod::Check { number } => {
+            operator.require(Permission::AcceptCheck, ctx)?;
+            Tender::Check {
+                number: parse_number(number)?,
                 amount,
             }
         }
-        PayWith::StoreCredit { number } => {
-            vouchers::spend_credit(&paying.cart, number, asked, left, ctx)?
+        PaymentMethod::StoreCredit { number } => {
+            vouchers::spend_credit(&paying.cart, number, requested, left, ctx)?
         }
-        PayWith::GiftCard { number } => gift_cards::spend(&paying.cart, number, asked, left, ctx)?,
-        PayWith::FoodStamps => paying.food_stamps(asked)?,
-        PayWith::Points => points::spend(&paying.cart, asked, left, ctx)?,
-        PayWith::Account => accounts::put_on(&paying.cart, amount, ctx)?,
+        PaymentMethod::GiftCard { number } => {
+            gift_cards::spend(&paying.cart, number, requested, left, ctx)?
+        }
+        PaymentMethod::Ebt => paying.ebt_tender(requested)?,
+        PaymentMethod::Points => points::spend(&paying.cart, requested, left, ctx)?,
+        PaymentMethod::Account => accounts::charge(&paying.cart, amount, ctx)?,
     };
-    paying.may_pay(with.kind(), tender.amount())?;
-    paying.take(register, who, vec![tender], ctx)
+    paying.check_tender_rules(with.kind(), tender.amount())?;
+    paying.apply_tenders(register, operator, vec![tender], ctx)
 }
 
-pub(crate) fn least(a: Money, b: Money) -> Money {
+pub(crate) fn min_amount(a: Money, b: Money) -> Money {
     if a < b { a } else { b }
 }
 
-/// Refunds money as store credit, as points, to a gift card, or by reducing what a customer owes.
-fn give_back(
+/// Refunds to store credit, points, a gift card, EBT or the customer's account.
+fn refund(
     register: &Register,
-    who: &Who<'_>,
-    paying: Paying<'_>,
-    with: &PayWith,
+    operator: &Operator<'_>,
+    paying: PaymentState<'_>,
+    with: &PaymentMethod,
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    let way = match with {
-        PayWith::StoreCredit { .. } => Way::StoreCredit,
-        PayWith::GiftCard { .. } => Way::GiftCard,
-        PayWith::Points => Way::Points,
-        PayWith::FoodStamps => Way::FoodStamps,
-        PayWith::Account => Way::Account,
-        PayWith::ForeignCash { .. }
-        | PayWith::Voucher { .. }
-        | PayWith::Cheque { .. }
-        | PayWith::Card { .. } => return Err(Refusal::NotForRefunds),
+    let method = match with {
+        PaymentMethod::StoreCredit { .. } => RefundMethod::StoreCredit,
+        PaymentMethod::GiftCard { .. } => RefundMethod::GiftCard,
+        PaymentMethod::Points => RefundMethod::Points,
+        PaymentMethod::Ebt => RefundMethod::Ebt,
+        PaymentMethod::Account => RefundMethod::Account,
+        PaymentMethod::ForeignCash { .. }
+        | PaymentMethod::Voucher { .. }
+        | PaymentMethod::Check { .. }
+        | PaymentMethod::Card { .. } => return Err(Refusal::NotForRefunds),
     };
-    let owed = -paying.left();
+    let owed = -paying.remaining();
     let refunds = paying.refunds(ctx);
     let amount = match amount {
         Some(text) => parse_amount(text, owed)?,
-        None => refunds.usual(way),
+        None => refunds.default_amount(method),
     };
     if amount > owed {
-        return Err(Refusal::amount(Reason::GiveBackAtMost(owed)));
+        return Err(Refusal::amount(Reason::RefundTooLarge(owed)));
     }
     if amount.is_zero() {
-        return Err(Refusal::amount(Reason::NothingHandedOver));
+        return Err(Refusal::amount(Reason::ZeroTender));
     }
-    paying.is_within_limits(way, amount)?;
-    refunds.may(way, amount)?;
-    let source = refunds.source(way, amount);
+    paying.check_unreceipted_limits(method, amount)?;
+    refunds.check_allowed(method, amount)?;
+    let source = refunds.source(method, amount);
     let tender = match with {
-        PayWith::GiftCard { number } => gift_cards::give_back(&paying.cart, number, -amount, ctx)?,
-        PayWith::FoodStamps if source.is_none() && !ctx.in_training => {
+        PaymentMethod::GiftCard { number } => {
+            gift_cards::refund(&paying.cart, number, -amount, ctx)?
+        }
+        PaymentMethod::Ebt if source.is_none() && !ctx.in_training => {
             return Err(Refusal::NotForRefunds);
         }
-        PayWith::FoodStamps => Tender::FoodStamps {
+        PaymentMethod::Ebt => Tender::Ebt {
             amount: -amount,
             lines: Vec::new(),
         },
-        PayWith::Points => points::give_back(&paying.cart, -amount, source, ctx)?,
-        PayWith::Account => match source.and_then(PaidWith::customer) {
+        PaymentMethod::Points => points::refund(&paying.cart, -amount, source, ctx)?,
+        PaymentMethod::Account => match source.and_then(RefundableTender::customer) {
             Some(customer) => Tender::Account {
                 customer: customer.clone(),
                 amount: -amount,
             },
-            None => accounts::put_on(&paying.cart, -amount, ctx)?,
+            None => accounts::charge(&paying.cart, -amount, ctx)?,
         },
         _ => Tender::StoreCredit {
-            number: credit_note_of(&receipt_id(register, ctx), &paying.cart, ctx),
+            number: store_credit_number(&receipt_id(register, ctx), &paying.cart, ctx),
             amount: -amount,
         },
     };
-    paying.take(register, who, vec![tender], ctx)
+    paying.apply_tenders(register, operator, vec![tender], ctx)
 }
 
-fn foreign(paying: &Paying<'_>, currency: &str, amount: Option<&str>) -> Result<Tender, Refusal> {
+fn foreign_cash_tender(
+    paying: &PaymentState<'_>,
+    currency: &str,
+    amount: Option<&str>,
+) -> Result<Tender, Refusal> {
     let bad = |why: fn(String) -> Reason| Refusal::amount(why(currency.to_owned()));
     let taken = &paying.settings.foreign_cash;
     let rate = taken.iter().find(|rate| rate.currency.code() == currency);
-    let rate = rate.ok_or_else(|| Refusal::CurrencyNotTaken {
+    let rate = rate.ok_or_else(|| Refusal::CurrencyNotAccepted {
         currency: currency.chars().take(3).collect(),
     })?;
-    let text = amount.ok_or_else(|| bad(Reason::SayHowMuch))?;
+    let text = amount.ok_or_else(|| bad(Reason::ForeignAmountNeeded))?;
     let given = Money::parse(text, rate.currency).map_err(Refusal::amount)?;
-    if given.minor() <= 0 || given.minor() > rate.currency.like_dollars(CASH_DOLLARS_MAX) {
-        return Err(Refusal::amount(Reason::ForeignNotTaken(given)));
+    if given.minor() <= 0 || given.minor() > rate.currency.roughly_dollars(CASH_DOLLARS_MAX) {
+        return Err(Refusal::amount(Reason::ForeignAmountOutOfRange(given)));
     }
     let amount = rate.convert(given, paying.settings.currency);
     let amount = amount.ok_or_else(|| bad(Reason::NoRate))?;
@@ -645,29 +666,29 @@ fn foreign(paying: &Paying<'_>, currency: &str, amount: Option<&str>) -> Result<
     })
 }
 
-/// The number of a gift card, a voucher or a credit note. It is the same one however its letters are typed.
+/// Validates a gift card, voucher or store credit number and converts it to uppercase.
 pub(crate) fn bearer_number(text: &str) -> Result<String, Refusal> {
-    number_of(text).map(|number| number.to_ascii_uppercase())
+    parse_number(text).map(|number| number.to_ascii_uppercase())
 }
 
-pub(crate) fn number_of(text: &str) -> Result<String, Refusal> {
+pub(crate) fn parse_number(text: &str) -> Result<String, Refusal> {
     let text = text.trim();
-    let sound = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/');
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/');
     let fits = (1..=NUMBER_CHARS_MAX).contains(&text.chars().count());
-    match fits && text.chars().all(sound) && !catalog::code_holds_card_data(text) {
+    match fits && text.chars().all(is_allowed) && !catalog::code_contains_card_data(text) {
         true => Ok(text.to_owned()),
         false => Err(Refusal::BadNumber),
     }
 }
 
-/// Returns one tender; the sale continues if it was the only one.
+/// Voids one tender. If it was the only one, the sale goes back to scanning.
 pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
     if matches!(cart.phase, CartPhase::Selling) {
         return Err(Refusal::NotPaying);
     }
-    let there = usize::try_from(number).is_ok_and(|n| (1..=cart.tenders.len()).contains(&n));
-    if !there {
+    let exists = usize::try_from(number).is_ok_and(|n| (1..=cart.tenders.len()).contains(&n));
+    if !exists {
         return Err(Refusal::NoSuchTender { number });
     }
     let mut events = vec![Event::TenderVoided {
@@ -677,13 +698,13 @@ pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decis
     let kept = (1..)
         .zip(&cart.tenders)
         .filter(|(place, _)| *place != number);
-    let covered = eligible::covered(kept.map(|(_, tender)| tender));
-    if covered != cart.terms.food_stamps
+    let covered = eligible::ebt_by_line(kept.map(|(_, tender)| tender));
+    if covered != cart.terms.ebt_by_line
         && cart.tenders.len() > 1
-        && let Some(mut paying) = Paying::going_on(register, ctx)
+        && let Some(mut paying) = PaymentState::in_progress(register, ctx)
     {
-        paying.cover(covered);
-        events.push(paying.restated());
+        paying.set_ebt_coverage(covered);
+        events.push(paying.amount_due_event());
     }
     Ok(events)
 }

@@ -1,4 +1,4 @@
-//! Moments and business days, as the store's wall clock shows them.
+//! Local times and business days.
 
 use std::fmt;
 
@@ -7,11 +7,11 @@ use jiff::tz::Offset;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The highest possible age.
+/// The maximum plausible age.
 const YEARS_MAX: u8 = 130;
 
-/// A moment with the store's offset from UTC, so that a receipt can be read and priced again without a time
-/// zone table.
+/// A point in time with the store's UTC offset, so that a receipt can be displayed and repriced without a
+/// time zone database.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
 )]
@@ -40,7 +40,8 @@ impl LocalTime {
         BusinessDay(self.civil().date().to_string())
     }
 
-    /// The business day if days begin at this hour; before it, the previous day continues.
+    /// Returns the business day for a store whose days start at `hour`. Earlier times belong to the previous
+    /// day.
     pub fn business_day_from(self, hour: u8) -> BusinessDay {
         let earlier = LocalTime {
             unix_ms: self
@@ -51,7 +52,7 @@ impl LocalTime {
         earlier.business_day()
     }
 
-    /// As ISO 8601 with the offset from UTC, to the second: `2026-11-27T09:47:05-05:00`.
+    /// Formats the time as ISO 8601 with the UTC offset, to the second: `2026-11-27T09:47:05-05:00`.
     pub fn iso(self) -> String {
         let sign = if self.offset_minutes < 0 { '-' } else { '+' };
         let minutes = self.offset_minutes.unsigned_abs();
@@ -59,7 +60,7 @@ impl LocalTime {
         format!("{local}{sign}{:02}:{:02}", minutes / 60, minutes % 60)
     }
 
-    /// `00` to `23`.
+    /// Returns the hour as `00` to `23`.
     pub fn hour(self) -> String {
         format!("{:02}", self.civil().hour())
     }
@@ -68,8 +69,9 @@ impl LocalTime {
         i32::from(self.civil().year())
     }
 
-    /// Whole years since a day, as an ISO 8601 date; `None` if it is not a date, in the future, or more than
-    /// [`YEARS_MAX`] years ago. A person born on 29 February turns a year older on 1 March.
+    /// Returns the whole years since an ISO 8601 date. Returns `None` if the date is invalid, in the future,
+    /// or more than [`YEARS_MAX`] years ago. A person born on February 29 turns a year older on March 1 in
+    /// non-leap years.
     pub fn years_since(self, day: &str) -> Option<u8> {
         if !BusinessDay(day.to_owned()).is_date() {
             return None;
@@ -81,14 +83,14 @@ impl LocalTime {
         u8::try_from(years).ok().filter(|years| *years <= YEARS_MAX)
     }
 
-    /// `hh:mm`, as the status bar shows it.
+    /// Formats the time as `hh:mm`.
     pub fn hour_minute(self) -> String {
         self.civil().strftime("%H:%M").to_string()
     }
 }
 
 impl fmt::Display for LocalTime {
-    /// `2026-11-27 09:47`.
+    /// Formats the time as `2026-11-27 09:47`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.civil().strftime("%Y-%m-%d %H:%M"))
     }
@@ -111,7 +113,7 @@ impl From<LocalTime> for promotions::Instant {
 pub struct BusinessDay(pub String);
 
 impl BusinessDay {
-    /// Whether it is a valid ISO 8601 date.
+    /// Whether this is a valid ISO 8601 date.
     pub fn is_date(&self) -> bool {
         let date: Result<jiff::civil::Date, _> = self.0.parse();
         date.is_ok_and(|date| date.to_string() == self.0)
@@ -129,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn years_are_whole() {
+    fn counts_whole_years() {
         // 2026-11-28 08:47 in the store.
         let now = LocalTime {
             unix_ms: 1_795_873_620_000,
@@ -150,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn the_business_day_is_the_stores_own() {
+    fn business_day_uses_local_time() {
         let check = |unix_ms, offset_minutes, day: &str, shown: &str| {
             let time = LocalTime {
                 unix_ms,

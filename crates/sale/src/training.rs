@@ -1,32 +1,34 @@
-//! Training mode: a separate register inside the register, with the same reference data.
+//! Training mode, implemented as a nested register that uses the same reference data.
 //!
-//! Commands are decided and applied as usual, but on a register that starts empty and ends with the training.
-//! Its events are journalled inside [`Event::Training`], so they affect no rule, sum, number or stock, and a
-//! lane that was killed is still in training when it restarts. Signing in or out, suspending sales and using
-//! the card terminal are not possible, because they have effects outside the register.
+//! Commands are decided and applied as usual, but on a register that starts empty and is discarded when
+//! training ends. Its events are journaled inside [`Event::Training`], so they do not affect rules, totals,
+//! sequence numbers or stock, and a lane that crashes is still in training mode after it restarts. Signing in
+//! or out, suspending sales and using the card terminal are refused, because they have effects outside the
+//! register.
 
 use catalog::{EmployeeId, Permission};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, decide_here};
-use crate::people::Who;
-use crate::suspend::is_slip;
+use crate::decide::{Decision, decide_on_register};
+use crate::people::Operator;
+use crate::suspend::is_ticket;
 use crate::{
-    Command, Context, Event, LocalTime, PayWith, Refusal, Register, Rights, SignatureChain,
+    Command, Context, Event, LocalTime, PaymentMethod, Refusal, Register, Reservations,
+    SignatureChain,
 };
 
-/// A lane in training.
+/// The state of a training session.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Training {
-    /// Who started it.
+    /// The employee who started the session.
     pub by: EmployeeId,
     pub since: LocalTime,
     pub register: Register,
 }
 
 impl Training {
-    /// Starts empty, with the cashier who is signed in.
+    /// Creates a session with an empty register and the current cashier.
     pub(crate) fn new(by: &EmployeeId, since: LocalTime, real: &Register) -> Training {
         Training {
             by: by.clone(),
@@ -45,75 +47,75 @@ impl Training {
     }
 }
 
-pub(crate) fn begin(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Permission::Train, ctx)?;
+pub(crate) fn begin(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
+    operator.require(Permission::Training, ctx)?;
     if register.training.is_some() {
         return Err(Refusal::InTraining);
     }
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    Ok(vec![Event::TrainingBegun {
-        by: who.id(),
+    Ok(vec![Event::TrainingStarted {
+        by: operator.id(),
         at: ctx.now,
     }])
 }
 
-pub(crate) fn end(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
-    who.may(Permission::Train, ctx)?;
+pub(crate) fn end(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
+    operator.require(Permission::Training, ctx)?;
     match register.training {
         Some(_) => Ok(vec![Event::TrainingEnded {
-            by: who.id(),
+            by: operator.id(),
             at: ctx.now,
         }]),
         None => Err(Refusal::NotInTraining),
     }
 }
 
-/// Decides a command on the training's register.
+/// Decides a command on the training register.
 pub(crate) fn decide(
     training: &Training,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
-    if reaches_beyond(command) {
+    if has_external_effects(command) {
         return Err(Refusal::InTraining);
     }
     let ctx = Context {
         terminal: None,
         in_training: true,
-        rights: Rights::SOLE,
+        reservations: Reservations::UNCONTENDED,
         ..*ctx
     };
-    let events = decide_here(&training.register, who, command, &ctx)?;
-    Ok(events.into_iter().map(marked).collect())
+    let events = decide_on_register(&training.register, operator, command, &ctx)?;
+    Ok(events.into_iter().map(wrap).collect())
 }
 
-/// Wraps an event of the training.
-pub(crate) fn marked(event: Event) -> Event {
+/// Wraps an event in [`Event::Training`].
+pub(crate) fn wrap(event: Event) -> Event {
     Event::Training {
         event: Box::new(event),
     }
 }
 
-/// Whether a command is for the training's register.
-pub(crate) fn takes(register: &Register, command: &Command) -> bool {
-    let about_it = matches!(command, Command::BeginTraining | Command::EndTraining);
-    register.training.is_some() && !about_it
+/// Whether a command applies to the training register.
+pub(crate) fn applies_to(register: &Register, command: &Command) -> bool {
+    let changes_mode = matches!(command, Command::BeginTraining | Command::EndTraining);
+    register.training.is_some() && !changes_mode
 }
 
-fn reaches_beyond(command: &Command) -> bool {
+fn has_external_effects(command: &Command) -> bool {
     match command {
         Command::SignOut
         | Command::Suspend
-        | Command::Keep { .. }
+        | Command::SaveDocument { .. }
         | Command::Resume { .. }
         | Command::TakeOver { .. }
         | Command::CancelCard
-        | Command::LeaveCard { .. } => true,
-        Command::Tender { with, .. } => matches!(with, PayWith::Card { .. }),
-        Command::Scan { code, .. } => is_slip(code.trim()),
+        | Command::DeferCard { .. } => true,
+        Command::Tender { with, .. } => matches!(with, PaymentMethod::Card { .. }),
+        Command::Scan { code, .. } => is_ticket(code.trim()),
         _ => false,
     }
 }

@@ -1,112 +1,114 @@
-//! Returns without a receipt: from an identified person, at the current price, within the limits of the store's
-//! settings.
+//! Returns without a receipt. They require an identified person, use the current price, and are subject to
+//! the limits in the store's settings.
 //!
-//! The books count the refunds per customer or document and business day. A lane that is cut off from the store
-//! gives none ([`crate::Rights::may_spend`]), because other lanes may be using up the day's limit. If two lanes
-//! exceed it at the same moment, the books report it.
+//! The ledger totals these refunds per business day and per customer or identity document. An offline lane
+//! cannot issue them without taking a risk ([`crate::Reservations`]), because other lanes may be using up the
+//! daily limit. If two lanes exceed the limit at the same time, the ledger reports it.
 
 use catalog::{CustomerId, EmployeeId, Permission, UnreceiptedReturns};
 use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, bounded, paying, with_cart};
-use crate::people::{Who, reasoned};
-use crate::price_check::alone;
-use crate::returns::given_back;
+use crate::decide::{Decision, refuse_if_paying, truncate_text, with_cart};
+use crate::people::{Operator, require_reason};
+use crate::price_check::scratch_cart;
+use crate::returns::uniform_refund;
 use crate::scan::{ScanDetails, find_item, line_for};
 use crate::{
     BusinessDay, Cart, Context, Event, LINES_MAX, Line, Reason, Receipt, Refusal, Register,
-    ReturnOf, drawer, goods, price,
+    ReturnOrigin, drawer, goods, price,
 };
 
-/// The longest note of a document, in characters.
+/// The maximum length of an identity document's description, in characters.
 const DOCUMENT_CHARS_MAX: usize = 60;
 
-/// A return without a receipt: from whom, and who approved it.
+/// The details of a return without a receipt: the person who returned the item and the employee who approved
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct NoReceiptReturn {
+pub struct UnreceiptedReturn {
     pub from: Returner,
     pub by: EmployeeId,
 }
 
-/// The person who returns goods without a receipt.
+/// The person who returns items without a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Returner {
     Customer {
         customer: CustomerId,
     },
-    /// A person who showed a document.
+    /// A person who showed an identity document.
     Document {
         /// The document, such as `passport C01X0006H`; never a card number.
         note: String,
     },
-    /// Anyone who brings empties: their deposit is refunded without limits.
-    Empties,
+    /// Anyone returning bottles. Deposits are refunded without limits.
+    BottleReturn,
 }
 
 impl Returner {
-    /// The key under which the books count the refunds. Different spellings of a document have the same key.
+    /// Returns the key under which the ledger totals this person's refunds. Case and punctuation in a
+    /// document are ignored.
     pub fn key(&self) -> String {
         match self {
             Returner::Customer { customer } => format!("customer/{customer}"),
             Returner::Document { note } => {
-                let letters = note.chars().filter(|c| c.is_alphanumeric());
-                let letters: String = letters.flat_map(char::to_uppercase).collect();
-                format!("document/{letters}")
+                let chars = note.chars().filter(|c| c.is_alphanumeric());
+                let chars: String = chars.flat_map(char::to_uppercase).collect();
+                format!("document/{chars}")
             }
-            Returner::Empties => "empties".to_owned(),
+            Returner::BottleReturn => "empties".to_owned(),
         }
     }
 }
 
-/// The return as the command states it.
-pub(crate) struct Asked<'a> {
+/// The arguments of a command to return an item without a receipt.
+pub(crate) struct UnreceiptedReturnArgs<'a> {
     pub code: &'a str,
-    pub given: ScanDetails<'a>,
+    pub details: ScanDetails<'a>,
     pub document: Option<&'a str>,
     pub reason: &'a str,
     pub restock: bool,
 }
 
-pub(crate) fn take_back(
+pub(crate) fn add_return(
     register: &Register,
-    who: &Who<'_>,
-    asked: &Asked<'_>,
+    operator: &Operator<'_>,
+    args: &UnreceiptedReturnArgs<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    who.may(Permission::ReturnUnreceipted, ctx)?;
+    operator.require(Permission::ReturnUnreceipted, ctx)?;
     let cart = register.cart.as_ref();
-    if let Some(refusal) = cart.and_then(paying) {
+    if let Some(refusal) = cart.and_then(refuse_if_paying) {
         return Err(refusal);
     }
     let lines = cart.map_or(0, |cart| cart.lines.len());
     if lines >= LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
-    let unreceipted = NoReceiptReturn {
-        from: returner(asked.document, cart)?,
-        by: who.id(),
+    let unreceipted = UnreceiptedReturn {
+        from: returner(args.document, cart)?,
+        by: operator.id(),
     };
-    let reason = reasoned(asked.reason)?;
+    let reason = require_reason(args.reason)?;
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
-    let mut line = goods_of(register, asked, number, ctx)?;
-    crate::returns::not_back_yet(&line, cart, ctx)?;
+    let mut line = current_line(register, args, number, ctx)?;
+    crate::returns::check_serial_not_returned(&line, cart, ctx)?;
     let sold = price(
-        &alone(register, vec![line.clone()], ctx),
+        &scratch_cart(register, vec![line.clone()], ctx),
         ctx.book,
         ctx.now,
         ctx.reference.settings().currency,
     );
     let whole = line.quantity.milli();
-    line.detail.returned = Some(Box::new(ReturnOf {
+    line.detail.returned = Some(Box::new(ReturnOrigin {
         receipt: String::new(),
         line: 0,
         before_milli: 0,
-        cost: given_back(&sold.lines[0], number, (0, whole), whole),
+        cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
         reason,
-        restock: asked.restock,
+        restock: args.restock,
         gift: false,
         unreceipted: Some(Box::new(unreceipted)),
     }));
@@ -114,18 +116,18 @@ pub(crate) fn take_back(
         Some(cart) => cart.day.clone(),
         None => drawer::day(register, ctx),
     };
-    within_limits(cart, &line, &day, ctx)?;
+    check_limits(cart, &line, &day, ctx)?;
     with_cart(register, ctx, |cart| Event::LineAdded { cart, line })
 }
 
-/// The goods as they would be sold now. Recalled and expired ones are accepted, too.
-fn goods_of(
+/// Builds the line as it would be sold now, except that recalled and expired items are accepted.
+fn current_line(
     register: &Register,
-    asked: &Asked<'_>,
+    args: &UnreceiptedReturnArgs<'_>,
     number: u32,
     ctx: &Context<'_>,
 ) -> Result<Line, Refusal> {
-    let code = asked.code.trim();
+    let code = args.code.trim();
     let mut found = find_item(code, ctx)?;
     if found.item.selling.not_returnable || found.item.selling.gift_card {
         return Err(Refusal::NotReturnable {
@@ -133,11 +135,11 @@ fn goods_of(
         });
     }
     let cart = register.cart.as_ref();
-    goods::asked_for(&mut found, code, &asked.given, cart, ctx)?;
-    line_for(found, code, number, asked.given.quantity, cart, ctx)
+    goods::apply_details(&mut found, code, &args.details, cart, ctx)?;
+    line_for(found, code, number, args.details.quantity, cart, ctx)
 }
 
-/// The person who showed a document, or the customer of the sale.
+/// Identifies the returner by their document or, if there is none, as the sale's customer.
 fn returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
     let Some(text) = document else {
         let customer = cart.and_then(|cart| cart.customer.as_ref());
@@ -153,54 +155,54 @@ fn returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Ref
     if text.chars().count() > DOCUMENT_CHARS_MAX {
         return Err(Refusal::note(Reason::DocumentTooLong(DOCUMENT_CHARS_MAX)));
     }
-    if catalog::code_holds_card_data(&text) {
+    if catalog::code_contains_card_data(&text) {
         return Err(Refusal::note(Reason::CardNumber));
     }
     Ok(Returner::Document {
-        note: bounded(&text),
+        note: truncate_text(&text),
     })
 }
 
 impl Line {
-    /// The person who returned it, if it was without a receipt.
-    pub fn unreceipted(&self) -> Option<&NoReceiptReturn> {
+    /// Returns the details of the return if this line is a return without a receipt.
+    pub fn unreceipted(&self) -> Option<&UnreceiptedReturn> {
         self.detail.returned.as_ref()?.unreceipted.as_deref()
     }
 
-    /// The refund in minor units; 0 for a line that sells.
-    pub fn given_back_minor(&self) -> i64 {
+    /// Returns the refund in minor units, or 0 if this line is not a return.
+    pub fn refund_minor(&self) -> i64 {
         let Some(of) = &self.detail.returned else {
             return 0;
         };
         let cost = &of.cost;
-        let added = cost.tax_on_top(&self.tax).minor();
+        let added = cost.added_tax(&self.tax).minor();
         let parts = [cost.net().minor(), cost.deposit.minor(), added];
         parts.into_iter().fold(0, i64::saturating_sub)
     }
 }
 
 impl Receipt {
-    /// Its refunds without a receipt, in minor units, by the key of the person.
+    /// Returns the refunds without a receipt in minor units, by returner key.
     pub fn unreceipted(&self) -> impl Iterator<Item = (String, i64)> {
-        self.lines.iter().filter_map(given)
+        self.lines.iter().filter_map(refund_by_returner)
     }
 }
 
-pub(crate) fn given(line: &Line) -> Option<(String, i64)> {
+pub(crate) fn refund_by_returner(line: &Line) -> Option<(String, i64)> {
     match &line.unreceipted()?.from {
-        Returner::Empties => None,
-        from => Some((from.key(), line.given_back_minor())),
+        Returner::BottleReturn => None,
+        from => Some((from.key(), line.refund_minor())),
     }
 }
 
-/// The refunds of a sale without a receipt, in minor units.
-fn of_cart(cart: &Cart) -> i64 {
-    let sums = cart.live_lines().filter_map(given);
+/// Returns a sale's total refunds without a receipt, in minor units.
+fn cart_total(cart: &Cart) -> i64 {
+    let sums = cart.live_lines().filter_map(refund_by_returner);
     sums.fold(0, |sum, (_, minor)| sum.saturating_add(minor))
 }
 
-/// Whether one more line is within the limits per return and per day.
-fn within_limits(
+/// Checks that adding `line` stays within the per-return and per-day limits.
+fn check_limits(
     cart: Option<&Cart>,
     line: &Line,
     day: &BusinessDay,
@@ -208,17 +210,20 @@ fn within_limits(
 ) -> Result<(), Refusal> {
     let settings = ctx.reference.settings();
     let limits = &settings.unreceipted_returns;
-    let (key, asked) = given(line).expect("it comes back without a receipt");
-    let before = cart.map_or(0, of_cart);
+    let (key, requested) =
+        refund_by_returner(line).expect("the line is a return without a receipt");
+    let before = cart.map_or(0, cart_total);
     let lines = cart.into_iter().flat_map(Cart::live_lines);
-    let here = lines.filter_map(given).filter(|(of, _)| *of == key);
+    let here = lines
+        .filter_map(refund_by_returner)
+        .filter(|(of, _)| *of == key);
     let here = here.fold(0, |sum: i64, (_, minor)| sum.saturating_add(minor));
     let today = ctx
         .queries
         .unreceipted_minor(day, &key)
         .saturating_add(here);
-    let left = least_left(limits, settings.currency, before, today);
-    if asked > left {
+    let left = remaining_limit(limits, settings.currency, before, today);
+    if requested > left {
         return Err(Refusal::ReturnLimit {
             left: Money::from_minor(left, settings.currency),
         });
@@ -226,7 +231,7 @@ fn within_limits(
     Ok(())
 }
 
-fn least_left(
+fn remaining_limit(
     limits: &UnreceiptedReturns,
     currency: money::Currency,
     before: i64,
@@ -237,11 +242,11 @@ fn least_left(
     of_return.min(of_day).max(0)
 }
 
-/// Refuses refunds that exceed the limits by now, because of other lanes.
-pub(crate) fn still_within_limits(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+/// Rechecks the daily limit, which other lanes may have used up in the meantime.
+pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
     let settings = ctx.reference.settings();
     let mut sums: Vec<(String, i64)> = Vec::new();
-    for (key, minor) in cart.live_lines().filter_map(given) {
+    for (key, minor) in cart.live_lines().filter_map(refund_by_returner) {
         match sums.iter_mut().find(|(of, _)| *of == key) {
             Some((_, sum)) => *sum = sum.saturating_add(minor),
             None => sums.push((key, minor)),
@@ -259,40 +264,43 @@ pub(crate) fn still_within_limits(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
     Ok(())
 }
 
-/// The part of what a sale owes that is for goods without a receipt, in minor units. Purchases in the same sale
-/// are paid by the other parts first.
+/// Returns the part of the amount owed that is for returns without a receipt, in minor units. Purchases in
+/// the same sale are offset against other refunds first.
 pub(crate) fn owed_minor(cart: &Cart, owed: Money) -> i64 {
-    of_cart(cart).min(owed.minor()).max(0)
+    cart_total(cart).min(owed.minor()).max(0)
 }
 
-/// The part of what a sale owes that is for empties, in minor units. Anyone may get it, with any tender.
-pub(crate) fn owed_for_empties_minor(cart: &Cart, owed: Money) -> i64 {
-    let is_empty = |line: &Line| {
+/// Returns the part of the amount owed that is for bottle returns, in minor units. It can be refunded to
+/// anyone with any tender.
+pub(crate) fn owed_for_bottles_minor(cart: &Cart, owed: Money) -> i64 {
+    let is_bottle_return = |line: &Line| {
         let from = line.unreceipted().map(|unreceipted| &unreceipted.from);
-        from == Some(&Returner::Empties)
+        from == Some(&Returner::BottleReturn)
     };
-    owed_for(cart, is_empty, owed.minor() - owed_minor(cart, owed))
+    owed_for(
+        cart,
+        is_bottle_return,
+        owed.minor() - owed_minor(cart, owed),
+    )
 }
 
-/// The part of what a sale owes that is for goods with a gift receipt, in minor units.
+/// Returns the part of the amount owed that is for returns with a gift receipt, in minor units.
 pub(crate) fn owed_for_gifts_minor(cart: &Cart, owed: Money) -> i64 {
     let is_gift = |line: &Line| line.detail.returned.as_ref().is_some_and(|of| of.gift);
-    let others = owed_minor(cart, owed) + owed_for_empties_minor(cart, owed);
+    let others = owed_minor(cart, owed) + owed_for_bottles_minor(cart, owed);
     owed_for(cart, is_gift, owed.minor() - others)
 }
 
-/// The refund of some lines, at most what is owed.
+/// Returns the total refund of the matching lines, capped at `owed_minor`.
 fn owed_for(cart: &Cart, which: impl Fn(&Line) -> bool, owed_minor: i64) -> i64 {
     let lines = cart.live_lines().filter(|line| which(line));
-    let sum = lines.fold(0_i64, |sum, line| {
-        sum.saturating_add(line.given_back_minor())
-    });
+    let sum = lines.fold(0_i64, |sum, line| sum.saturating_add(line.refund_minor()));
     sum.min(owed_minor).max(0)
 }
 
-/// Whether a tender may refund `amount`, which is positive, of a sale that owes the customer `owed` in total.
-/// Returns with a receipt and purchases do not use up the limits.
-pub(crate) fn may_give(
+/// Checks that a tender may refund `amount`, which is positive, in a sale that owes the customer `owed` in
+/// total. Returns with a receipt and purchases do not count toward the limits.
+pub(crate) fn check_refund_tender(
     cart: &Cart,
     tender: &str,
     amount: Money,
@@ -304,27 +312,27 @@ pub(crate) fn may_give(
         return Ok(());
     }
     let free = owed.minor().saturating_sub(bound);
-    let given = |counts: &dyn Fn(&str) -> bool| -> i64 {
+    let refunded = |counts: &dyn Fn(&str) -> bool| -> i64 {
         let tenders = cart.tenders.iter().filter(|t| counts(t.kind()));
         tenders.fold(0, |sum: i64, t| sum.saturating_sub(t.amount().minor()))
     };
     let allowed = limits.tenders.contains(tender);
-    let most = match (allowed, tender) {
+    let max = match (allowed, tender) {
         (true, "cash") => {
             let of_cash = free.saturating_add(limits.cash_max(amount.currency()));
-            of_cash.saturating_sub(given(&|kind| kind == "cash"))
+            of_cash.saturating_sub(refunded(&|kind| kind == "cash"))
         }
         (true, _) => return Ok(()),
         (false, _) => {
             let other = |kind: &str| kind != "rounding" && !limits.tenders.contains(kind);
-            free.saturating_sub(given(&other))
+            free.saturating_sub(refunded(&other))
         }
     };
-    match amount.minor() <= most {
+    match amount.minor() <= max {
         true => Ok(()),
         false => Err(Refusal::RefundLimit {
             tender: tender.to_owned(),
-            left: Money::from_minor(most.max(0), amount.currency()),
+            left: Money::from_minor(max.max(0), amount.currency()),
         }),
     }
 }

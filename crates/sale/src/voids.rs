@@ -1,13 +1,13 @@
-//! Post-voids: a whole receipt is undone shortly after it was paid by mistake.
+//! Post-voids: undoing a whole receipt shortly after it was completed by mistake.
 //!
-//! A void is a receipt of its own, built like a return: each of its lines returns one of the original lines for
-//! exactly what it cost, which also undoes stock, points, limits and the right to return. Its tenders are the
-//! original ones, negated. Unlike a return, it also undoes money loaded onto gift cards, if it is still there,
-//! and payments on accounts.
+//! A void is a separate receipt, structured like a return. Each of its lines returns one original line at
+//! exactly its original cost, which also restores stock, points and limits and prevents further returns. Its
+//! tenders are the original ones, negated. Unlike a return, a void also undoes account payments and gift card
+//! loads, as long as the money has not been spent.
 //!
-//! Cards come first, one after the other: the terminal that charged a card reverses the charge; another
-//! terminal, or one that refuses, refunds the money instead. Until the last card has its money, the sale stays
-//! open and can be suspended or refunded in another way, like any return.
+//! Cards are refunded first, one at a time. The terminal that made a charge reverses it. If a different
+//! terminal is used or the reversal is declined, the card gets a refund instead. The sale stays open until
+//! the last card is refunded, and like any return it can be suspended or refunded with another method.
 
 use std::collections::BTreeMap;
 
@@ -16,30 +16,31 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::decide::{Decision, bounded, open_cart};
-use crate::people::{Who, reasoned};
-use crate::returns::{back, given_back};
-use crate::tender::tendered_by;
+use crate::decide::{Decision, open_cart, truncate_text};
+use crate::people::{Operator, require_reason};
+use crate::returns::{build_return_line, uniform_refund};
+use crate::tender::apply_accepted_tenders;
 use crate::{
-    BusinessDay, CardPaid, CardSource, CardWork, Cart, CartId, CartPhase, Context, Event,
-    HandedCoupon, Line, LineTotal, OverrideReason, Reason, Receipt, Refusal, Register, ReturnOf,
-    Returner, SoldReceipt, Tender, card, customers, drawer, evolve, gift_cards, points, price,
-    receipt_code,
+    BusinessDay, CardOperation, CardPayment, CardTenderRef, Cart, CartId, CartPhase, Context,
+    Event, Line, LineTotal, OverrideReason, PresentedCoupon, Reason, Receipt, Refusal, Register,
+    ReturnOrigin, Returner, SoldReceipt, Tender, card, customers, drawer, evolve, gift_cards,
+    points, price, receipt_code,
 };
 
-/// The original receipt of a void.
+/// The details of a void, including the receipt being voided.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PostVoid {
     /// The number of the original receipt.
     pub receipt: String,
     pub reason: OverrideReason,
-    /// Single-use coupons and vouchers that it used and that can be used again.
+    /// Single-use coupons and vouchers that the original receipt redeemed and that become usable again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub frees: Vec<String>,
-    /// Coupons for next time that came with it and are no longer valid.
+    pub released: Vec<String>,
+    /// Coupons that the original receipt issued and that are now revoked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub coupons: Vec<HandedCoupon>,
-    /// The receipt of which the voided one was a duplicate. Such a void moves no money, see [`crate::void_duplicate`].
+    pub coupons: Vec<PresentedCoupon>,
+    /// If the voided receipt was a duplicate, the receipt that it duplicated. Such a void moves no money. See
+    /// [`crate::void_duplicate`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duplicate_of: Option<String>,
 }
@@ -47,23 +48,23 @@ pub struct PostVoid {
 impl PostVoid {
     pub(crate) fn of(receipt: &Receipt, reason: OverrideReason, ctx: &Context<'_>) -> PostVoid {
         let coupons = receipt.detail.coupons_printed.iter();
-        let coupons = coupons.map(crate::PrintedCoupon::handed);
-        // If one of them was already used, that sale stays as it is.
-        let is_unused = |coupon: &HandedCoupon| {
-            let single = coupon.single();
+        let coupons = coupons.map(crate::PrintedCoupon::to_presented);
+        // A coupon that was already redeemed is not revoked.
+        let is_unused = |coupon: &PresentedCoupon| {
+            let single = coupon.single_use_id();
             single.is_some_and(|single| ctx.queries.coupon_used(&single).is_none())
         };
         PostVoid {
             receipt: receipt.id.clone(),
             reason,
-            frees: receipt.used_once().collect(),
+            released: receipt.single_use_ids().collect(),
             coupons: coupons.filter(is_unused).collect(),
             duplicate_of: None,
         }
     }
 
-    /// Gives up the void, if nothing was refunded yet.
-    pub(crate) fn given_up(&self, cart: CartId, ctx: &Context<'_>) -> Event {
+    /// Returns the event that abandons the void. Only valid before anything has been refunded.
+    pub(crate) fn abandon(&self, cart: CartId, ctx: &Context<'_>) -> Event {
         Event::CartVoided {
             cart,
             reason: self.reason.reason.clone(),
@@ -72,10 +73,10 @@ impl PostVoid {
     }
 }
 
-/// Voids a receipt, or starts to if cards paid.
+/// Voids a receipt, or starts voiding it if it has card payments.
 pub(crate) fn void(
     register: &Register,
-    who: &Who<'_>,
+    operator: &Operator<'_>,
     receipt: &str,
     reason: &str,
     ctx: &Context<'_>,
@@ -83,23 +84,24 @@ pub(crate) fn void(
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
-    // Whether some of it came back in another store.
+    // Check whether any items were returned in another store.
     ctx.needs_receipt(receipt);
-    who.may(Permission::VoidReceipt, ctx)?;
+    operator.require(Permission::VoidReceipt, ctx)?;
     let reason = OverrideReason {
-        by: who.id(),
-        reason: reasoned(reason)?,
+        by: operator.id(),
+        reason: require_reason(reason)?,
     };
     let (_, sold) = receipt_code::find(receipt, ctx)?;
-    may_be_voided(&drawer::day(register, ctx), &sold, ctx)?;
+    check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
-    who.within(receipt.totals.total, |limits| limits.return_minor, ctx)?;
+    operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
     let settings = ctx.reference.settings();
     if moves_cash(receipt) {
-        drawer::is_theirs(register, who, &settings)?;
+        drawer::check_assigned(register, operator, &settings)?;
     }
-    let (mut events, after) = opened(register, receipt, PostVoid::of(receipt, reason, ctx), ctx)?;
-    // Another store may be taking some of it back right now.
+    let (mut events, after) =
+        open_void(register, receipt, PostVoid::of(receipt, reason, ctx), ctx)?;
+    // Another store may be processing a return of these items right now.
     let sold_lines = || {
         receipt
             .lines
@@ -109,21 +111,24 @@ pub(crate) fn void(
     ctx.needs_return(register, &receipt.id, sold_lines().map(|line| line.number));
     ctx.needs_points_of(receipt);
     let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?.id;
-    let is_kept_elsewhere = |line: &Line| {
+    let is_reserved_elsewhere = |line: &Line| {
         ctx.queries
-            .kept_milli(cart, &receipt.id, line.number)
+            .reserved_return_milli(cart, &receipt.id, line.number)
             .is_some_and(|kept| kept < line.quantity.milli())
     };
-    if sold_lines().any(is_kept_elsewhere) {
-        let (receipt, why) = (sold.name(), Box::new(Reason::CameBack));
-        return Err(Refusal::NotVoidable { receipt, why });
+    if sold_lines().any(is_reserved_elsewhere) {
+        let (receipt, cause) = (sold.name(), Box::new(Reason::PartlyReturned));
+        return Err(Refusal::NotVoidable {
+            receipt,
+            why: cause,
+        });
     }
-    events.extend(go_on(&after, who, ctx)?);
+    events.extend(next_step(&after, operator, ctx)?);
     Ok(events)
 }
 
-/// The events of a void until its payment has begun, and the register after them.
-pub(crate) fn opened(
+/// Returns a void's events up to the start of payment, and the resulting register.
+pub(crate) fn open_void(
     register: &Register,
     receipt: &Receipt,
     voids: PostVoid,
@@ -135,13 +140,13 @@ pub(crate) fn opened(
     };
     let reason = voids.reason.reason.clone();
     let mut events = vec![open_cart(register, None, Some(Box::new(voids)), ctx)];
-    // A customer who was erased since has no balance to protect.
+    // Ignore a customer who has since been erased, because they have no balance to protect.
     let customer = receipt.customer.as_ref();
     events.extend(customer.and_then(|id| customers::set(id, cart, ctx).ok()));
     let lines = receipt.lines.iter().zip(&receipt.totals.lines);
     events.extend(lines.map(|(line, total)| Event::LineAdded {
         cart,
-        line: taken_back(&receipt.id, line, total, &reason),
+        line: reversal_line(&receipt.id, line, total, &reason),
     }));
     let mut after = register.clone();
     events.iter().for_each(|event| evolve(&mut after, event));
@@ -158,7 +163,7 @@ pub(crate) fn opened(
 }
 
 /// Refuses a receipt that cannot be voided on this business day.
-pub(crate) fn may_be_voided(
+pub(crate) fn check_voidable(
     day: &BusinessDay,
     sold: &SoldReceipt,
     ctx: &Context<'_>,
@@ -170,48 +175,48 @@ pub(crate) fn may_be_voided(
             by: by.clone(),
         });
     }
-    match why_not(day, sold, ctx) {
+    match reason_not_voidable(day, sold, ctx) {
         None => Ok(()),
-        Some(why) => Err(Refusal::NotVoidable {
+        Some(reason) => Err(Refusal::NotVoidable {
             receipt: sold.name(),
-            why: Box::new(why),
+            why: Box::new(reason),
         }),
     }
 }
 
-fn why_not(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
+fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
     let receipt = &sold.receipt;
-    let takes_back = |line: &Line| line.detail.returned.is_some() && !is_empties(line);
+    let is_return = |line: &Line| line.detail.returned.is_some() && !is_bottle_return(line);
 
-    if sold.is_others {
-        Some(Reason::OtherStores)
-    } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(takes_back) {
-        Some(Reason::TakesBack)
+    if sold.is_from_other_store {
+        Some(Reason::FromOtherStore)
+    } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(is_return) {
+        Some(Reason::ContainsReturns)
     } else if receipt.day != *day {
-        Some(Reason::OfDay(receipt.day.0.clone()))
+        Some(Reason::DifferentDay(receipt.day.0.clone()))
     } else if sold.returned_milli.values().any(|milli| *milli > 0)
         || receipt
             .lines
             .iter()
-            .any(|line| crate::returns::is_back(line, Some(&receipt.id), ctx))
+            .any(|line| crate::returns::is_serial_returned(line, Some(&receipt.id), ctx))
     {
-        Some(Reason::CameBack)
+        Some(Reason::PartlyReturned)
     } else if receipt.tenders.iter().any(Tender::is_charged_later) {
         Some(Reason::ChargedLater)
     } else {
-        spent(receipt, ctx)
+        already_spent(receipt, ctx)
     }
 }
 
-fn is_empties(line: &Line) -> bool {
+fn is_bottle_return(line: &Line) -> bool {
     let from = line.unreceipted().map(|of| &of.from);
-    from == Some(&Returner::Empties)
+    from == Some(&Returner::BottleReturn)
 }
 
-/// Money that the receipt put onto a gift card or credit note and that is spent.
-fn spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
+/// Returns a reason if money that the receipt added to a gift card or store credit has been spent.
+fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
     let mut added: BTreeMap<String, i64> = BTreeMap::new();
-    for (key, minor) in receipt.credit_moves() {
+    for (key, minor) in receipt.credit_changes() {
         let sum = added.entry(key).or_default();
         *sum = sum.saturating_add(minor);
     }
@@ -220,114 +225,131 @@ fn spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
         let number = gift_cards::gift_card_of(&key).unwrap_or(&key).to_owned();
         let held = ctx.queries.credit_minor(&key).unwrap_or(0);
         let left = Money::from_minor(held.max(0), receipt.change.currency());
-        (held < minor).then_some(Reason::SpentSince { number, left })
+        (held < minor).then_some(Reason::AlreadySpent { number, left })
     })
 }
 
-/// The line that reverses a line.
-fn taken_back(receipt: &str, line: &Line, total: &LineTotal, reason: &str) -> Line {
+/// Builds the line that reverses `line`.
+fn reversal_line(receipt: &str, line: &Line, total: &LineTotal, reason: &str) -> Line {
     let whole = line.quantity.milli();
-    let cost = given_back(total, line.number, (0, whole), whole);
+    let cost = uniform_refund(total, line.number, (0, whole), whole);
     let of = match &line.detail.returned {
-        // The refunded deposit of empties is paid again.
-        Some(empties) => ReturnOf {
+        // Voiding a bottle return charges the deposit again.
+        Some(empties) => ReturnOrigin {
             cost,
             ..empties.as_ref().clone()
         },
-        None => ReturnOf {
+        None => ReturnOrigin {
             receipt: receipt.to_owned(),
             line: line.number,
             before_milli: 0,
             cost,
-            reason: bounded(reason),
+            reason: truncate_text(reason),
             restock: true,
             gift: false,
             unreceipted: None,
         },
     };
-    back(line, line.number, line.quantity, of)
+    build_return_line(line, line.number, line.quantity, of)
 }
 
-/// Whether only cards were refunded so far, so that the rest can follow automatically.
-pub(crate) fn goes_on(cart: &Cart) -> bool {
+/// Whether this is a void in which only cards have been refunded so far, so that it can continue
+/// automatically.
+pub(crate) fn can_continue(cart: &Cart) -> bool {
     let is_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
     cart.voids.is_some()
         && matches!(cart.phase, CartPhase::Paying { .. })
         && cart.tenders.iter().all(is_card)
 }
 
-/// The next step of a void: the next card, or once all cards have their money, everything else at once.
-pub(crate) fn go_on(register: &Register, who: &Who<'_>, ctx: &Context<'_>) -> Decision {
+/// Performs the next step of a void: refunds the next card or, once all cards are done, all remaining
+/// tenders.
+pub(crate) fn next_step(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
     let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
     let sold = ctx.queries.receipt(&voids.receipt);
     let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
         receipt: voids.receipt.clone(),
     })?;
-    // It may have been open or suspended for a while.
+    // Recheck, because the void may have been open or suspended for a while.
     if cart.tenders.is_empty() {
-        may_be_voided(&drawer::day(register, ctx), &sold, ctx)?;
+        check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
     }
     let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
-        let tenders = handed_back(&sold.receipt, cart, ctx)?;
-        return tendered_by(register, who, tenders, ctx);
+        let tenders = reversed_tenders(&sold.receipt, cart, ctx)?;
+        return apply_accepted_tenders(register, operator, tenders, ctx);
     };
     let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
-    let work = match terminal == card.terminal {
-        true => CardWork::Reverse {
+    let operation = match terminal == card.terminal {
+        true => CardOperation::Reverse {
             amount: card.approval.amount,
             original: card.approval.transaction.clone(),
             tender: None,
-            of: Some(of),
+            source: Some(of),
         },
         false => refund(of, amount, card, terminal),
     };
-    let ask = card::ask(register, who, cart.id, terminal, work, ctx);
-    Ok(vec![Event::CardAsked { ask }])
+    let request = card::request(register, operator, cart.id, terminal, operation, ctx);
+    Ok(vec![Event::CardRequested { request }])
 }
 
-/// The first card of a receipt without a refund, and what it paid.
-fn next_card<'r>(receipt: &'r Receipt, cart: &Cart) -> Option<(CardSource, Money, &'r CardPaid)> {
+/// Returns the receipt's first card tender that has not been refunded yet, with its amount.
+fn next_card<'r>(
+    receipt: &'r Receipt,
+    cart: &Cart,
+) -> Option<(CardTenderRef, Money, &'r CardPayment)> {
     let mut tenders = (1..).zip(&receipt.tenders);
     tenders.find_map(|(tender, paid)| {
         let Tender::Card { amount, card } = paid else {
             return None;
         };
-        let of = CardSource {
+        let of = CardTenderRef {
             receipt: receipt.id.clone(),
             tender,
         };
-        let has_it = |tender: &Tender| {
+        let is_refund = |tender: &Tender| {
             matches!(tender, Tender::Card { card, .. } if card.refund_of.as_ref() == Some(&of))
         };
-        (!cart.tenders.iter().any(has_it)).then_some((of, *amount, card.as_ref()))
+        (!cart.tenders.iter().any(is_refund)).then_some((of, *amount, card.as_ref()))
     })
 }
 
-/// Refunds a card everything that it was charged, with the tip and any surcharge.
-fn refund(of: CardSource, amount: Money, card: &CardPaid, terminal: &str) -> CardWork {
+/// Builds a refund of a card's full charge, including the tip and any surcharge.
+fn refund(
+    source: CardTenderRef,
+    amount: Money,
+    card: &CardPayment,
+    terminal: &str,
+) -> CardOperation {
     let is_here = terminal == card.terminal;
-    CardWork::Refund {
+    CardOperation::Refund {
         amount,
         tip: Some(card.approval.amount - amount).filter(|extra| extra.minor() > 0),
-        of,
+        source,
         original: card.approval.transaction.clone(),
         charged_at: (!is_here).then(|| card.terminal.clone()),
     }
 }
 
-/// The request to a terminal that refuses to reverse a charge.
-pub(crate) fn instead_of_reversal(
-    of: &CardSource,
+/// Builds the refund to use when a terminal declines to reverse a charge.
+pub(crate) fn fallback_refund(
+    of: &CardTenderRef,
     terminal: &str,
     ctx: &Context<'_>,
-) -> Option<CardWork> {
-    let (amount, card) = card_of(of, ctx)?;
+) -> Option<CardOperation> {
+    let (amount, card) = find_card_tender(of, ctx)?;
     Some(refund(of.clone(), amount, &card, terminal))
 }
 
-/// A card that paid for a receipt, and how much.
-pub(crate) fn card_of(of: &CardSource, ctx: &Context<'_>) -> Option<(Money, CardPaid)> {
+/// Looks up a card tender and returns its amount and payment details.
+pub(crate) fn find_card_tender(
+    of: &CardTenderRef,
+    ctx: &Context<'_>,
+) -> Option<(Money, CardPayment)> {
     let sold = ctx.queries.receipt(&of.receipt)?;
     let place = usize::try_from(of.tender).ok()?.checked_sub(1)?;
     match sold.receipt.tenders.into_iter().nth(place)? {
@@ -343,14 +365,14 @@ fn moves_cash(receipt: &Receipt) -> bool {
             Tender::Cash { .. }
                 | Tender::ForeignCash { .. }
                 | Tender::Voucher { .. }
-                | Tender::Cheque { .. }
+                | Tender::Check { .. }
         )
     };
     receipt.tenders.iter().any(in_drawer)
 }
 
-/// The other tenders of a receipt, negated. Change was part of the cash.
-pub(crate) fn handed_back(
+/// Returns a receipt's non-card tenders, negated. Change is netted against cash.
+pub(crate) fn reversed_tenders(
     receipt: &Receipt,
     cart: &Cart,
     ctx: &Context<'_>,
@@ -382,11 +404,11 @@ pub(crate) fn handed_back(
                 face: -face,
                 amount: -amount,
             },
-            Tender::FoodStamps { amount, .. } => Tender::FoodStamps {
+            Tender::Ebt { amount, .. } => Tender::Ebt {
                 amount: -amount,
                 lines: Vec::new(),
             },
-            Tender::Cheque { number, amount } => Tender::Cheque {
+            Tender::Check { number, amount } => Tender::Check {
                 number,
                 amount: -amount,
             },
@@ -399,7 +421,7 @@ pub(crate) fn handed_back(
                 amount: -amount,
             },
             Tender::GiftCard { number, amount, .. } => {
-                gift_cards::give_back(&after, &number, -amount, ctx)?
+                gift_cards::refund(&after, &number, -amount, ctx)?
             }
             Tender::Points {
                 customer,
@@ -407,7 +429,7 @@ pub(crate) fn handed_back(
                 amount,
                 ..
             } => Tender::Points {
-                left: points::balance(&after, &customer, ctx).saturating_add(points),
+                balance: points::balance(&after, &customer, ctx).saturating_add(points),
                 customer,
                 points: -points,
                 amount: -amount,

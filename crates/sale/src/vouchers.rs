@@ -1,33 +1,34 @@
-//! Credit notes and vouchers: numbered papers that pay like money.
+//! Store credit and vouchers: numbered documents that can be spent like money.
 //!
-//! A credit note is a debt of the store to its bearer, and can be spent in parts. A voucher pays once; the store
-//! did not issue it and cannot know its value.
+//! Store credit is a debt of the store to the bearer and can be spent in parts. A voucher can be used once.
+//! The store did not issue it and cannot verify its value.
 
 use money::Money;
 
-use crate::receipt_code::credit_note_label;
-use crate::tender::{bearer_number, least};
-use crate::{Cart, Context, HandedCoupon, Receipt, ReceiptCode, Refusal, Tender};
+use crate::receipt_code::store_credit_label;
+use crate::tender::{bearer_number, min_amount};
+use crate::{Cart, Context, PresentedCoupon, Receipt, ReceiptCode, Refusal, Tender};
 
-/// No coupon begins like this: each has a code before its own number.
-const KEY: &str = ":voucher:";
+/// A prefix that no coupon id starts with, because each has a code before its serial number.
+const KEY_PREFIX: &str = ":voucher:";
 
-/// The key under which a used voucher is recorded among single-use coupons, see
+/// Returns the key under which a used voucher is recorded among single-use coupons. See
 /// [`crate::StoreQueries::coupon_used`].
 pub fn voucher_key(number: &str) -> String {
-    format!("{KEY}{number}")
+    format!("{KEY_PREFIX}{number}")
 }
 
-/// The number of the voucher that is noted under this key; `None` if it is a coupon's.
+/// Returns the voucher number in a key created by [`voucher_key`], or `None` for a coupon's key.
 pub fn voucher_of(key: &str) -> Option<&str> {
-    key.strip_prefix(KEY)
+    key.strip_prefix(KEY_PREFIX)
 }
 
 impl Receipt {
-    /// The single-use coupons and vouchers that it used, the latter by [`voucher_key`].
-    pub fn used_once(&self) -> impl Iterator<Item = String> {
-        let spoilt = self.detail.voids.iter().flat_map(|of| &of.coupons);
-        let coupons = self.detail.coupons_used.iter().chain(spoilt);
+    /// Returns the ids of the single-use coupons and vouchers that this receipt used up. Vouchers are
+    /// identified by [`voucher_key`].
+    pub fn single_use_ids(&self) -> impl Iterator<Item = String> {
+        let revoked = self.detail.voids.iter().flat_map(|of| &of.coupons);
+        let coupons = self.detail.coupons_used.iter().chain(revoked);
         let vouchers = self.tenders.iter().filter_map(|tender| match tender {
             // A negative amount is a refund.
             Tender::Voucher { number, amount, .. } if !amount.is_negative() => {
@@ -35,24 +36,25 @@ impl Receipt {
             }
             _ => None,
         });
-        coupons.filter_map(HandedCoupon::single).chain(vouchers)
+        coupons
+            .filter_map(PresentedCoupon::single_use_id)
+            .chain(vouchers)
     }
 }
 
-/// Pays with a voucher with the value `face`, of which at most `most` counts. The rest is lost, as vouchers
-/// say.
+/// Pays with a voucher worth `face`, of which at most `max` counts. Any excess is forfeited.
 pub(crate) fn spend_voucher(
     cart: &Cart,
     number: &str,
     face: Money,
-    most: Money,
+    max: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
     let number = bearer_number(number)?;
     let is_it =
         |tender: &Tender| matches!(tender, Tender::Voucher { number: n, .. } if *n == number);
     if cart.tenders.iter().any(is_it) {
-        return Err(Refusal::VoucherTwice { number });
+        return Err(Refusal::DuplicateVoucher { number });
     }
     if let Some(receipt) = ctx.queries.coupon_used(&voucher_key(&number)) {
         return Err(Refusal::VoucherUsed { number, receipt });
@@ -60,34 +62,36 @@ pub(crate) fn spend_voucher(
     Ok(Tender::Voucher {
         number,
         face,
-        amount: least(face, most),
+        amount: min_amount(face, max),
     })
 }
 
-/// The number of a credit note, from the number or the barcode. The balance of another store's note is in that
-/// store's books.
-fn credit_note(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+/// Parses a store credit number or barcode. Refuses store credit from another store, because its balance is
+/// in that store's ledger.
+fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
     let code = bearer_number(text)?;
-    let label = credit_note_label(&code);
-    let Some(made_by) = ReceiptCode::of_credit_note(&label) else {
+    let label = store_credit_label(&code);
+    let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
         return Ok(code);
     };
-    let note = code[..code.len() - made_by.mark.map_or(0, |mark| mark.len() + 1)].to_owned();
-    let Some(receipt) = made_by.elsewhere(ctx.store) else {
+    let note = code[..code.len() - issuer.mark.map_or(0, |mark| mark.len() + 1)].to_owned();
+    let Some(receipt) = issuer.other_store_code(ctx.store) else {
         return Ok(note);
     };
-    ctx.needs_unknown(&receipt);
-    // If the receipt is not known, only the mark of its store is.
-    let told = ctx.queries.receipt(&receipt);
-    let told = told.map(|sold| sold.receipt.store_name);
-    let mark = || made_by.mark.unwrap_or_default().to_ascii_uppercase();
+    ctx.needs_remote_receipt(&receipt);
+    // If the receipt is unknown, identify the store by its mark.
+    let store_name = ctx.queries.receipt(&receipt);
+    let store_name = store_name.map(|sold| sold.receipt.store_name);
+    let mark = || issuer.mark.unwrap_or_default().to_ascii_uppercase();
     Err(Refusal::OtherStoreCredit {
-        number: credit_note_label(&note),
-        store: told.filter(|name| !name.is_empty()).unwrap_or_else(mark),
+        number: store_credit_label(&note),
+        store: store_name
+            .filter(|name| !name.is_empty())
+            .unwrap_or_else(mark),
     })
 }
 
-/// Pays with a credit note; without an amount, as much of `due` as its balance covers.
+/// Pays with store credit. The amount defaults to as much of `due` as the balance covers.
 pub(crate) fn spend_credit(
     cart: &Cart,
     number: &str,
@@ -95,7 +99,7 @@ pub(crate) fn spend_credit(
     due: Money,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let number = credit_note(number, ctx)?;
+    let number = parse_store_credit(number, ctx)?;
     let known = ctx.queries.credit_minor(&number);
     let known = known.ok_or_else(|| Refusal::UnknownCredit {
         number: number.clone(),
@@ -106,9 +110,9 @@ pub(crate) fn spend_credit(
     });
     let left = here.fold(known, i64::saturating_sub);
     let left = Money::from_minor(left, due.currency());
-    let amount = amount.unwrap_or(least(left, due));
+    let amount = amount.unwrap_or(min_amount(left, due));
     if amount > left || amount.minor() <= 0 {
-        return Err(Refusal::CreditTooSmall { left });
+        return Err(Refusal::InsufficientCredit { left });
     }
     Ok(Tender::StoreCredit { number, amount })
 }

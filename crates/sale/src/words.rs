@@ -1,8 +1,9 @@
-//! The names of tenders in each language.
+//! Localized tender names.
 
 use catalog::Language;
 
-/// The name of a kind of tender, see [`crate::Tender::kind`]; `None` if this release does not know it.
-pub fn name_of_tender(kind: &str, language: Language) -> Option<&'static str> {
+/// Returns the localized name of a tender kind (see [`crate::Tender::kind`]), or `None` if this release does
+/// not know the kind.
+pub fn tender_name(kind: &str, language: Language) -> Option<&'static str> {
     i18n::TEXTS.find(language, &format!("tender-{kind}"))
 }

@@ -1,10 +1,10 @@
-//! Opening a lane's databases, and telling damage from everything else that can fail.
+//! Opens a lane's databases and distinguishes damage from other errors.
 //!
-//! Invariant: a database that may hold something is never overwritten. One that is damaged is moved
-//! aside with its write-ahead log, and a small status file beside it remembers, across a crash at
-//! any moment, that it was made, that it must be checked, or that it is being moved.
+//! Invariant: a database that may contain data is never overwritten. A damaged one is quarantined together
+//! with its write-ahead log. A small status file next to the database records, in a crash-safe way, whether
+//! it has been created, needs checking, or is being quarantined.
 //!
-//! Opening is fast: nothing here reads a whole file unless damage was seen before.
+//! Opening is fast, because the whole file is read only if damage was detected earlier.
 
 use std::ops::Deref;
 use std::path::Path;
@@ -17,49 +17,51 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
 use tokio::sync::mpsc;
 
 use crate::journal::lock;
-use crate::{SetAside, StorageError};
+use crate::{QuarantinedFile, StorageError};
 
 /// How long a connection waits for another one's lock. Locks are held for milliseconds.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(5);
-/// Statements each connection keeps compiled.
-const STATEMENTS_KEPT_MAX: usize = 32;
-/// A write-ahead log larger than this is cut back when it has been checkpointed, in bytes.
-const WAL_KEPT_BYTES_MAX: i64 = 64 * 1024 * 1024;
+/// The number of prepared statements cached per connection.
+const CACHED_STATEMENTS_MAX: usize = 32;
+/// The size in bytes to which a larger write-ahead log is truncated after a checkpoint.
+const WAL_SIZE_LIMIT_BYTES: i64 = 64 * 1024 * 1024;
 
-/// Room that the write-ahead log of a database with durable commits begins with, in bytes: what it
-/// grows to until it is checkpointed.
-const WAL_RESERVED_BYTES: u64 = 3 * 1024 * 1024;
+/// The number of bytes preallocated for the write-ahead log of a database with durable commits. This is about
+/// the size that the log reaches between checkpoints.
+const WAL_PREALLOCATED_BYTES: u64 = 3 * 1024 * 1024;
 
-/// When a commit is durable.
+/// The point at which a commit becomes durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Durability {
-    /// Before it returns.
+    /// A commit is durable before it returns.
     EachCommit,
-    /// At the next checkpoint; a power cut takes back whole commits, newest first.
+    /// A commit is durable at the next checkpoint. A power failure may roll back the most recent commits, but
+    /// never part of one.
     AtCheckpoint,
 }
 
-/// What a database is for, and what is in a new one.
+/// The file name, schema and settings of one kind of database.
 #[derive(Debug)]
 pub struct DatabaseKind {
     pub file: &'static str,
-    /// SQLite's `application_id`, so that no other program's file is taken for ours.
+    /// SQLite's `application_id`, which prevents mistaking another program's file for ours.
     pub application_id: i64,
     /// SQLite's `user_version`.
     pub schema_version: i64,
-    /// What a new database begins with.
+    /// The SQL that initializes a new database.
     pub schema: &'static str,
     pub durability: Durability,
-    /// Pages in the write-ahead log at which SQLite itself checkpoints, inside a commit; 0: never.
+    /// The size of the write-ahead log, in pages, at which SQLite checkpoints during a commit. 0 disables
+    /// automatic checkpoints.
     pub auto_checkpoint_pages: u32,
-    /// The connection that writes keeps this much in memory, in KiB.
+    /// The size of the writer's page cache in KiB.
     pub cache_kib: u32,
-    /// Looks for damage that SQLite cannot see, in a whole file in which some was met: what is wrong
-    /// with its content, if something is.
+    /// Scans a suspect database for damage that SQLite cannot detect, and returns a description of any that
+    /// it finds.
     pub verify: fn(&Connection) -> rusqlite::Result<Option<String>>,
 }
 
-/// Of a database whose content cannot tell.
+/// A [`DatabaseKind::verify`] function for databases that have no integrity checks of their own.
 pub fn nothing_to_verify(_: &Connection) -> rusqlite::Result<Option<String>> {
     Ok(None)
 }
@@ -67,29 +69,29 @@ pub fn nothing_to_verify(_: &Connection) -> rusqlite::Result<Option<String>> {
 /// Limits that only tests set.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Limits {
-    /// Acts as a disk with room for this many pages.
+    /// Simulates a disk that is full at this number of pages.
     pub pages_max: Option<u32>,
 }
 
-/// A database that has been opened: makes connections and classifies errors.
+/// An open database. It creates connections and classifies errors.
 #[derive(Clone)]
 pub struct Database {
     disk: SharedDisk,
     kind: &'static DatabaseKind,
     location: Arc<SqliteLocation>,
-    damage: DamageMet,
+    damage: DamageRecord,
     /// Held while one of its connections closes.
     closing: Arc<Mutex<()>>,
 }
 
-/// A connection to a [`Database`]. They close one at a time: the last one copies the write-ahead log
-/// into the file, and of two that closed at once, each would leave that to the other.
-pub struct Attached {
+/// A connection to a [`Database`]. Connections close one at a time, because the last one checkpoints the
+/// write-ahead log. If two closed concurrently, each would leave that to the other.
+pub struct DatabaseConnection {
     connection: Option<Connection>,
     closing: Arc<Mutex<()>>,
 }
 
-impl Deref for Attached {
+impl Deref for DatabaseConnection {
     type Target = Connection;
 
     fn deref(&self) -> &Connection {
@@ -97,87 +99,87 @@ impl Deref for Attached {
     }
 }
 
-impl Drop for Attached {
+impl Drop for DatabaseConnection {
     fn drop(&mut self) {
         let _turn = lock(&self.closing);
         self.connection = None;
     }
 }
 
-/// The first damage that was met in a database since it was opened, for the person at the lane. Does
-/// not keep it open.
+/// A shared record of the first damage detected since a database was opened, for display to the user. It does
+/// not keep the database open.
 #[derive(Clone, Default)]
-pub struct DamageMet(Arc<Mutex<Option<StorageError>>>);
+pub struct DamageRecord(Arc<Mutex<Option<StorageError>>>);
 
-impl DamageMet {
+impl DamageRecord {
     pub fn first(&self) -> Option<StorageError> {
         lock(&self.0).clone()
     }
 }
 
-/// What the status file beside a database says.
+/// The contents of a database's status file.
 #[derive(Debug, PartialEq, Eq)]
 enum Status {
-    /// No database was ever completed here.
+    /// The database has not been created yet.
     New,
-    Made,
-    /// A read or write met damage; the whole file is to be checked.
+    Created,
+    /// A read or write detected damage, so the whole file must be checked.
     Check(String),
-    /// The file is being moved aside, and may be in part already.
-    Aside(String),
+    /// The database is being quarantined, and some of its files may already have been renamed.
+    Quarantining(String),
 }
 
 impl Status {
     fn parse(text: &str) -> Status {
         match text.split_once(": ") {
             Some(("check", reason)) => Status::Check(reason.to_owned()),
-            Some(("aside", reason)) => Status::Aside(reason.to_owned()),
-            _ => Status::Made,
+            Some(("quarantine", reason)) => Status::Quarantining(reason.to_owned()),
+            _ => Status::Created,
         }
     }
 
     fn text(&self) -> String {
         match self {
-            Status::New | Status::Made => "made".to_owned(),
+            Status::New | Status::Created => "created".to_owned(),
             Status::Check(reason) => format!("check: {reason}"),
-            Status::Aside(reason) => format!("aside: {reason}"),
+            Status::Quarantining(reason) => format!("quarantine: {reason}"),
         }
     }
 }
 
-/// What an attempt to open found.
-enum Found {
-    Ours(Connection),
-    /// A database without a header or a table: a new file, or one that was emptied.
+/// The result of trying to open a database.
+enum OpenOutcome {
+    Valid(Connection),
+    /// A database with no header or tables: either a new file or one that was emptied.
     Empty(Connection),
     Absent,
     Damaged(String),
 }
 
-/// Opens the database of `kind`, or begins a new one where there is none or a damaged one.
-/// The returned connection is the one that writes.
+/// Opens the database of `kind`, creating a new one if it is missing or damaged. The returned connection is
+/// the writer.
 pub fn open(
     disk: &SharedDisk,
     kind: &'static DatabaseKind,
     limits: Limits,
-) -> Result<(Database, Attached, Option<SetAside>), StorageError> {
+) -> Result<(Database, DatabaseConnection, Option<QuarantinedFile>), StorageError> {
     let database = Database {
         disk: disk.clone(),
         kind,
         location: Arc::new(disk.sqlite(kind.file)),
-        damage: DamageMet::default(),
+        damage: DamageRecord::default(),
         closing: Arc::default(),
     };
-    let (connection, set_aside) = database.open_or_begin()?;
+    let (connection, quarantined) = database.open_or_create()?;
     let connection = database.attach(connection);
     database.prepare_writer(&connection, limits)?;
     if kind.durability == Durability::EachCommit {
-        database.begin_log_anew(&connection)?;
+        database.restart_wal(&connection)?;
     }
-    if let Some(set_aside) = &set_aside {
-        tracing::error!("{set_aside}");
+    if let Some(quarantined) = &quarantined {
+        tracing::error!("{quarantined}");
     }
-    Ok((database, connection, set_aside))
+    Ok((database, connection, quarantined))
 }
 
 impl Database {
@@ -185,44 +187,46 @@ impl Database {
         self.kind.file
     }
 
-    fn attach(&self, connection: Connection) -> Attached {
-        Attached {
+    fn attach(&self, connection: Connection) -> DatabaseConnection {
+        DatabaseConnection {
             connection: Some(connection),
             closing: self.closing.clone(),
         }
     }
 
-    fn open_or_begin(&self) -> Result<(Connection, Option<SetAside>), StorageError> {
+    fn open_or_create(&self) -> Result<(Connection, Option<QuarantinedFile>), StorageError> {
         let status = self.status()?;
         let reason = match status {
-            Status::Aside(reason) => reason,
-            Status::New => match self.look(OpenFlags::SQLITE_OPEN_CREATE)? {
-                Found::Ours(connection) => {
-                    self.set_status(&Status::Made)?;
+            Status::Quarantining(reason) => reason,
+            Status::New => match self.try_open(OpenFlags::SQLITE_OPEN_CREATE)? {
+                OpenOutcome::Valid(connection) => {
+                    self.set_status(&Status::Created)?;
                     return Ok((connection, None));
                 }
-                Found::Empty(connection) => return Ok((self.begin(connection)?, None)),
-                Found::Absent => return Err(self.io("open", "it cannot be made here")),
-                Found::Damaged(reason) => reason,
+                OpenOutcome::Empty(connection) => return Ok((self.initialize(connection)?, None)),
+                OpenOutcome::Absent => return Err(self.io("open", "it cannot be created here")),
+                OpenOutcome::Damaged(reason) => reason,
             },
-            Status::Made | Status::Check(_) => match self.look(OpenFlags::empty())? {
-                Found::Ours(connection) => match self.check_if_suspect(&connection, &status)? {
-                    None => return Ok((connection, None)),
-                    Some(reason) => reason,
-                },
-                Found::Empty(_) => "it was emptied".to_owned(),
-                Found::Absent => "it was deleted".to_owned(),
-                Found::Damaged(reason) => reason,
+            Status::Created | Status::Check(_) => match self.try_open(OpenFlags::empty())? {
+                OpenOutcome::Valid(connection) => {
+                    match self.check_if_suspect(&connection, &status)? {
+                        None => return Ok((connection, None)),
+                        Some(reason) => reason,
+                    }
+                }
+                OpenOutcome::Empty(_) => "it was emptied".to_owned(),
+                OpenOutcome::Absent => "it was deleted".to_owned(),
+                OpenOutcome::Damaged(reason) => reason,
             },
         };
-        let set_aside = self.set_aside(reason)?;
-        match self.look(OpenFlags::SQLITE_OPEN_CREATE)? {
-            Found::Empty(connection) => Ok((self.begin(connection)?, Some(set_aside))),
-            _ => Err(self.io("begin", "something else writes to this folder")),
+        let quarantined = self.quarantine(reason)?;
+        match self.try_open(OpenFlags::SQLITE_OPEN_CREATE)? {
+            OpenOutcome::Empty(connection) => Ok((self.initialize(connection)?, Some(quarantined))),
+            _ => Err(self.io("begin", "another process is writing to this directory")),
         }
     }
 
-    /// Checks a whole file in which damage was seen; gives the damage it finds.
+    /// Checks the whole file if damage was detected earlier, and returns a description of any damage found.
     fn check_if_suspect(
         &self,
         connection: &Connection,
@@ -234,23 +238,26 @@ impl Database {
         let verdict = connection.query_row("PRAGMA integrity_check(1)", [], |row| {
             row.get::<_, String>(0)
         });
-        let flaw = verdict.and_then(|verdict| match verdict == "ok" {
+        let damage = verdict.and_then(|verdict| match verdict == "ok" {
             true => (self.kind.verify)(connection),
             false => Ok(Some(verdict)),
         });
-        match flaw {
+        match damage {
             Ok(None) => {
-                tracing::warn!("{} is whole after all; seen before: {seen}", self.file());
-                self.set_status(&Status::Made)?;
+                tracing::warn!(
+                    "{} passed its integrity check; the earlier error was: {seen}",
+                    self.file()
+                );
+                self.set_status(&Status::Created)?;
                 Ok(None)
             }
-            Ok(flaw) => Ok(flaw),
+            Ok(damage) => Ok(damage),
             Err(error) if is_damage(&error) => Ok(Some(error.to_string())),
-            Err(error) => Err(self.io("check", in_words(&self.location, &error))),
+            Err(error) => Err(self.io("check", describe(&self.location, &error))),
         }
     }
 
-    fn look(&self, create: OpenFlags) -> Result<Found, StorageError> {
+    fn try_open(&self, create: OpenFlags) -> Result<OpenOutcome, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | create;
         let found = connect(&self.location, flags).and_then(|connection| {
             let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
@@ -262,35 +269,35 @@ impl Database {
         });
         let known = self.kind.schema_version;
         match found {
-            Ok((connection, 0, 0, 0)) => Ok(Found::Empty(connection)),
-            Ok((_, id, _, _)) if id != self.kind.application_id => Ok(Found::Damaged(
-                "its header is not this database's".to_owned(),
+            Ok((connection, 0, 0, 0)) => Ok(OpenOutcome::Empty(connection)),
+            Ok((_, id, _, _)) if id != self.kind.application_id => Ok(OpenOutcome::Damaged(
+                "its header does not match this kind of database".to_owned(),
             )),
             Ok((_, _, version, _)) if version > known => Err(StorageError::Newer {
                 file: self.file().to_owned(),
                 found: version,
                 known,
             }),
-            Ok((_, _, version, _)) if version != known => Ok(Found::Damaged(format!(
-                "its format {version} never existed"
+            Ok((_, _, version, _)) if version != known => Ok(OpenOutcome::Damaged(format!(
+                "its format {version} is unknown"
             ))),
-            Ok((connection, ..)) => Ok(Found::Ours(connection)),
-            Err(error) if is_damage(&error) => Ok(Found::Damaged(error.to_string())),
-            // A file that is there and cannot be opened (rights, too many open files) is no damage.
+            Ok((connection, ..)) => Ok(OpenOutcome::Valid(connection)),
+            Err(error) if is_damage(&error) => Ok(OpenOutcome::Damaged(error.to_string())),
+            // An existing file that cannot be opened (permissions, too many open files) is not damaged.
             Err(error)
                 if error.sqlite_error_code() == Some(ErrorCode::CannotOpen)
                     && self.disk.read(self.file())?.is_none() =>
             {
-                Ok(Found::Absent)
+                Ok(OpenOutcome::Absent)
             }
             Err(error) => Err(self.io("open", error)),
         }
     }
 
-    /// Writes the schema into an empty database, as one step. EXTRA, because the change to a
-    /// write-ahead log goes through a rollback journal: were its removal lost with the power, the
-    /// next start would roll everything back that was written since.
-    fn begin(&self, connection: Connection) -> Result<Connection, StorageError> {
+    /// Atomically writes the schema into an empty database. This uses `synchronous = EXTRA` because the
+    /// switch to WAL mode goes through a rollback journal. If a power failure undid the journal's removal,
+    /// the next start would roll back everything written since.
+    fn initialize(&self, connection: Connection) -> Result<Connection, StorageError> {
         let DatabaseKind {
             application_id,
             schema_version,
@@ -308,19 +315,19 @@ impl Database {
                 ))
             })
             .map_err(|error| self.commit_failed(&error))?;
-        self.set_status(&Status::Made)?;
+        self.set_status(&Status::Created)?;
         Ok(connection)
     }
 
     fn prepare_writer(&self, connection: &Connection, limits: Limits) -> Result<(), StorageError> {
         let synchronous = match self.kind.durability {
-            Durability::EachCommit => planted::instead("commits-not-synced", "OFF", "FULL"),
+            Durability::EachCommit => failpoints::instead("commits-not-synced", "OFF", "FULL"),
             Durability::AtCheckpoint => "NORMAL",
         };
         let prepare = || -> rusqlite::Result<String> {
             connection.pragma_update(None, "synchronous", synchronous)?;
             connection.pragma_update(None, "cache_size", -i64::from(self.kind.cache_kib))?;
-            connection.pragma_update(None, "journal_size_limit", WAL_KEPT_BYTES_MAX)?;
+            connection.pragma_update(None, "journal_size_limit", WAL_SIZE_LIMIT_BYTES)?;
             let pages = self.kind.auto_checkpoint_pages;
             connection.pragma_update(None, "wal_autocheckpoint", pages)?;
             if let Some(pages) = limits.pages_max {
@@ -332,7 +339,7 @@ impl Database {
             Ok(mode) if mode == "wal" => {
                 if self.kind.durability == Durability::EachCommit {
                     let log = format!("{}-wal", self.file());
-                    self.disk.reserve(&log, WAL_RESERVED_BYTES);
+                    self.disk.preallocate(&log, WAL_PREALLOCATED_BYTES);
                 }
                 Ok(())
             }
@@ -341,84 +348,83 @@ impl Database {
         }
     }
 
-    /// Copies what an earlier process left in the write-ahead log into the database, durably, and
-    /// begins the log anew.
+    /// Durably checkpoints any write-ahead log left by an earlier process, and restarts the log.
     ///
-    /// After a sync that failed, the system gives back what was written as if it were on the disk,
-    /// and never writes it again. A process that went on behind that would leave a hole in the log,
-    /// and a power cut would take everything behind the hole, however often it was synced.
-    fn begin_log_anew(&self, connection: &Connection) -> Result<(), StorageError> {
+    /// After a failed fsync, the operating system still serves the written data from its cache but never
+    /// writes it to disk. Appending after that data would leave a hole in the log, and a power failure would
+    /// then lose everything after the hole, even if it was synced.
+    fn restart_wal(&self, connection: &Connection) -> Result<(), StorageError> {
         let checkpoint = || -> rusqlite::Result<()> {
             let pages: i64 =
                 connection.query_row("PRAGMA wal_checkpoint(FULL)", [], |row| row.get("log"))?;
             if pages <= 0 {
                 return Ok(());
             }
-            // Any commit: the first after a whole checkpoint writes the log from its beginning.
+            // Any commit will do: the first one after a full checkpoint restarts the log from the beginning.
             let version = self.kind.schema_version;
             connection.pragma_update(None, "user_version", version)
         };
         checkpoint().map_err(|error| self.error("checkpoint", &error))
     }
 
-    /// Another connection, for reading or for checkpoints.
-    pub fn connect(&self) -> Result<Attached, StorageError> {
+    /// Opens an additional connection, for reading or for checkpoints.
+    pub fn connect(&self) -> Result<DatabaseConnection, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let connection =
             connect(&self.location, flags).map_err(|error| self.error("open", &error))?;
         let connection = self.attach(connection);
-        // Checkpoints are the writer's or the checkpointer's business alone.
+        // Only the writer and the checkpointer run checkpoints.
         connection
             .pragma_update(None, "wal_autocheckpoint", 0)
             .map_err(|error| self.error("open", &error))?;
         Ok(connection)
     }
 
-    /// Another connection, which cannot write.
-    pub fn connect_reader(&self) -> Result<Attached, StorageError> {
+    /// Opens an additional read-only connection.
+    pub fn connect_reader(&self) -> Result<DatabaseConnection, StorageError> {
         let connection = self.connect()?;
         connection
             .pragma_update(None, "query_only", true)
-            // A reader loses its cache with every write, and the system has the pages, too.
+            // Use a small cache: every write invalidates a reader's cache, and the operating system caches
+            // the pages anyway.
             .and_then(|()| connection.pragma_update(None, "cache_size", -2048))
             .map_err(|error| self.error("open", &error))?;
         Ok(connection)
     }
 
-    /// Has SQLite check every page, read anew.
+    /// Runs SQLite's `quick_check` on a new connection, so that every page is read again.
     pub fn check_pages(&self) -> Result<(), StorageError> {
         let connection = self.connect_reader()?;
         let verdict =
             connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0));
         match verdict {
             Ok(verdict) if verdict == "ok" => Ok(()),
-            Ok(flaw) => Err(self.damaged(flaw)),
+            Ok(damage) => Err(self.damaged(damage)),
             Err(error) => Err(self.error("check", &error)),
         }
     }
 
-    /// What a failed statement means. Damage is remembered for the next start.
+    /// Classifies a failed statement. Damage is recorded for the next start.
     pub fn error(&self, action: &'static str, error: &rusqlite::Error) -> StorageError {
         if is_damage(error) {
             return self.damaged(error.to_string());
         }
-        if Ill::of(error).is_some_and(Ill::may_pass) {
+        if DiskFault::of(error).is_some_and(DiskFault::is_retryable) {
             return self.commit_failed(error);
         }
-        self.io(action, in_words(&self.location, error))
+        self.io(action, describe(&self.location, error))
     }
 
-    /// Something failed in a transaction, SQLite rolled all of it back, and whoever wrote or read
-    /// went on as if nothing had been.
+    /// Returns the error for a transaction that SQLite rolled back after a failure that the caller ignored.
     fn rolled_back(&self) -> StorageError {
         self.io(
-            "go on with",
-            "something failed within a transaction, most likely a read from the disk; all of it was \
-             rolled back, and nothing was changed. Look at the system's log",
+            "continue using",
+            "an operation in a transaction failed, most likely a disk read; the transaction \
+             was rolled back and nothing was changed. Check the system log",
         )
     }
 
-    /// What a failed commit means: not durable, unless the file is damaged.
+    /// Classifies a failed commit as either damage or a write that is not durable.
     pub fn commit_failed(&self, error: &rusqlite::Error) -> StorageError {
         if is_damage(error) {
             return self.damaged(error.to_string());
@@ -426,7 +432,7 @@ impl Database {
         not_durable(&self.location, self.file(), error)
     }
 
-    /// Remembers damage, so that the next start checks the whole file.
+    /// Records damage, so that the next start checks the whole file.
     pub fn damaged(&self, reason: String) -> StorageError {
         tracing::error!("{} is damaged: {reason}", self.file());
         if let Err(error) = self.set_status(&Status::Check(reason.clone())) {
@@ -440,7 +446,7 @@ impl Database {
         error
     }
 
-    pub fn damage_met(&self) -> DamageMet {
+    pub fn damage_record(&self) -> DamageRecord {
         self.damage.clone()
     }
 
@@ -452,7 +458,7 @@ impl Database {
         }
     }
 
-    /// Waits until the device has done what was last committed.
+    /// Waits until the device has finished the last commit.
     pub async fn flushed(&self) {
         self.disk.flushed().await;
     }
@@ -479,13 +485,13 @@ impl Database {
         Ok(self.disk.write(&self.status_file(), text.as_bytes())?)
     }
 
-    /// Moves the file and its write-ahead log aside. The status file makes the order of the moves
-    /// indifferent: after a crash in between, the next start goes on moving.
-    fn set_aside(&self, reason: String) -> Result<SetAside, StorageError> {
-        self.set_status(&Status::Aside(reason.clone()))?;
-        let move_aside = |suffix: &str| {
+    /// Quarantines the database file and its write-ahead log. The order of the renames does not matter,
+    /// because the status file makes the next start finish them after a crash.
+    fn quarantine(&self, reason: String) -> Result<QuarantinedFile, StorageError> {
+        self.set_status(&Status::Quarantining(reason.clone()))?;
+        let quarantine_file = |suffix: &str| {
             let file = format!("{}{suffix}", self.file());
-            match self.disk.set_aside(&file) {
+            match self.disk.quarantine(&file) {
                 Ok(name) => Ok(Some(name)),
                 Err(DiskError { source, .. }) if source.kind() == std::io::ErrorKind::NotFound => {
                     Ok(None)
@@ -493,10 +499,10 @@ impl Database {
                 Err(error) => Err(error),
             }
         };
-        let moved_to = move_aside("")?;
-        move_aside("-wal")?;
-        move_aside("-shm")?;
-        Ok(SetAside {
+        let moved_to = quarantine_file("")?;
+        quarantine_file("-wal")?;
+        quarantine_file("-shm")?;
+        Ok(QuarantinedFile {
             file: self.file().to_owned(),
             moved_to,
             reason,
@@ -504,17 +510,17 @@ impl Database {
     }
 }
 
-/// Opens a connection with the settings that all of ours share.
+/// Opens a connection with the settings common to all databases.
 pub(crate) fn connect(location: &SqliteLocation, flags: OpenFlags) -> rusqlite::Result<Connection> {
     let connection = match &location.vfs {
         Some(vfs) => Connection::open_with_flags_and_vfs(&location.path, flags, vfs.as_str())?,
         None => Connection::open_with_flags(&location.path, flags)?,
     };
     connection.busy_timeout(BUSY_TIMEOUT)?;
-    connection.set_prepared_statement_cache_capacity(STATEMENTS_KEPT_MAX);
-    // A kept statement is not compiled again because a LIMIT was bound to another number.
+    connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
+    // Avoid recompiling a cached statement when a different LIMIT is bound.
     connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_QPSG, true)?;
-    // Damaged cells are noticed when a page is read, not when they have misled a search.
+    // Detect damaged cells when a page is read, before they can misdirect a search.
     connection.pragma_update(None, "cell_size_check", true)?;
     connection.pragma_update(None, "temp_store", "MEMORY")?;
     Ok(connection)
@@ -526,7 +532,7 @@ pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
         code,
         Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase)
     );
-    // The type of each value is written beside it: only one that has changed is of another.
+    // SQLite stores each value with its type, so a type mismatch indicates corruption.
     is_seen || {
         use rusqlite::Error::{IntegralValueOutOfRange, InvalidColumnType, Utf8Error};
         matches!(
@@ -536,73 +542,81 @@ pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {
     }
 }
 
-/// What a disk does that fails an operation of SQLite's.
+/// A disk failure that caused a SQLite operation to fail.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ill {
-    /// The system says that no space is left.
+enum DiskFault {
+    /// The disk has no space left.
     Full,
-    /// It refused a write for another reason, which SQLite does not hand on: it fails, a quota is
-    /// used up, or a file has its largest size.
-    Refuses,
-    /// It did not make durable what it had taken. What that was may be lost.
-    Forgets,
-    /// It gave nothing back.
-    Unreadable,
+    /// A write failed for a reason that SQLite does not report, such as a hardware fault, a quota or a file
+    /// size limit.
+    WriteFailed,
+    /// An fsync failed, so data that was already written may be lost.
+    SyncFailed,
+    /// A read failed.
+    ReadFailed,
 }
 
-impl Ill {
-    /// What failed, where it was the disk.
-    fn of(error: &rusqlite::Error) -> Option<Ill> {
+impl DiskFault {
+    /// Returns the disk fault behind a SQLite error, if any.
+    fn of(error: &rusqlite::Error) -> Option<DiskFault> {
         let code = error.sqlite_error()?;
         match (code.code, code.extended_code.get()) {
-            (ErrorCode::DiskFull, _) => Some(Ill::Full),
-            // The index of the write-ahead log is made when a database is opened, and grows.
-            (_, ffi::SQLITE_IOERR_WRITE | ffi::SQLITE_IOERR_SHMSIZE) => Some(Ill::Refuses),
-            (_, ffi::SQLITE_IOERR_FSYNC | ffi::SQLITE_IOERR_DIR_FSYNC) => Some(Ill::Forgets),
-            (_, ffi::SQLITE_IOERR_READ | ffi::SQLITE_IOERR_SHORT_READ) => Some(Ill::Unreadable),
+            (ErrorCode::DiskFull, _) => Some(DiskFault::Full),
+            // The WAL index is created when a database is opened and grows later, so resizing it counts as a
+            // write.
+            (_, ffi::SQLITE_IOERR_WRITE | ffi::SQLITE_IOERR_SHMSIZE) => {
+                Some(DiskFault::WriteFailed)
+            }
+            (_, ffi::SQLITE_IOERR_FSYNC | ffi::SQLITE_IOERR_DIR_FSYNC) => {
+                Some(DiskFault::SyncFailed)
+            }
+            (_, ffi::SQLITE_IOERR_READ | ffi::SQLITE_IOERR_SHORT_READ) => {
+                Some(DiskFault::ReadFailed)
+            }
             _ => None,
         }
     }
 
-    /// Whether the same write may be made again and be durable then.
-    fn may_pass(self) -> bool {
-        matches!(self, Ill::Full | Ill::Refuses)
+    /// Returns whether retrying the write can make it durable.
+    fn is_retryable(self) -> bool {
+        matches!(self, DiskFault::Full | DiskFault::WriteFailed)
     }
 
-    /// What happened, what was kept and what to do, for the person at the lane whose folder it is.
-    fn in_words(self, folder: &Path) -> String {
-        let folder = folder.display();
+    /// Explains to the user what happened, whether data was lost, and what to do.
+    fn describe(self, dir: &Path) -> String {
+        let dir = dir.display();
         match self {
-            Ill::Full => {
-                format!("the disk is full: free space on {folder}, nothing acknowledged was lost")
+            DiskFault::Full => {
+                format!("the disk is full: free up space in {dir}; no acknowledged data was lost")
             }
-            Ill::Refuses => format!(
-                "the disk refused a write (it fails, a quota is used up, or a file may grow no \
-                 further): nothing acknowledged was lost, and it is tried again. If it goes on, look \
-                 at the system's log: replace the disk, or free space on {folder}"
+            DiskFault::WriteFailed => format!(
+                "the disk rejected a write (hardware fault, quota or file size limit): no \
+                 acknowledged data was lost, and the write will be retried. If this \
+                 continues, check the system log, then replace the disk or free up space in \
+                 {dir}"
             ),
-            Ill::Forgets => format!(
-                "the disk failed to make a write durable: nothing acknowledged was lost, and what was \
-                 being written does not count. Look at the system's log, save {folder} and replace \
-                 the disk"
+            DiskFault::SyncFailed => format!(
+                "the disk failed to sync a write: no acknowledged data was lost, and the \
+                 write was discarded. Check the system log, back up {dir} and replace the \
+                 disk"
             ),
-            Ill::Unreadable => format!(
-                "the disk failed to read what it holds: nothing was changed. Restart this lane; if it \
-                 happens again, look at the system's log, save {folder} and replace the disk"
+            DiskFault::ReadFailed => format!(
+                "the disk failed a read: nothing was changed. Restart this lane; if it \
+                 happens again, check the system log, back up {dir} and replace the disk"
             ),
         }
     }
 }
 
-/// An error of SQLite's in words: those of the disk that failed, where it was the disk.
-fn in_words(location: &SqliteLocation, error: &rusqlite::Error) -> String {
-    match (Ill::of(error), location.path.parent()) {
-        (Some(ill), Some(folder)) => ill.in_words(folder),
+/// Describes a SQLite error, with advice for the user if it was caused by a disk fault.
+fn describe(location: &SqliteLocation, error: &rusqlite::Error) -> String {
+    match (DiskFault::of(error), location.path.parent()) {
+        (Some(fault), Some(dir)) => fault.describe(dir),
         _ => error.to_string(),
     }
 }
 
-/// A failed write of `file` at `location`, in words for the person at the lane.
+/// Builds the error for a failed write to `file` at `location`.
 pub(crate) fn not_durable(
     location: &SqliteLocation,
     file: &str,
@@ -610,12 +624,12 @@ pub(crate) fn not_durable(
 ) -> StorageError {
     StorageError::NotDurable {
         file: file.to_owned(),
-        reason: in_words(location, error),
-        may_pass: Ill::of(error).is_some_and(Ill::may_pass),
+        reason: describe(location, error),
+        is_retryable: DiskFault::of(error).is_some_and(DiskFault::is_retryable),
     }
 }
 
-/// Runs `write` as one transaction: all of it or nothing.
+/// Runs `write` in a single atomic transaction.
 pub fn transact<T, E: From<StorageError>>(
     database: &Database,
     connection: &Connection,
@@ -629,7 +643,7 @@ pub fn transact<T, E: From<StorageError>>(
         run_cached(connection, "COMMIT").map_err(|error| database.commit_failed(&error))?;
         Ok(value)
     });
-    // SQLite has rolled back by itself after some errors, a full disk among them.
+    // SQLite rolls back automatically after some errors, such as a full disk.
     if outcome.is_err() && !connection.is_autocommit() {
         run_cached(connection, "ROLLBACK").map_err(|error| database.error("undo", &error))?;
     }
@@ -640,23 +654,23 @@ pub(crate) fn run_cached(connection: &Connection, sql: &str) -> rusqlite::Result
     connection.prepare_cached(sql)?.execute([]).map(|_| ())
 }
 
-/// How far a write-ahead log grows before it is copied into the database, in pages.
+/// The number of pages written to the write-ahead log between checkpoints.
 const CHECKPOINT_PAGES: u64 = 1000;
-/// How far it may grow while commits leave the checkpointer no gap to finish in, in pages. Then one
-/// commit waits for the checkpoint.
+/// The number of pages after which the writer runs a checkpoint itself, delaying one commit. This bounds the
+/// log when continuous commits keep the background checkpoint from finishing.
 const CHECKPOINT_WAIT_PAGES: u64 = 16 * CHECKPOINT_PAGES;
 const PAGE_BYTES: u64 = 4096;
-/// Pages that a commit writes beside its rows: the path down to them.
+/// The estimated number of pages that a commit writes in addition to its rows: the B-tree path to them.
 const COMMIT_PAGES: u64 = 3;
 
-/// Copies the write-ahead log into the database on a worker of its own, so that no commit waits for
-/// it: SQLite lets commits go on during a passive checkpoint.
+/// Checkpoints the write-ahead log on a separate worker, so that commits do not wait for it. SQLite allows
+/// commits during a passive checkpoint.
 pub(crate) struct Checkpointer {
     wake: mpsc::Sender<()>,
-    /// Pages written since the checkpointer was last woken, estimated.
+    /// The estimated number of pages written since the checkpointer was last woken.
     pages: u64,
-    /// Pages written since the writer last checkpointed by itself, estimated.
-    pages_unwaited: u64,
+    /// The estimated number of pages written since the writer last ran a checkpoint itself.
+    pages_since_sync_checkpoint: u64,
 }
 
 impl Checkpointer {
@@ -675,19 +689,19 @@ impl Checkpointer {
         Ok(Checkpointer {
             wake,
             pages: 0,
-            pages_unwaited: 0,
+            pages_since_sync_checkpoint: 0,
         })
     }
 
-    /// Tells of a commit with `bytes` of rows, after it was answered.
+    /// Accounts for a commit of `bytes` bytes of rows. Call this after responding to the commit's requests.
     pub fn committed(&mut self, bytes: usize, database: &Database, writer: &Connection) {
         let pages = COMMIT_PAGES + bytes as u64 / PAGE_BYTES;
         self.pages += pages;
-        self.pages_unwaited += pages;
-        if self.pages_unwaited >= CHECKPOINT_WAIT_PAGES {
-            // Nothing is written meanwhile, so this one reaches the end and the log starts over.
+        self.pages_since_sync_checkpoint += pages;
+        if self.pages_since_sync_checkpoint >= CHECKPOINT_WAIT_PAGES {
+            // No writes can happen during this checkpoint, so it completes and the log restarts.
             checkpoint_passively(database, writer);
-            self.pages_unwaited = 0;
+            self.pages_since_sync_checkpoint = 0;
             self.pages = 0;
         } else if self.pages >= CHECKPOINT_PAGES && self.wake.try_send(()).is_ok() {
             self.pages = 0;
@@ -697,7 +711,7 @@ impl Checkpointer {
 
 fn checkpoint_passively(database: &Database, connection: &Connection) {
     let done = connection.query_row("PRAGMA wal_checkpoint(PASSIVE)", [], |_| Ok(()));
-    // Nothing is lost: the write-ahead log keeps everything and grows until one succeeds.
+    // No data is lost: the write-ahead log keeps growing until a checkpoint succeeds.
     if let Err(error) = done {
         let error = database.error("checkpoint", &error);
         tracing::warn!("{error}");

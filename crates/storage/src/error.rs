@@ -1,4 +1,4 @@
-//! What can go wrong with a lane's databases, in words for the person at the lane.
+//! Storage errors, with messages written for the person operating the lane.
 
 use std::fmt;
 
@@ -7,30 +7,31 @@ use providers::DiskError;
 
 use crate::state::STATE;
 
-/// Why a database could not do what was asked. Cloned to every request that shared a commit.
+/// An error from a database operation. It is cloned to every request that shared a commit.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StorageError {
-    /// A commit failed. What it held counts as not written; everything acknowledged before it is
-    /// safe, and the next commit is tried afresh.
+    /// A commit failed and its data counts as not written. Everything acknowledged earlier is safe, and later
+    /// commits are still attempted.
     #[error("{file} could not be made durable: {reason}")]
     NotDurable {
         file: String,
         reason: String,
-        /// Whether the same write may be made again and be durable then: the disk is full, or did not
-        /// take the write at all.
-        may_pass: bool,
+        /// Whether retrying the write can make it durable. This is true if the disk is full or rejected the
+        /// write outright.
+        is_retryable: bool,
     },
-    /// Something in the database is not what was written. The next start checks the whole file and
-    /// sets it aside if it is damaged.
+    /// The database contains corrupted data. The next start checks the whole file and quarantines it if the
+    /// damage is confirmed.
     #[error(
-        "{file} is damaged: {reason}. Nothing of what is wrong there was used, shown or sent{}. Restart \
-         this lane: it will set the file aside{}",
-        kept(file),
-        then(file)
+        "{file} is damaged: {reason}. None of the damaged data was used, shown or sent{}. \
+         Restart this lane: it will quarantine the file{}",
+        safety_note(file),
+        recovery_note(file)
     )]
     Damaged { file: String, reason: String },
     #[error(
-        "{file} was written by a newer release (format {found}, this one knows {known}): upgrade this lane"
+        "{file} was written by a newer release (format {found}, but this release supports \
+         {known}): upgrade this lane"
     )]
     Newer {
         file: String,
@@ -43,29 +44,29 @@ pub enum StorageError {
         file: String,
         reason: String,
     },
-    /// An entry that does not continue its lane's chain. Nothing of its request was written.
+    /// An entry does not continue its lane's hash chain. No part of the request was written.
     #[error("refused: {0}")]
     Refused(#[from] EntryError),
-    /// A snapshot that is not what its sender or builder sealed.
+    /// A snapshot is unreadable or does not match its seal.
     #[error("snapshot {file} cannot be used: {reason}")]
     BadSnapshot { file: String, reason: String },
-    /// The worker of this database has ended.
+    /// The database's worker has stopped.
     #[error("{file} is closed")]
     Closed { file: String },
 }
 
-/// What is not in a file of this name, or somewhere else, too.
-fn kept(file: &str) -> &'static str {
+/// Returns the part of the damage message that says which data is safe.
+fn safety_note(file: &str) -> &'static str {
     match file.ends_with(STATE.file) {
-        true => ", and every sale is kept",
+        true => ", and no sales were lost",
         false => "",
     }
 }
 
-/// What the next start does about a file of this name once it is set aside.
-fn then(file: &str) -> &'static str {
+/// Returns the part of the damage message that says how the file is rebuilt.
+fn recovery_note(file: &str) -> &'static str {
     match file.ends_with(STATE.file) {
-        true => " and build it anew from what it and its siblings hold",
+        true => " and rebuild it from local data and its peers",
         false => "",
     }
 }
@@ -80,21 +81,24 @@ impl From<DiskError> for StorageError {
     }
 }
 
-/// A damaged database that was moved out of the way, for a person to read about.
+/// A report about a damaged database that was quarantined.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SetAside {
+pub struct QuarantinedFile {
     pub file: String,
-    /// The new name; `None` when there was nothing left to move.
+    /// The new file name, or `None` if the file no longer existed.
     pub moved_to: Option<String>,
     pub reason: String,
 }
 
-impl fmt::Display for SetAside {
+impl fmt::Display for QuarantinedFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} could not be used ({})", self.file, self.reason)?;
         match &self.moved_to {
-            Some(name) => write!(f, "; it was kept as {name} and a new one was begun"),
-            None => write!(f, "; a new one was begun"),
+            Some(name) => write!(
+                f,
+                "; it was quarantined as {name} and a new one was created"
+            ),
+            None => write!(f, "; a new one was created"),
         }
     }
 }

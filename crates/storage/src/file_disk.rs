@@ -1,7 +1,7 @@
-//! A lane's data folder on the machine's own file system.
+//! A lane's data directory on the local file system.
 //!
-//! Invariant: one process at a time works in a folder; small files are replaced whole and durable;
-//! nothing is ever overwritten by `set_aside`. Database files are SQLite's own business.
+//! Invariants: only one process uses a directory at a time, small files are replaced atomically and durably,
+//! and `quarantine` never overwrites a file. SQLite manages the database files itself.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Write};
@@ -10,27 +10,27 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Once};
 
 use futures::future::BoxFuture;
-use providers::{Disk, DiskError, SqliteLocation, WorkerEnd};
+use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 
-/// Held by the process that works in a folder.
+/// The file locked by the process that uses the directory.
 const LOCK_FILE: &str = "in-use.lock";
-/// How many damaged files of one name are kept before `set_aside` gives up.
-const SET_ASIDE_MAX: u32 = 10_000;
+/// The maximum number of quarantined files with the same base name.
+const QUARANTINED_FILES_MAX: u32 = 10_000;
 
-/// A data folder. The folder stays locked until this and every worker it started are gone.
+/// A data directory. It stays locked until this value is dropped and all of its workers have exited.
 pub struct FileDisk {
-    folder: PathBuf,
+    dir: PathBuf,
     lock: Arc<File>,
     restricted: Once,
 }
 
 impl FileDisk {
-    /// Takes `folder` for this process; it is made, readable by its owner only, where there is none.
-    /// Fails when another process works in it.
-    pub fn new(folder: impl Into<PathBuf>) -> Result<FileDisk, DiskError> {
-        let folder = folder.into();
+    /// Locks `dir` for this process, creating it with owner-only permissions if it does not exist. Fails if
+    /// another process is using it.
+    pub fn new(dir: impl Into<PathBuf>) -> Result<FileDisk, DiskError> {
+        let dir = dir.into();
         let failed = |action| {
-            let file = folder.display().to_string();
+            let file = dir.display().to_string();
             move |source| DiskError {
                 action,
                 file,
@@ -40,36 +40,40 @@ impl FileDisk {
         DirBuilder::new()
             .recursive(true)
             .mode(0o700)
-            .create(&folder)
-            .map_err(failed("make the folder"))?;
+            .create(&dir)
+            .map_err(failed("create the directory"))?;
         let lock = OpenOptions::new()
             .write(true)
             .create(true)
             .truncate(false)
             .mode(0o600)
-            .open(folder.join(LOCK_FILE))
-            .map_err(failed("write to the folder"))?;
+            .open(dir.join(LOCK_FILE))
+            .map_err(failed("write to the directory"))?;
         match lock.try_lock() {
             Ok(()) => Ok(FileDisk {
-                folder,
+                dir,
                 lock: Arc::new(lock),
                 restricted: Once::new(),
             }),
-            Err(TryLockError::WouldBlock) => Err(failed("use the folder")(io::Error::new(
+            Err(TryLockError::WouldBlock) => Err(failed("use the directory")(io::Error::new(
                 io::ErrorKind::ResourceBusy,
-                "another process is running in it; stop that one or choose another folder",
+                "another process is running in it; stop that process or choose another \
+                 directory",
             ))),
-            Err(TryLockError::Error(source)) => Err(failed("lock the folder")(source)),
+            Err(TryLockError::Error(source)) => Err(failed("lock the directory")(source)),
         }
     }
 
-    pub fn folder(&self) -> &Path {
-        &self.folder
+    pub fn dir(&self) -> &Path {
+        &self.dir
     }
 
     fn path(&self, file: &str) -> PathBuf {
-        debug_assert!(!file.contains(['/', '\\']), "{file} is not a plain name");
-        self.folder.join(file)
+        debug_assert!(
+            !file.contains(['/', '\\']),
+            "{file} is not a plain file name"
+        );
+        self.dir.join(file)
     }
 
     fn failed(&self, action: &'static str, file: &str) -> impl Fn(io::Error) -> DiskError {
@@ -81,16 +85,17 @@ impl FileDisk {
         }
     }
 
-    /// Closes the folder, its files and its logs to other users. This waits until the folder is used for data, so
-    /// that naming the wrong one by mistake changes nothing.
+    /// Removes other users' access to the directory, its files and its logs. This is deferred until data is
+    /// stored, so that specifying the wrong directory by mistake changes no permissions.
     fn restrict(&self) {
         self.restricted.call_once(|| {
-            let folders = [self.folder.clone(), self.path("logs")];
-            let entries = folders.iter().flat_map(fs::read_dir).flatten().flatten();
-            // With a dot, so that a link to the folder is followed. Links inside it are not.
+            let dirs = [self.dir.clone(), self.path("logs")];
+            let entries = dirs.iter().flat_map(fs::read_dir).flatten().flatten();
+            // The trailing dot follows a symlink to the directory itself. Symlinks inside it are not
+            // followed.
             for path in entries
                 .map(|entry| entry.path())
-                .chain([self.folder.join(".")])
+                .chain([self.dir.join(".")])
             {
                 if let Err(error) = make_private(&path) {
                     tracing::warn!(%error, "other users may be able to read {}", path.display());
@@ -99,9 +104,9 @@ impl FileDisk {
         });
     }
 
-    /// Makes renames and new names in the folder survive a power cut.
-    fn sync_folder(&self) -> io::Result<()> {
-        File::open(&self.folder)?.sync_all()
+    /// Makes file creations and renames in the directory durable.
+    fn sync_dir(&self) -> io::Result<()> {
+        File::open(&self.dir)?.sync_all()
     }
 }
 
@@ -147,17 +152,18 @@ impl Disk for FileDisk {
         new.write_all(bytes).map_err(&failed)?;
         new.sync_all().map_err(&failed)?;
         fs::rename(&temporary, self.path(file)).map_err(&failed)?;
-        self.sync_folder().map_err(&failed)
+        self.sync_dir().map_err(&failed)
     }
 
-    fn set_aside(&self, file: &str) -> Result<String, DiskError> {
-        let failed = self.failed("set aside", file);
-        for n in 1..=SET_ASIDE_MAX {
+    fn quarantine(&self, file: &str) -> Result<String, DiskError> {
+        let failed = self.failed("quarantine", file);
+        for n in 1..=QUARANTINED_FILES_MAX {
             let name = format!("{file}.damaged-{n}");
-            // Only this process works in the folder, so the name cannot be taken in between.
+            // Only this process uses the directory, so nothing can take the name between the check and the
+            // rename.
             if !self.path(&name).try_exists().map_err(&failed)? {
                 fs::rename(self.path(file), self.path(&name)).map_err(&failed)?;
-                self.sync_folder().map_err(&failed)?;
+                self.sync_dir().map_err(&failed)?;
                 return Ok(name);
             }
         }
@@ -168,15 +174,15 @@ impl Disk for FileDisk {
 
     fn remove(&self, file: &str) -> Result<(), DiskError> {
         match fs::remove_file(self.path(file)) {
-            Ok(()) => self.sync_folder().map_err(self.failed("remove", file)),
+            Ok(()) => self.sync_dir().map_err(self.failed("remove", file)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(self.failed("remove", file)(error)),
         }
     }
 
-    /// Zeros, written: a sync of bytes that are there already changes nothing of the file system's
-    /// own, and takes about two thirds of the time.
-    fn reserve(&self, file: &str, bytes: u64) {
+    /// Fills the file with zeros. Syncing an overwrite needs no file system metadata update, so it takes
+    /// about two thirds of the time of syncing an append.
+    fn preallocate(&self, file: &str, bytes: u64) {
         let grow = || -> io::Result<()> {
             let mut file = OpenOptions::new().append(true).open(self.path(file))?;
             let missing = bytes.saturating_sub(file.metadata()?.len());
@@ -184,24 +190,24 @@ impl Disk for FileDisk {
             file.sync_all()
         };
         if let Err(error) = grow() {
-            tracing::debug!(%error, "no room was reserved for {file}");
+            tracing::debug!(%error, "could not preallocate {file}");
         }
     }
 
-    fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerEnd {
+    fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {
         let lock = self.lock.clone();
-        let (gone, end) = WorkerEnd::new();
+        let (gone, end) = WorkerHandle::new();
         let runtime = tokio::runtime::Handle::try_current();
         let spawned = std::thread::Builder::new()
             .name(name.to_owned())
             .spawn(move || {
-                // For the timers of a worker that waits with one.
+                // Enter the runtime so that the worker can use timers.
                 let _entered = runtime.as_ref().map(tokio::runtime::Handle::enter);
                 futures::executor::block_on(worker);
                 drop(lock);
                 drop(gone);
             });
-        // Without its worker a database answers every request with `Closed`.
+        // Without its worker, a database fails every request with `Closed`.
         if let Err(error) = spawned {
             tracing::error!("cannot start the worker {name}: {error}");
         }
@@ -214,51 +220,51 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_small_file_is_replaced_whole_and_readable_by_its_owner_only() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = FileDisk::new(folder.path().join("lane")).unwrap();
+    fn writes_replace_the_file_and_are_private_to_the_owner() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = FileDisk::new(dir.path().join("lane")).unwrap();
         assert_eq!(disk.read("key").unwrap(), None);
         disk.write("key", b"one").unwrap();
         disk.write("key", b"two").unwrap();
         assert_eq!(disk.read("key").unwrap(), Some(b"two".to_vec()));
         let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!(mode(&disk.path("key")), 0o600);
-        assert_eq!(mode(disk.folder()), 0o700);
+        assert_eq!(mode(disk.dir()), 0o700);
         disk.remove("key").unwrap();
         disk.remove("key").unwrap();
         assert_eq!(disk.read("key").unwrap(), None);
     }
 
     #[test]
-    fn set_aside_overwrites_nothing() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = FileDisk::new(folder.path()).unwrap();
+    fn quarantine_never_overwrites_a_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = FileDisk::new(dir.path()).unwrap();
         for (content, name) in [("one", "a.damaged-1"), ("two", "a.damaged-2")] {
             disk.write("a", content.as_bytes()).unwrap();
-            assert_eq!(disk.set_aside("a").unwrap(), name);
+            assert_eq!(disk.quarantine("a").unwrap(), name);
             assert_eq!(disk.read(name).unwrap(), Some(content.as_bytes().to_vec()));
         }
         assert_eq!(disk.read("a").unwrap(), None);
         assert_eq!(
-            disk.set_aside("a").unwrap_err().source.kind(),
+            disk.quarantine("a").unwrap_err().source.kind(),
             io::ErrorKind::NotFound
         );
     }
 
     #[test]
-    fn a_folder_serves_one_process_at_a_time() {
-        let folder = tempfile::tempdir().unwrap();
-        let disk = FileDisk::new(folder.path()).unwrap();
-        let refusal = FileDisk::new(folder.path()).err().unwrap().to_string();
+    fn only_one_process_can_use_a_directory() {
+        let dir = tempfile::tempdir().unwrap();
+        let disk = FileDisk::new(dir.path()).unwrap();
+        let refusal = FileDisk::new(dir.path()).err().unwrap().to_string();
         assert_eq!(
             refusal,
             format!(
-                "use the folder {}: another process is running in it; \
-                 stop that one or choose another folder",
-                folder.path().display()
+                "use the directory {}: another process is running in it; stop that process \
+                 or choose another directory",
+                dir.path().display()
             )
         );
         drop(disk);
-        FileDisk::new(folder.path()).unwrap();
+        FileDisk::new(dir.path()).unwrap();
     }
 }

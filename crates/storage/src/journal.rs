@@ -1,14 +1,14 @@
-//! The journal: this lane's own entries and copies of its siblings', one hash chain per lane.
+//! The journal: this lane's own entries and replicas of its peers' entries, with one hash chain per lane.
 //!
-//! Invariant: what [`Journal::append`] and [`Journal::store_copies`] answered with success is on
-//! disk, and the entries of each lane are an unbroken chain from its first. The end of each chain is
-//! read from the entries themselves, so it cannot disagree with them.
+//! Invariant: entries for which [`Journal::append`] or [`Journal::store_replicas`] has succeeded are on disk,
+//! and each lane's entries form an unbroken chain from its first entry. The chain heads are derived from the
+//! entries, so they cannot disagree with them.
 //!
-//! This lane's entries are written by the register's own worker, which has nothing else to wait for;
-//! copies by a worker of the journal's, all that wait in one commit. One of the two writes at a time.
+//! The register's worker writes this lane's entries directly. A separate journal worker writes replicas, and
+//! groups all waiting batches into one commit. Only one of the two writes at a time.
 //!
-//! Nothing here decodes a fact or merges lanes. Where two machines wrote under one lane's id, the
-//! journal holds the branch that it was given first, until it is told that the store has the other.
+//! This module does not decode facts or merge lanes. If two machines wrote under the same lane id, the
+//! journal keeps the branch that it received first until it is told that the store has the other one.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,17 +19,19 @@ use rusqlite::{Connection, OptionalExtension, params};
 use sale::{LaneId, StoreId};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::database::{self, Attached, Checkpointer, Database, DatabaseKind, Durability, Limits};
-use crate::{SetAside, StorageError};
+use crate::database::{
+    self, Checkpointer, Database, DatabaseConnection, DatabaseKind, Durability, Limits,
+};
+use crate::{QuarantinedFile, StorageError};
 
-/// Batches of copies that may wait for the worker; more wait at the caller.
+/// The capacity of the queue of replica batches. When it is full, callers wait.
 const QUEUE_REQUESTS_MAX: usize = 1024;
-/// Batches of copies that share one commit at most.
+/// The maximum number of replica batches in one commit.
 const GROUP_REQUESTS_MAX: usize = 256;
 
 pub(crate) const JOURNAL: DatabaseKind = DatabaseKind {
     file: "journal.db",
-    application_id: 0x4c4e_4d4a, // LNMJ
+    application_id: 0x4c4e_4d4a, // "LNMJ" in ASCII.
     schema_version: 1,
     schema: "CREATE TABLE entry (
         lane BLOB NOT NULL, seq INTEGER NOT NULL, bytes BLOB NOT NULL,
@@ -38,13 +40,13 @@ pub(crate) const JOURNAL: DatabaseKind = DatabaseKind {
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 0,
     cache_kib: 2048,
-    verify: broken_chain,
+    verify: find_broken_chain,
 };
 
-/// A handle to the journal; clones share it. The worker ends with the last handle.
+/// A cloneable handle to the journal. The worker stops when the last handle is dropped.
 #[derive(Clone)]
 pub struct Journal {
-    copies: mpsc::Sender<Copies>,
+    replicas: mpsc::Sender<ReplicaBatch>,
     writer: Arc<tokio::sync::Mutex<Writer>>,
     shared: Arc<Shared>,
 }
@@ -53,28 +55,28 @@ struct Shared {
     store: StoreId,
     database: Database,
     heads: Mutex<BTreeMap<LaneId, Head>>,
-    /// Lanes of which what is held may be another branch than the store has.
-    doubted: Mutex<BTreeSet<LaneId>>,
-    reader: Mutex<Attached>,
+    /// Lanes whose local replica may have forked from the store's version.
+    unverified: Mutex<BTreeSet<LaneId>>,
+    reader: Mutex<DatabaseConnection>,
     /// Counts durable commits.
     commits: watch::Sender<u64>,
 }
 
-/// The next seq held of each lane in a batch of copies.
-type Held = BTreeMap<LaneId, Seq>;
+/// The next expected sequence number of each lane in a batch of replicas.
+type NextSeqs = BTreeMap<LaneId, Seq>;
 
-struct Copies {
+struct ReplicaBatch {
     entries: Vec<Entry>,
-    reply: oneshot::Sender<Result<Held, StorageError>>,
+    reply: oneshot::Sender<Result<NextSeqs, StorageError>>,
 }
 
 impl Journal {
-    /// Opens the journal in a lane's folder, or begins one. A damaged journal is set aside, and the
-    /// caller is told: its lane must not go on under its id unless its entries are recovered.
+    /// Opens or creates the journal in a lane's data directory. A damaged journal is quarantined and reported
+    /// to the caller. The lane must then not continue under its id unless its entries are recovered.
     pub fn open(
         disk: SharedDisk,
         store: StoreId,
-    ) -> Result<(Journal, Option<SetAside>), StorageError> {
+    ) -> Result<(Journal, Option<QuarantinedFile>), StorageError> {
         Journal::open_limited(disk, store, Limits::default())
     }
 
@@ -82,18 +84,18 @@ impl Journal {
         disk: SharedDisk,
         store: StoreId,
         limits: Limits,
-    ) -> Result<(Journal, Option<SetAside>), StorageError> {
-        let (database, connection, set_aside) = database::open(&disk, &JOURNAL, limits)?;
+    ) -> Result<(Journal, Option<QuarantinedFile>), StorageError> {
+        let (database, connection, quarantined) = database::open(&disk, &JOURNAL, limits)?;
         let heads = heads(&connection).map_err(|error| database.error("read", &error))?;
         let shared = Arc::new(Shared {
             store,
             reader: Mutex::new(database.connect_reader()?),
             heads: Mutex::new(heads.clone()),
-            doubted: Mutex::new(heads.keys().copied().collect()),
+            unverified: Mutex::new(heads.keys().copied().collect()),
             commits: watch::Sender::new(0),
             database,
         });
-        let (copies, mut queue) = mpsc::channel(QUEUE_REQUESTS_MAX);
+        let (replicas, mut queue) = mpsc::channel(QUEUE_REQUESTS_MAX);
         let writer = Arc::new(tokio::sync::Mutex::new(Writer {
             store,
             connection,
@@ -101,60 +103,64 @@ impl Journal {
             checkpointer: Checkpointer::start(&shared.database)?,
             shared: shared.clone(),
         }));
-        let for_copies = writer.clone();
+        let replica_writer = writer.clone();
         disk.spawn_worker(
             "journal",
             Box::pin(async move {
                 let mut group = Vec::with_capacity(GROUP_REQUESTS_MAX);
                 while queue.recv_many(&mut group, GROUP_REQUESTS_MAX).await > 0 {
-                    for_copies.lock().await.copies(group.drain(..)).await;
+                    replica_writer
+                        .lock()
+                        .await
+                        .write_replicas(group.drain(..))
+                        .await;
                 }
             }),
         );
         let journal = Journal {
-            copies,
+            replicas,
             writer,
             shared,
         };
-        Ok((journal, set_aside))
+        Ok((journal, quarantined))
     }
 
-    /// Appends entries to their lanes' chains, and returns once they are durable. They are taken
-    /// whole or refused whole. After [`StorageError::NotDurable`] none of them counts as written, and
-    /// the journal can be appended to again.
+    /// Atomically appends entries to their lanes' chains and returns once they are durable. After
+    /// [`StorageError::NotDurable`], none of them counts as written and the journal remains usable.
     ///
-    /// Blocks the caller's thread while it writes: where others share that thread, call it from a
-    /// worker of the disk, as the register does for all but its first entry.
+    /// This blocks the calling thread while it writes. If other tasks share that thread, call it from a disk
+    /// worker, as the register does for all but its first entry.
     pub async fn append(&self, entries: Vec<Entry>) -> Result<(), StorageError> {
         self.writer.lock().await.append(entries).await
     }
 
-    /// Stores copies of other lanes' entries: skips what is held, takes what continues a chain,
-    /// leaves the rest. Returns, once durable, the next seq wanted of each lane in the request.
-    pub async fn store_copies(&self, entries: Vec<Entry>) -> Result<Held, StorageError> {
+    /// Stores replicas of other lanes' entries. Entries that are already present or do not continue their
+    /// chain are skipped. Once the write is durable, returns the next expected sequence number of each lane
+    /// in the request.
+    pub async fn store_replicas(&self, entries: Vec<Entry>) -> Result<NextSeqs, StorageError> {
         let closed = || self.shared.database.closed();
         let (reply, answer) = oneshot::channel();
-        let sent = self.copies.send(Copies { entries, reply }).await;
+        let sent = self.replicas.send(ReplicaBatch { entries, reply }).await;
         sent.map_err(|_| closed())?;
         answer.await.map_err(|_| closed())?
     }
 
-    /// The durable end of every chain held.
+    /// Returns the durable head of every chain.
     pub fn heads(&self) -> BTreeMap<LaneId, Head> {
         lock(&self.shared.heads).clone()
     }
 
-    /// The durable end of one lane's chain.
+    /// Returns the durable head of one lane's chain.
     pub fn head(&self, lane: LaneId) -> Head {
         let heads = lock(&self.shared.heads);
         heads.get(&lane).copied().unwrap_or_default()
     }
 
-    /// A lane's entries from `from` on, at most `entries_max`, and at most `bytes_max` unless the
-    /// first alone is larger. Blocks for a quick read.
+    /// Reads a lane's entries starting at `from`, up to `entries_max` entries and `bytes_max` bytes. The
+    /// first entry is returned even if it exceeds `bytes_max`. Blocks briefly.
     ///
-    /// An entry that is not what was written is [`StorageError::Damaged`]: each is held against the
-    /// hash that the one behind it has of it, the last one against the end of its chain.
+    /// Each entry is verified against the hash stored in its successor, or against the chain head if it is
+    /// the last one. A mismatch returns [`StorageError::Damaged`].
     pub fn read(
         &self,
         lane: LaneId,
@@ -165,7 +171,7 @@ impl Journal {
         let reader = lock(&self.shared.reader);
         let database = &self.shared.database;
         let found = read(&reader, lane, from, entries_max, bytes_max).and_then(|entries| {
-            let flaw = self.shared.flaw(&reader, &entries, lane, from)?;
+            let flaw = self.shared.find_damage(&reader, &entries, lane, from)?;
             Ok((entries, flaw))
         });
         match found {
@@ -175,49 +181,54 @@ impl Journal {
         }
     }
 
-    /// The first damage that was met since the journal was opened.
+    /// Returns the first damage detected since the journal was opened.
     pub fn damage(&self) -> Option<StorageError> {
-        self.shared.database.damage_met().first()
+        self.shared.database.damage_record().first()
     }
 
-    /// Lanes of which a copy was offered that does not continue what is held, and all that were held
-    /// when the journal was opened, until [`Journal::trust`].
-    pub fn doubted(&self) -> BTreeSet<LaneId> {
-        lock(&self.shared.doubted).clone()
+    /// Returns the lanes whose replicas may have forked from the store's version. These are all lanes present
+    /// when the journal was opened, plus any lane for which a replica broke the chain.
+    /// [`Journal::mark_verified`] removes a lane from the set.
+    pub fn unverified(&self) -> BTreeSet<LaneId> {
+        lock(&self.shared.unverified).clone()
     }
 
-    /// What is held of a lane was found to be what the store has.
-    pub fn trust(&self, lane: LaneId) {
-        lock(&self.shared.doubted).remove(&lane);
+    /// Records that a lane's replica matches the store's version.
+    pub fn mark_verified(&self, lane: LaneId) {
+        lock(&self.shared.unverified).remove(&lane);
     }
 
-    /// Forgets what is held of another lane behind `keep`, whose end must still be `end`: it is a
-    /// branch that the store does not have, and its entries are kept elsewhere. Answers whether it
-    /// was forgotten, once that is durable.
-    pub async fn forget_branch(
+    /// Deletes another lane's entries after `keep`, provided that its head is still `end`. Use this for a
+    /// forked branch that the store does not have, after its entries have been salvaged. Returns whether the
+    /// branch was deleted, once that is durable.
+    pub async fn delete_branch(
         &self,
         lane: LaneId,
         keep: Head,
         end: Head,
     ) -> Result<bool, StorageError> {
-        self.writer.lock().await.forget(lane, keep, end).await
+        self.writer
+            .lock()
+            .await
+            .delete_branch(lane, keep, end)
+            .await
     }
 
-    /// Changes after each durable commit.
+    /// Returns a receiver that is notified after each durable commit.
     pub fn subscribe(&self) -> watch::Receiver<u64> {
         self.shared.commits.subscribe()
     }
 }
 
-/// A lock's content. Whoever panicked while holding it left nothing half done: every value behind
-/// our locks is replaced in one step.
+/// Locks a mutex, ignoring poisoning. This is safe because every value behind these locks is replaced in a
+/// single step.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Shared {
-    /// Whether the heads tell of this entry, and the file does not have it.
-    fn lacks(&self, reader: &Connection, lane: LaneId, seq: Seq) -> rusqlite::Result<bool> {
+    /// Returns whether an entry that should exist according to the heads is missing from the file.
+    fn is_missing(&self, reader: &Connection, lane: LaneId, seq: Seq) -> rusqlite::Result<bool> {
         let once = || {
             let end = lock(&self.heads).get(&lane).copied().unwrap_or_default();
             if seq >= end.next_seq {
@@ -226,12 +237,12 @@ impl Shared {
             let found = read(reader, lane, seq, 1, 1)?.pop();
             Ok::<_, rusqlite::Error>(found.is_none_or(|found| found.seq != seq))
         };
-        // A branch may have been forgotten after the first look at the heads: then the second tells.
+        // Check twice, because a branch may have been deleted after the heads were first read.
         Ok(once()? && once()?)
     }
 
-    /// What is wrong with entries that were read from `from` on, if they are not what was written.
-    fn flaw(
+    /// Verifies entries that were read starting at `from`, and describes any damage.
+    fn find_damage(
         &self,
         reader: &Connection,
         entries: &[Entry],
@@ -240,7 +251,7 @@ impl Shared {
     ) -> rusqlite::Result<Option<String>> {
         let missing = |from: Seq| Ok(Some(format!("entry {from} of lane {lane} is missing")));
         let Some(last) = entries.last() else {
-            return match self.lacks(reader, lane, from)? {
+            return match self.is_missing(reader, lane, from)? {
                 true => missing(from),
                 false => Ok(None),
             };
@@ -248,7 +259,7 @@ impl Shared {
         if !is_gapless(entries, from) {
             return missing(from);
         }
-        // Its follower vouches for the last entry, or the head of its lane where it is the end.
+        // The last entry is verified against its successor, or against the lane's head if it has none.
         let end = lock(&self.heads).get(&last.lane).copied();
         let end = end.filter(|end| end.next_seq == last.seq + 1);
         let next = match end {
@@ -256,37 +267,35 @@ impl Shared {
             None => read(reader, last.lane, last.seq + 1, 1, 1)?.pop(),
         };
         let next = next.filter(|next| next.seq == last.seq + 1);
-        if end.is_none() && next.is_none() && self.lacks(reader, lane, last.seq + 1)? {
+        if end.is_none() && next.is_none() && self.is_missing(reader, lane, last.seq + 1)? {
             return missing(last.seq + 1);
         }
         let followers = entries[1..].iter().chain(&next);
         let mut pairs = entries.iter().zip(followers);
         let flaw = pairs.find_map(|(entry, follower)| {
-            follower
-                .check_follows(self.store, &head_behind(entry))
-                .err()
+            follower.check_follows(self.store, &head_after(entry)).err()
         });
         Ok(match flaw {
             Some(flaw) => Some(flaw.to_string()),
-            // An entry is in the file before the heads tell of it; nothing vouches for such a one yet.
-            None if end.is_some_and(|end| end != head_behind(last)) => {
-                Some(format!("the last entry {last:?} is not what was written"))
+            // An entry reaches the file before the heads are updated, and cannot be verified until then.
+            None if end.is_some_and(|end| end != head_after(last)) => {
+                Some(format!("the last entry {last:?} is corrupted"))
             }
             None => None,
         })
     }
 }
 
-/// The end of a chain whose last entry this is.
-fn head_behind(entry: &Entry) -> Head {
+/// Returns the head of a chain that ends with `entry`.
+fn head_after(entry: &Entry) -> Head {
     Head {
         next_seq: entry.seq + 1,
         hash: entry.hash(),
     }
 }
 
-/// Goes through every chain of a journal in which damage was seen; where one is broken, if one is.
-fn broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>> {
+/// Verifies every chain in the journal and describes the first break, if any.
+fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>> {
     let mut select = connection.prepare("SELECT lane, seq, bytes FROM entry ORDER BY lane, seq")?;
     let mut rows = select.query([])?;
     let mut before: Option<Entry> = None;
@@ -297,7 +306,7 @@ fn broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>> {
             bytes: row.get(2)?,
         };
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
-        let end = previous.as_ref().map_or(Head::default(), head_behind);
+        let end = previous.as_ref().map_or(Head::default(), head_after);
         let follows = entry
             .store()
             .and_then(|store| entry.check_follows(store, &end));
@@ -316,16 +325,16 @@ fn is_gapless(entries: &[Entry], from: Seq) -> bool {
         .all(|(entry, seq)| entry.seq == seq)
 }
 
-/// The one side that writes.
+/// The journal's only writer.
 struct Writer {
     store: StoreId,
-    connection: Attached,
+    connection: DatabaseConnection,
     heads: BTreeMap<LaneId, Head>,
     checkpointer: Checkpointer,
     shared: Arc<Shared>,
 }
 
-/// What one commit will add: the entries, and the chains' ends with them.
+/// The entries of one commit and the resulting chain heads.
 struct Group {
     heads: BTreeMap<LaneId, Head>,
     entries: Vec<Entry>,
@@ -340,21 +349,21 @@ impl Writer {
     }
 
     async fn append(&mut self, entries: Vec<Entry>) -> Result<(), StorageError> {
-        let group = self.take_whole(entries)?;
+        let group = self.stage_all(entries)?;
         self.commit(group).await
     }
 
-    /// One commit for all that wait, and the answers after it.
-    async fn copies(&mut self, requests: impl Iterator<Item = Copies>) {
+    /// Writes all waiting batches in one commit, then responds to each.
+    async fn write_replicas(&mut self, requests: impl Iterator<Item = ReplicaBatch>) {
         let mut group = self.group();
         let answers: Vec<_> = requests
-            .map(|Copies { entries, reply }| {
-                let held = self.take_what_follows(&mut group, entries);
+            .map(|ReplicaBatch { entries, reply }| {
+                let held = self.stage_contiguous(&mut group, entries);
                 (reply, held)
             })
             .collect();
         let written = self.commit(group).await;
-        // A caller that has gone away does not need its answer.
+        // The caller may have dropped the receiver.
         for (reply, held) in answers {
             drop(reply.send(written.clone().map(|()| held)));
         }
@@ -365,10 +374,10 @@ impl Writer {
         if entries.is_empty() {
             return Ok(());
         }
-        if !planted::every(9, "journal-acknowledged-unwritten") {
+        if !failpoints::every(9, "journal-acknowledged-unwritten") {
             self.write(&entries)?;
         }
-        // From here on the entries are in the file, whatever becomes of the caller.
+        // The entries are now in the file, even if this future is canceled.
         self.heads.clone_from(&heads);
         self.shared.database.flushed().await;
         *lock(&self.shared.heads) = heads;
@@ -385,14 +394,17 @@ impl Writer {
             return Err(EntryError::Unreadable {
                 lane: entry.lane,
                 seq: entry.seq,
-                reason: format!("{} bytes are over {ENTRY_BYTES_MAX}", entry.bytes.len()),
+                reason: format!(
+                    "its {} bytes exceed the limit of {ENTRY_BYTES_MAX}",
+                    entry.bytes.len()
+                ),
             });
         }
         let before = group.heads.get(&entry.lane).copied().unwrap_or_default();
         entry.check_follows(self.store, &before)
     }
 
-    fn take_whole(&self, entries: Vec<Entry>) -> Result<Group, EntryError> {
+    fn stage_all(&self, entries: Vec<Entry>) -> Result<Group, EntryError> {
         let mut group = self.group();
         for entry in entries {
             let head = self.follows(&group, &entry)?;
@@ -402,7 +414,7 @@ impl Writer {
         Ok(group)
     }
 
-    fn take_what_follows(&self, group: &mut Group, entries: Vec<Entry>) -> Held {
+    fn stage_contiguous(&self, group: &mut Group, entries: Vec<Entry>) -> NextSeqs {
         let mut wanted = BTreeMap::new();
         for entry in entries {
             let lane = entry.lane;
@@ -414,8 +426,8 @@ impl Writer {
                         group.entries.push(entry);
                     }
                     Err(error) => {
-                        tracing::warn!("a copy is left out: {error}");
-                        lock(&self.shared.doubted).insert(lane);
+                        tracing::warn!("skipping a replica: {error}");
+                        lock(&self.shared.unverified).insert(lane);
                     }
                 }
             }
@@ -425,7 +437,12 @@ impl Writer {
         wanted
     }
 
-    async fn forget(&mut self, lane: LaneId, keep: Head, end: Head) -> Result<bool, StorageError> {
+    async fn delete_branch(
+        &mut self,
+        lane: LaneId,
+        keep: Head,
+        end: Head,
+    ) -> Result<bool, StorageError> {
         if self.heads.get(&lane) != Some(&end) || keep.next_seq >= end.next_seq {
             return Ok(false);
         }
@@ -434,7 +451,8 @@ impl Writer {
             true => heads.remove(&lane),
             false => heads.insert(lane, keep),
         };
-        // The heads tell of nothing that is not in the file: see `Shared::lacks`.
+        // Update the heads first, so that they never refer to entries missing from the file. See
+        // `Shared::is_missing`.
         *lock(&self.shared.heads) = heads.clone();
         let database = &self.shared.database;
         let forgotten = database::transact(database, &self.connection, |connection| {
@@ -472,7 +490,7 @@ impl Writer {
     }
 }
 
-/// The end of each chain, by one look-up per lane.
+/// Reads the head of each chain, with one lookup per lane.
 pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId, Head>> {
     let mut next_lane =
         connection.prepare("SELECT lane FROM entry WHERE lane > ?1 ORDER BY lane LIMIT 1")?;
@@ -492,7 +510,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
                 bytes: row.get(1)?,
             })
         })?;
-        heads.insert(lane, head_behind(&entry));
+        heads.insert(lane, head_after(&entry));
         after = lane.0.to_vec();
     }
     Ok(heads)

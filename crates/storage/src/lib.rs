@@ -1,13 +1,16 @@
-//! All that is durable on a lane, on SQLite: the journal, the Raft log and vote, the applied state
-//! and its snapshots, and the data folder they live in.
+//! A lane's durable storage on SQLite: the journal, the Raft log and vote, the applied state and its
+//! snapshots, and the data directory that holds them.
 //!
-//! Invariants: one writer per database; requests that wait together share one commit; what was
-//! acknowledged is on disk; a row or an entry of which a bit has flipped is not given out; a damaged
-//! database is set aside and never overwritten; a file of a newer
-//! release is refused, not guessed at.
+//! Invariants:
+//! - Each database has one writer, and concurrent requests share a commit.
+//! - Acknowledged writes are on disk.
+//! - A corrupted row or entry is never returned.
+//! - A damaged database is quarantined, never overwritten.
+//! - A file from a newer release is refused.
 //!
-//! Nothing here decides what an entry or a row means, names a consensus type or talks to a network.
+//! This crate does not interpret entries or rows, depend on consensus types, or use the network.
 
+mod checksums;
 mod database;
 mod error;
 mod file_disk;
@@ -15,26 +18,25 @@ mod gaps;
 mod journal;
 mod offline;
 mod raft_log;
-mod room;
 mod snapshot;
 mod state;
-mod sums;
+mod write_retry;
 
 pub use database::{
-    Attached, DamageMet, Database, DatabaseKind, Durability, Limits, nothing_to_verify,
-    open as open_database, transact,
+    DamageRecord, Database, DatabaseConnection, DatabaseKind, Durability, Limits,
+    nothing_to_verify, open as open_database, transact,
 };
-pub use error::{SetAside, StorageError};
+pub use error::{QuarantinedFile, StorageError};
 pub use file_disk::FileDisk;
 pub use journal::Journal;
 pub use offline::{OfflineJournal, OfflineState, ReadOnly as ReadOnlyDatabase, check_databases};
 pub use raft_log::{RaftLogDb, RaftWrite};
-pub use room::Room;
 pub use snapshot::{
     RowKey, SNAPSHOT_CHUNK_BYTES, SnapshotChunk, SnapshotFile, SnapshotIncoming, SnapshotRows,
     SnapshotSeal, Snapshots,
 };
 pub use state::{StateDb, StateReader, StateTransaction, StateWriter};
+pub use write_retry::WriteRetry;
 
 #[cfg(test)]
 mod tests;

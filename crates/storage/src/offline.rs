@@ -1,7 +1,7 @@
-//! Reading a lane's databases by plain path, for whoever checks or exports them.
+//! Read-only access to a lane's databases by path, for verification and export tools.
 //!
-//! Nothing here writes an entry or a row, takes the folder's lock or repairs anything; it works
-//! while the lane runs, too. What it shows is one moment of each database.
+//! This module never writes, repairs, or locks the data directory, so it also works while the lane is
+//! running. Each database is read as a consistent snapshot.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,17 +15,16 @@ use crate::StorageError;
 use crate::database::{DatabaseKind, connect, is_damage};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
-use crate::state::{self, STATE, Vouch};
+use crate::state::{self, NeighborCheck, STATE};
 
-/// Checks every page of each of a lane's databases, and every row that has a sum; gives each file's name and what
-/// is wrong with it.
-pub fn check_databases(folder: &Path) -> Vec<(&'static str, Result<(), StorageError>)> {
+/// Checks every page and every row checksum in a lane's databases. Returns each file's name with its result.
+pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError>)> {
     [&JOURNAL, &RAFT_LOG, &STATE]
         .into_iter()
         .map(|kind| {
-            let checked = ReadOnly::open(folder, kind).and_then(|database| {
+            let checked = ReadOnly::open(dir, kind).and_then(|database| {
                 database.check()?;
-                // Whoever compares journals names each entry that is not in its chain.
+                // Skip the journal's chains. Journal verification checks them and reports each broken entry.
                 match kind.file == JOURNAL.file {
                     true => Ok(()),
                     false => database.verify(kind),
@@ -40,17 +39,17 @@ pub fn check_databases(folder: &Path) -> Vec<(&'static str, Result<(), StorageEr
 pub struct OfflineJournal(ReadOnly);
 
 impl OfflineJournal {
-    /// Opens the journal in a lane's folder as it is now.
-    pub fn open(folder: &Path) -> Result<OfflineJournal, StorageError> {
-        ReadOnly::open(folder, &JOURNAL).map(OfflineJournal)
+    /// Opens a consistent snapshot of the journal in a lane's data directory.
+    pub fn open(dir: &Path) -> Result<OfflineJournal, StorageError> {
+        ReadOnly::open(dir, &JOURNAL).map(OfflineJournal)
     }
 
-    /// The end of every chain held.
+    /// Returns the head of every chain.
     pub fn heads(&self) -> Result<BTreeMap<LaneId, Head>, StorageError> {
         journal::heads(&self.0.connection).map_err(|error| self.0.error(&error))
     }
 
-    /// A lane's entries as they lie there, like `Journal::read`, but also with gaps.
+    /// Reads a lane's entries like `Journal::read`, but without verifying them, so the result may have gaps.
     pub fn read(
         &self,
         lane: LaneId,
@@ -67,16 +66,16 @@ impl OfflineJournal {
 pub struct OfflineState(ReadOnly);
 
 impl OfflineState {
-    /// Opens the state in a lane's folder as it is now.
-    pub fn open(folder: &Path) -> Result<OfflineState, StorageError> {
-        ReadOnly::open(folder, &STATE).map(OfflineState)
+    /// Opens a consistent snapshot of the state in a lane's data directory.
+    pub fn open(dir: &Path) -> Result<OfflineState, StorageError> {
+        ReadOnly::open(dir, &STATE).map(OfflineState)
     }
 
     pub fn tables(&self) -> &dyn Tables {
         &self.0
     }
 
-    /// The index up to which the log has been applied; 0 before the first.
+    /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         state::applied_index(&self.0.connection)
             .map_err(|error| self.0.error(&error))?
@@ -84,17 +83,17 @@ impl OfflineState {
     }
 }
 
-/// A database inside one read transaction.
+/// A read-only database connection that stays in a single read transaction.
 pub struct ReadOnly {
     file: String,
     connection: Connection,
 }
 
 impl ReadOnly {
-    /// Opens the database of `kind` in `folder` as it is now.
-    pub fn open(folder: &Path, kind: &DatabaseKind) -> Result<ReadOnly, StorageError> {
+    /// Opens a consistent snapshot of the database of `kind` in `dir`.
+    pub fn open(dir: &Path, kind: &DatabaseKind) -> Result<ReadOnly, StorageError> {
         let location = SqliteLocation {
-            path: folder.join(kind.file),
+            path: dir.join(kind.file),
             vfs: None,
         };
         let file = location.path.display().to_string();
@@ -102,7 +101,7 @@ impl ReadOnly {
         let opened = connect(&location, flags).and_then(|connection| {
             let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
             let ids: (i64, i64) = (header("application_id")?, header("user_version")?);
-            // Begins at its first read, which is at once: the database is seen as of now.
+            // A transaction takes its snapshot at the first read, so read something immediately.
             connection.execute_batch("BEGIN; SELECT count(*) FROM sqlite_schema")?;
             Ok((connection, ids))
         });
@@ -121,7 +120,7 @@ impl ReadOnly {
             }
             Ok(_) => Err(StorageError::Damaged {
                 file,
-                reason: "its header is not this database's".to_owned(),
+                reason: "its header does not match this kind of database".to_owned(),
             }),
             Err(error) => Err(read_error(&file, &error)),
         }
@@ -143,16 +142,16 @@ impl ReadOnly {
         }
     }
 
-    /// Looks for damage that SQLite cannot see.
+    /// Checks for damage that SQLite cannot detect.
     fn verify(&self, kind: &DatabaseKind) -> Result<(), StorageError> {
         match (kind.verify)(&self.connection) {
             Ok(None) => Ok(()),
-            Ok(Some(flaw)) => Err(self.damaged(&flaw)),
+            Ok(Some(damage)) => Err(self.damaged(&damage)),
             Err(error) => Err(self.error(&error)),
         }
     }
 
-    /// What a failed read means.
+    /// Classifies a failed read.
     pub fn error(&self, error: &rusqlite::Error) -> StorageError {
         read_error(&self.file, error)
     }
@@ -187,7 +186,7 @@ fn read_error(file: &str, error: &rusqlite::Error) -> StorageError {
 
 impl Tables for ReadOnly {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        state::get(&self.connection, Vouch::BothSides, table as u8, key)
+        state::get(&self.connection, NeighborCheck::BothSides, table as u8, key)
             .map_err(|error| self.table_error(&error))
     }
 
@@ -196,7 +195,13 @@ impl Tables for ReadOnly {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        state::scan(&self.connection, Vouch::BothSides, table as u8, from, limit)
-            .map_err(|error| self.table_error(&error))
+        state::scan(
+            &self.connection,
+            NeighborCheck::BothSides,
+            table as u8,
+            from,
+            limit,
+        )
+        .map_err(|error| self.table_error(&error))
     }
 }

@@ -1,11 +1,10 @@
-//! The Raft log and vote on disk: numbered blobs and a few named values. What they mean is known to
-//! consensus alone.
+//! On-disk storage for the Raft log and vote: numbered blobs and a few named values, which only `consensus`
+//! interprets.
 //!
-//! Invariant: writes take effect in the order in which they were submitted, and a write is reported
-//! done only when it and all before it are durable. A write that the disk does not take, because it is
-//! full or fails, is made again until it does. After a write has failed for any other reason nothing
-//! more is written, so that the log never has a hole; only opening it again goes on. A row is given out
-//! as it was written, or not at all (see [`crate::sums`]).
+//! Invariants: writes take effect in submission order, and a write is acknowledged only when it and all
+//! earlier writes are durable. A write that the disk rejects, for example because it is full, is retried
+//! until it succeeds. After any other failure, all writes fail until the log is reopened, so the log never
+//! has a hole. A corrupted row is never returned (see [`crate::checksums`]).
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -15,62 +14,63 @@ use providers::SharedDisk;
 use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::mpsc;
 
+use crate::checksums::{self, row_checksum};
 use crate::database::{
-    self, Attached, Checkpointer, DamageMet, Database, DatabaseKind, Durability, Limits,
+    self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, Durability,
+    Limits,
 };
 use crate::journal::lock;
-use crate::sums::{self, sum_of};
-use crate::{Room, SetAside, StorageError};
+use crate::{QuarantinedFile, StorageError, WriteRetry};
 
-/// Writes that may wait for the worker; more wait at the caller.
+/// The capacity of the write queue. When it is full, callers wait.
 const QUEUE_WRITES_MAX: usize = 4096;
-/// Writes that share one commit at most.
+/// The maximum number of writes in one commit.
 const GROUP_WRITES_MAX: usize = 512;
-/// Entries removed by one commit while nothing else waits.
+/// The number of purged entries deleted per commit while the writer is idle.
 const PURGE_ENTRIES_MAX: u64 = 1000;
 
 pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
     file: "raft.db",
-    application_id: 0x4c4e_4d52, // LNMR
+    application_id: 0x4c4e_4d52, // "LNMR" in ASCII.
     schema_version: 1,
     schema: "CREATE TABLE log (
-            idx INTEGER PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER NOT NULL
+            idx INTEGER PRIMARY KEY, bytes BLOB NOT NULL, checksum INTEGER NOT NULL
         );
         CREATE TABLE value (
-            name TEXT PRIMARY KEY, bytes BLOB NOT NULL, sum INTEGER NOT NULL
+            name TEXT PRIMARY KEY, bytes BLOB NOT NULL, checksum INTEGER NOT NULL
         ) WITHOUT ROWID",
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 0,
     cache_kib: 2048,
-    verify: changed_row,
+    verify: find_corrupted_row,
 };
 
-/// The numbers under which the sums know the two tables.
+/// The table numbers used in checksums.
 const ENTRIES: u8 = 1;
 const VALUES: u8 = 2;
 
 /// The value that holds the index up to which the log has been purged.
 const PURGED_TO: &str = "purged-to";
 
-/// One change of the log.
+/// A change to the Raft log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RaftWrite {
-    /// Appends entries: index and bytes, without a gap to those before.
+    /// Appends entries, given as index and bytes. They must directly follow the existing entries.
     Append(Vec<(u64, Vec<u8>)>),
     /// Removes all entries from this index on.
     TruncateFrom(u64),
-    /// Forgets all entries up to and with this index, and keeps a named value in the same step. The
-    /// space is given back bit by bit.
+    /// Purges all entries up to and including this index, and atomically sets a named value. The space is
+    /// reclaimed incrementally.
     PurgeTo(u64, &'static str, Vec<u8>),
     /// Sets a named value.
     Set(&'static str, Vec<u8>),
-    /// Sets a named value that need not be durable by itself: it is written with the next write.
+    /// Sets a named value that does not have to be durable immediately. It is stored with the next write.
     SetLazily(&'static str, Vec<u8>),
 }
 
 type Done = Box<dyn FnOnce(Result<(), StorageError>) + Send>;
 
-/// A handle to the Raft log; clones share it. The worker ends with the last handle.
+/// A cloneable handle to the Raft log. The worker stops when the last handle is dropped.
 #[derive(Clone)]
 pub struct RaftLogDb {
     writes: mpsc::Sender<(RaftWrite, Done)>,
@@ -79,25 +79,25 @@ pub struct RaftLogDb {
 
 struct Shared {
     database: Database,
-    reader: Mutex<Attached>,
+    reader: Mutex<DatabaseConnection>,
 }
 
 impl RaftLogDb {
-    /// Opens the Raft log in a lane's folder, or begins one. A damaged log is set aside, and the
-    /// caller is told: a voter that has lost its vote must never vote again under its id.
+    /// Opens or creates the Raft log in a lane's data directory. A damaged log is quarantined and reported to
+    /// the caller, because a node that has lost its vote must never vote again under the same id.
     pub fn open(
         disk: SharedDisk,
-        room: Room,
-    ) -> Result<(RaftLogDb, Option<SetAside>), StorageError> {
-        RaftLogDb::open_limited(disk, room, Limits::default())
+        retry: WriteRetry,
+    ) -> Result<(RaftLogDb, Option<QuarantinedFile>), StorageError> {
+        RaftLogDb::open_limited(disk, retry, Limits::default())
     }
 
     pub(crate) fn open_limited(
         disk: SharedDisk,
-        room: Room,
+        retry: WriteRetry,
         limits: Limits,
-    ) -> Result<(RaftLogDb, Option<SetAside>), StorageError> {
-        let (database, connection, set_aside) = database::open(&disk, &RAFT_LOG, limits)?;
+    ) -> Result<(RaftLogDb, Option<QuarantinedFile>), StorageError> {
+        let (database, connection, quarantined) = database::open(&disk, &RAFT_LOG, limits)?;
         let shared = Arc::new(Shared {
             reader: Mutex::new(database.connect_reader()?),
             database: database.clone(),
@@ -111,7 +111,7 @@ impl RaftLogDb {
             connection,
             lazy: BTreeMap::new(),
             failed: None,
-            room,
+            retry,
         };
         disk.spawn_worker(
             "raft-log",
@@ -125,10 +125,10 @@ impl RaftLogDb {
                 writer.flush();
             }),
         );
-        Ok((RaftLogDb { writes, shared }, set_aside))
+        Ok((RaftLogDb { writes, shared }, quarantined))
     }
 
-    /// Queues a write; `done` is called once it is durable, or has failed.
+    /// Queues a write. `done` is called when the write is durable or has failed.
     pub async fn submit(
         &self,
         write: RaftWrite,
@@ -141,12 +141,12 @@ impl RaftLogDb {
         }
     }
 
-    /// A named value, as of the last durable write.
+    /// Returns a named value as of the last durable write.
     pub fn value(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         self.query(|reader| value(reader, name))
     }
 
-    /// The index of the last entry; `None` when there is none.
+    /// Returns the index of the last entry, or `None` if the log is empty.
     pub fn last_index(&self) -> Result<Option<u64>, StorageError> {
         self.query(|reader| {
             let last = reader
@@ -158,13 +158,13 @@ impl RaftLogDb {
         })
     }
 
-    /// Where the first damage is noted that is met in the log.
-    pub fn damage_met(&self) -> DamageMet {
-        self.shared.database.damage_met()
+    /// Returns the shared record of the first damage detected in the log.
+    pub fn damage_record(&self) -> DamageRecord {
+        self.shared.database.damage_record()
     }
 
-    /// The durable entries within `range`, in order, without those purged; at most `bytes_max`
-    /// unless the first alone is larger.
+    /// Returns the durable, unpurged entries in `range`, in order, up to `bytes_max` bytes. The first entry
+    /// is returned even if it is larger.
     pub fn read(
         &self,
         range: Range<u64>,
@@ -174,7 +174,7 @@ impl RaftLogDb {
             let purged = purged_to(reader)?.map_or(0, |index| index + 1);
             let end = range.end.min(i64::MAX as u64);
             let mut select = reader.prepare_cached(
-                "SELECT idx, bytes, sum FROM log WHERE idx >= ?1 AND idx < ?2 ORDER BY idx",
+                "SELECT idx, bytes, checksum FROM log WHERE idx >= ?1 AND idx < ?2 ORDER BY idx",
             )?;
             let mut rows = select.query(params![range.start.max(purged), end])?;
             let mut entries: Vec<(u64, Vec<u8>)> = Vec::new();
@@ -183,7 +183,7 @@ impl RaftLogDb {
                 let (index, bytes) = checked_entry(row)?;
                 let before = entries.last().map(|(before, _)| *before);
                 if before.is_some_and(|before| index != before + 1) {
-                    return Err(sums::damage(format!(
+                    return Err(checksums::damage(format!(
                         "its entries before {index} are missing"
                     )));
                 }
@@ -207,20 +207,20 @@ impl RaftLogDb {
 }
 
 fn checked_entry<'a>(row: &'a Row<'_>) -> rusqlite::Result<(u64, &'a [u8])> {
-    let (index, bytes): (u64, _) = (row.get(0)?, sums::bytes(row, 1)?);
-    sums::check(ENTRIES, &index.to_be_bytes(), bytes, row.get_ref(2)?)?;
+    let (index, bytes): (u64, _) = (row.get(0)?, checksums::bytes(row, 1)?);
+    checksums::check(ENTRIES, &index.to_be_bytes(), bytes, row.get_ref(2)?)?;
     Ok((index, bytes))
 }
 
-/// A named value. All are read, they are few: one whose name has changed must not be taken for one
-/// that was never written.
+/// Reads a named value. There are only a few, so all of them are verified. Otherwise a value with a corrupted
+/// name would appear never to have been written.
 fn value(connection: &Connection, name: &str) -> rusqlite::Result<Option<Vec<u8>>> {
-    let mut select = connection.prepare_cached("SELECT name, bytes, sum FROM value")?;
+    let mut select = connection.prepare_cached("SELECT name, bytes, checksum FROM value")?;
     let mut rows = select.query([])?;
     let mut found = None;
     while let Some(row) = rows.next()? {
-        let (key, bytes): (String, _) = (row.get(0)?, sums::bytes(row, 1)?);
-        sums::check(VALUES, key.as_bytes(), bytes, row.get_ref(2)?)?;
+        let (key, bytes): (String, _) = (row.get(0)?, checksums::bytes(row, 1)?);
+        checksums::check(VALUES, key.as_bytes(), bytes, row.get_ref(2)?)?;
         if key == name {
             found = Some(bytes.to_vec());
         }
@@ -228,15 +228,15 @@ fn value(connection: &Connection, name: &str) -> rusqlite::Result<Option<Vec<u8>
     Ok(found)
 }
 
-/// Reads every row of a log in which damage was seen, which says where one is not what was written.
-fn changed_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
+/// Verifies every row of the log and describes the first damage found, if any.
+fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
     let purged = purged_to(connection)?;
-    let mut entries = connection.prepare("SELECT idx, bytes, sum FROM log ORDER BY idx")?;
+    let mut entries = connection.prepare("SELECT idx, bytes, checksum FROM log ORDER BY idx")?;
     let mut rows = entries.query([])?;
     let mut before: Option<u64> = None;
     while let Some(row) = rows.next()? {
         let (index, _) = checked_entry(row)?;
-        // Of what was purged any part may be left.
+        // Purged entries may be partly deleted, so gaps among them are expected.
         let before = before
             .replace(index)
             .filter(|before| Some(*before) > purged);
@@ -263,25 +263,25 @@ fn has_purged_entries(connection: &Connection) -> rusqlite::Result<bool> {
     )
 }
 
-/// The worker's side: the only one that writes.
+/// The log's only writer, which runs on the worker.
 struct Writer {
     database: Database,
-    connection: Attached,
+    connection: DatabaseConnection,
     checkpointer: Checkpointer,
-    /// Whether purged entries still take space.
+    /// Whether purged entries remain to be deleted.
     purging: bool,
-    /// Values that go with the next write.
+    /// Values to store with the next write.
     lazy: BTreeMap<&'static str, Vec<u8>>,
-    /// Why nothing is written any more.
+    /// The error that stopped all further writes.
     failed: Option<StorageError>,
-    room: Room,
+    retry: WriteRetry,
 }
 
 impl Writer {
-    /// One commit for the whole group, then all callbacks in order.
+    /// Writes the whole group in one commit, then calls the callbacks in order.
     async fn commit(&mut self, group: &mut Vec<(RaftWrite, Done)>) {
         let mut writes = Vec::with_capacity(group.len());
-        let mut dones = Vec::with_capacity(group.len());
+        let mut callbacks = Vec::with_capacity(group.len());
         for (write, done) in group.drain(..) {
             match write {
                 RaftWrite::SetLazily(name, bytes) => {
@@ -289,12 +289,12 @@ impl Writer {
                 }
                 write => writes.push(write),
             }
-            dones.push(done);
+            callbacks.push(done);
         }
         let outcome = match &self.failed {
             Some(error) => Err(error.clone()),
             None if writes.is_empty() => Ok(()),
-            None => self.write_when_there_is_room(&writes).await,
+            None => self.write_with_retry(&writes).await,
         };
         if let Err(error) = &outcome {
             self.failed = Some(error.clone());
@@ -302,7 +302,7 @@ impl Writer {
         if !writes.is_empty() {
             self.database.flushed().await;
         }
-        for done in dones {
+        for done in callbacks {
             done(outcome.clone());
         }
         let bytes = writes.iter().map(bytes_of).sum();
@@ -310,11 +310,11 @@ impl Writer {
             .committed(bytes, &self.database, &self.connection);
     }
 
-    async fn write_when_there_is_room(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
+    async fn write_with_retry(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
         loop {
             let written = self.write(writes);
             match &written {
-                Err(error) if self.room.wait_after(error).await => {}
+                Err(error) if self.retry.wait_to_retry(error).await => {}
                 _ => return written,
             }
         }
@@ -336,7 +336,7 @@ impl Writer {
         Ok(())
     }
 
-    /// Removes purged entries, some per commit, while `idle` says so. Always true.
+    /// Deletes purged entries in batches for as long as `idle` returns true. Always returns true.
     fn purge_while(&mut self, idle: impl Fn() -> bool) -> bool {
         while self.purging && self.failed.is_none() && idle() {
             let database = &self.database;
@@ -346,8 +346,8 @@ impl Writer {
             match removed {
                 Ok(removed) => self.purging = removed > 0,
                 Err(error) => {
-                    // It is tried again after the next purge; meanwhile it only takes space.
-                    tracing::warn!("purged log entries stay for now: {error}");
+                    // This is retried after the next purge. Until then, the entries only waste space.
+                    tracing::warn!("could not delete purged log entries: {error}");
                     self.purging = false;
                 }
             }
@@ -355,7 +355,7 @@ impl Writer {
         true
     }
 
-    /// Writes what was left to the next write, when there will be none.
+    /// Writes any pending lazy values before the worker exits.
     fn flush(&mut self) {
         if self.failed.is_none()
             && !self.lazy.is_empty()
@@ -380,10 +380,10 @@ fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
     match write {
         RaftWrite::Append(entries) => {
             let mut insert = connection
-                .prepare_cached("INSERT INTO log (idx, bytes, sum) VALUES (?1, ?2, ?3)")?;
+                .prepare_cached("INSERT INTO log (idx, bytes, checksum) VALUES (?1, ?2, ?3)")?;
             entries.iter().try_for_each(|(index, bytes)| {
-                let sum = sum_of(ENTRIES, &index.to_be_bytes(), bytes);
-                insert.execute(params![index, bytes, sum]).map(|_| ())
+                let checksum = row_checksum(ENTRIES, &index.to_be_bytes(), bytes);
+                insert.execute(params![index, bytes, checksum]).map(|_| ())
             })
         }
         RaftWrite::TruncateFrom(index) => connection
@@ -403,14 +403,18 @@ fn apply(connection: &Connection, write: &RaftWrite) -> rusqlite::Result<()> {
 fn set(connection: &Connection, name: &str, bytes: &[u8]) -> rusqlite::Result<()> {
     connection
         .prepare_cached(
-            "INSERT INTO value (name, bytes, sum) VALUES (?1, ?2, ?3)
-             ON CONFLICT (name) DO UPDATE SET bytes = excluded.bytes, sum = excluded.sum",
+            "INSERT INTO value (name, bytes, checksum) VALUES (?1, ?2, ?3)
+             ON CONFLICT (name) DO UPDATE SET bytes = excluded.bytes, checksum = excluded.checksum",
         )?
-        .execute(params![name, bytes, sum_of(VALUES, name.as_bytes(), bytes)])
+        .execute(params![
+            name,
+            bytes,
+            row_checksum(VALUES, name.as_bytes(), bytes)
+        ])
         .map(|_| ())
 }
 
-/// Removes the oldest purged entries; how many.
+/// Deletes the oldest purged entries and returns how many were deleted.
 fn remove_some_purged(connection: &Connection) -> rusqlite::Result<usize> {
     let Some(purged) = purged_to(connection)? else {
         return Ok(0);

@@ -1,11 +1,12 @@
-//! Snapshots of the state: whole copies as of one applied index, kept, sent and received.
+//! Builds, stores, sends and receives snapshots, which are full copies of the state at one applied index.
 //!
-//! Invariant: a snapshot counts only once it is adopted: its seal is written down, and only after
-//! all its rows are durable. The newest one adopted is kept; the Raft log may be purged up to it,
-//! because a lost or damaged state is rebuilt from it.
+//! Invariant: a snapshot is valid only once it has been adopted, which writes its seal after all of its rows
+//! are durable. The newest adopted snapshot is retained. The Raft log may be purged up to that snapshot,
+//! because a lost or damaged state can be rebuilt from it.
 //!
-//! A snapshot travels as rows in key order, in chunks that name the row they begin after: a broken
-//! transfer goes on where it stopped, and a release may change how SQLite lays out its pages.
+//! A snapshot is transferred as chunks of rows in key order, and each chunk is identified by the row that
+//! precedes it. An interrupted transfer can therefore resume, and the format does not depend on SQLite's page
+//! layout.
 
 use std::ops::ControlFlow;
 #[cfg(test)]
@@ -15,23 +16,24 @@ use std::sync::{Arc, Mutex};
 use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
+use crate::checksums::row_checksum;
 use crate::database::{connect, is_damage, not_durable};
 use crate::journal::lock;
-use crate::state::{self, PRIVATE, STATE, Vouch};
-use crate::sums::sum_of;
+use crate::state::{self, NeighborCheck, PRIVATE, STATE};
 use crate::{StateReader, StorageError};
 
-/// Snapshots at one time: the newest, the one before it while it is still being sent, one being
-/// built and one being received.
+/// The snapshot files. Up to four can exist at once: the newest, an older one that is still being sent, one
+/// being built and one being received.
 const SLOTS: [&str; 4] = [
     "snapshot-0.db",
     "snapshot-1.db",
     "snapshot-2.db",
     "snapshot-3.db",
 ];
-/// The bytes of rows after which a chunk ends. One row more may exceed it.
+/// The target size of a chunk in bytes. The last row of a chunk may exceed it.
 pub const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
-/// What a snapshot holds, to be checked after transfer: BLAKE3 over its rows as they travel.
+/// A summary used to verify a snapshot after transfer. It includes a BLAKE3 hash of the rows in their
+/// transfer encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct SnapshotSeal {
     pub applied_index: u64,
@@ -39,10 +41,10 @@ pub struct SnapshotSeal {
     pub hash: [u8; 32],
 }
 
-/// A row's place in a state or a snapshot: table number and key.
+/// Identifies a row of the state or of a snapshot by table number and key.
 pub type RowKey = (u8, Vec<u8>);
 
-/// The lane's snapshots. Clones share them.
+/// A cloneable handle to the lane's snapshots.
 #[derive(Clone)]
 pub struct Snapshots(Arc<Shared>);
 
@@ -52,7 +54,8 @@ struct Shared {
     current: Mutex<Option<SnapshotFile>>,
 }
 
-/// A place for one snapshot. It is in use while anyone holds it beside [`Shared::slots`].
+/// A file that can hold one snapshot. It is in use while anything other than [`Shared::slots`] holds a
+/// reference to it.
 struct Slot {
     file: &'static str,
     location: SqliteLocation,
@@ -66,10 +69,12 @@ impl Slot {
         }
     }
 
-    /// A snapshot that could not be written: the disk does not take it, or it cannot be used.
-    fn unwritten(&self, error: &rusqlite::Error) -> StorageError {
+    /// Classifies a failed snapshot write as either a retryable disk error or a bad snapshot.
+    fn write_error(&self, error: &rusqlite::Error) -> StorageError {
         match not_durable(&self.location, self.file, error) {
-            refused @ StorageError::NotDurable { may_pass: true, .. } => refused,
+            refused @ StorageError::NotDurable {
+                is_retryable: true, ..
+            } => refused,
             _ => self.bad(error),
         }
     }
@@ -80,9 +85,8 @@ impl Slot {
 }
 
 impl Snapshots {
-    /// Finds the newest adopted snapshot in a lane's folder. What was never adopted is left over
-    /// from an interrupted build or transfer, and its place is used again; a damaged one is set
-    /// aside.
+    /// Finds the newest adopted snapshot in a lane's data directory. Files that were never adopted are left
+    /// over from interrupted builds or transfers, and their slots are reused. Damaged files are quarantined.
     pub fn open(disk: SharedDisk) -> Result<Snapshots, StorageError> {
         let slots = SLOTS.map(|file| {
             Arc::new(Slot {
@@ -107,13 +111,13 @@ impl Snapshots {
         })))
     }
 
-    /// The newest snapshot adopted.
+    /// Returns the newest adopted snapshot.
     pub fn current(&self) -> Option<SnapshotFile> {
         lock(&self.0.current).clone()
     }
 
-    /// Copies the state as it is now into a snapshot, while it stays in use, and adopts it. Blocks
-    /// until the copy is durable.
+    /// Copies the current state into a snapshot and adopts it. The state stays usable in the meantime. Blocks
+    /// until the snapshot is durable.
     pub fn build(&self, state: &StateReader) -> Result<SnapshotFile, StorageError> {
         let slot = self.take_slot()?;
         let source = state.database().connect()?;
@@ -124,24 +128,25 @@ impl Snapshots {
         let connection = slot
             .open(OpenFlags::SQLITE_OPEN_READ_WRITE)
             .map_err(|error| slot.bad(error))?;
-        // The copy has the sums of the state's rows: one that has changed goes no further.
+        // The copy includes the row checksums, so corruption in the state is caught here instead of
+        // spreading.
         let seal = computed_seal(&connection).map_err(|error| match is_damage(&error) {
             true => state.database().damaged(error.to_string()),
             false => slot.bad(error),
         })?;
-        make_durable(&connection).map_err(|error| slot.unwritten(&error))?;
+        make_durable(&connection).map_err(|error| slot.write_error(&error))?;
         let file = SnapshotFile { slot, seal };
         self.adopt(&file)?;
         Ok(file)
     }
 
-    /// Begins to receive a snapshot.
+    /// Starts receiving a snapshot.
     pub fn receive(&self) -> Result<SnapshotIncoming, StorageError> {
         let slot = self.take_slot()?;
         let begin = || -> rusqlite::Result<Connection> {
             let connection =
                 slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_CREATE)?;
-            // Until it is sealed a snapshot is worth nothing, so nothing waits for the disk.
+            // An unsealed snapshot is discarded after a crash, so syncing is unnecessary.
             connection.execute_batch(&format!(
                 "PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; {};
                  PRAGMA application_id = {}; PRAGMA user_version = {}",
@@ -158,8 +163,8 @@ impl Snapshots {
         })
     }
 
-    /// Writes the seal down durably, and keeps this snapshot if none is newer. Adopting it again
-    /// changes nothing.
+    /// Durably writes the snapshot's seal, and makes it the current snapshot unless a newer one exists. This
+    /// is idempotent.
     pub fn adopt(&self, file: &SnapshotFile) -> Result<(), StorageError> {
         let write = || -> rusqlite::Result<()> {
             let connection = file.slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?;
@@ -179,7 +184,7 @@ impl Snapshots {
                 )
                 .map(|_| ())
         };
-        write().map_err(|error| file.slot.unwritten(&error))?;
+        write().map_err(|error| file.slot.write_error(&error))?;
         let mut current = lock(&self.0.current);
         let newest = current.as_ref().map(|kept| kept.seal.applied_index);
         if newest <= Some(file.seal.applied_index) {
@@ -188,10 +193,10 @@ impl Snapshots {
         Ok(())
     }
 
-    /// A place that is neither the newest snapshot's nor in use, emptied.
+    /// Claims and empties a slot that is neither in use nor holding the current snapshot.
     fn take_slot(&self) -> Result<Arc<Slot>, StorageError> {
         let free = {
-            // Counted and taken under the lock, so that two takers cannot find the same one.
+            // Check and claim under the lock, so that two callers cannot get the same slot.
             let _current = lock(&self.0.current);
             let mut slots = self.0.slots.iter();
             slots.find(|slot| Arc::strong_count(slot) == 1).cloned()
@@ -208,7 +213,7 @@ impl Snapshots {
     }
 }
 
-/// A whole snapshot. Its file is kept while this or a clone lives.
+/// A complete snapshot. Its file is retained as long as this value or a clone of it exists.
 #[derive(Clone)]
 pub struct SnapshotFile {
     slot: Arc<Slot>,
@@ -220,11 +225,16 @@ impl SnapshotFile {
         self.seal
     }
 
-    /// A private value of the state at that moment, see `StateTransaction::set_private`.
+    /// Reads a private value from the snapshot. See `StateTransaction::set_private`.
     pub fn private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         let connection = self.connect()?;
-        state::get(&connection, Vouch::BothSides, PRIVATE, name.as_bytes())
-            .map_err(|error| self.slot.bad(error))
+        state::get(
+            &connection,
+            NeighborCheck::BothSides,
+            PRIVATE,
+            name.as_bytes(),
+        )
+        .map_err(|error| self.slot.bad(error))
     }
 
     /// Opens the snapshot for sending.
@@ -239,21 +249,21 @@ impl SnapshotFile {
     pub fn verify(&self) -> Result<(), StorageError> {
         match computed_seal(&self.connect()?) {
             Ok(seal) if seal == self.seal => Ok(()),
-            Ok(_) => Err(self.not_as_sealed()),
+            Ok(_) => Err(self.seal_mismatch()),
             Err(error) => Err(self.slot.bad(error)),
         }
     }
 
-    fn not_as_sealed(&self) -> StorageError {
-        self.slot.bad("its rows are not those it was sealed with")
+    fn seal_mismatch(&self) -> StorageError {
+        self.slot.bad("its rows do not match its seal")
     }
 
-    /// Hands every row to `copy`; an error in the end if they are not those it was sealed with.
+    /// Passes every row to `copy`, then returns an error if the rows do not match the seal.
     pub(crate) fn copy_rows(
         &self,
         mut copy: impl FnMut(u8, &[u8], &[u8]) -> Result<(), StorageError>,
     ) -> Result<(), StorageError> {
-        /// Which side failed.
+        /// Distinguishes read errors from errors returned by `copy`.
         enum Failed {
             Reading(rusqlite::Error),
             Copying(StorageError),
@@ -271,7 +281,7 @@ impl SnapshotFile {
         });
         match copied {
             Ok(()) if digest.seal() == self.seal => Ok(()),
-            Ok(()) => Err(self.not_as_sealed()),
+            Ok(()) => Err(self.seal_mismatch()),
             Err(Failed::Reading(error)) => Err(self.slot.bad(error)),
             Err(Failed::Copying(error)) => Err(error),
         }
@@ -289,11 +299,10 @@ impl SnapshotFile {
     }
 }
 
-/// Rows of a snapshot as they travel.
+/// A run of snapshot rows in their transfer encoding.
 pub struct SnapshotChunk {
     pub bytes: Vec<u8>,
-    /// The chunk's last row: the next chunk begins after it. `None` in the chunk behind the last
-    /// row, which is empty.
+    /// The last row in this chunk, after which the next chunk starts. It is `None` in the final, empty chunk.
     pub last: Option<RowKey>,
 }
 
@@ -304,7 +313,7 @@ pub struct SnapshotRows {
 }
 
 impl SnapshotRows {
-    /// The chunk that begins after the row `after`, from the first row with `None`.
+    /// Returns the chunk that starts after the row `after`, or the first chunk if `after` is `None`.
     pub fn chunk(&self, after: Option<&RowKey>) -> Result<SnapshotChunk, StorageError> {
         let mut chunk = SnapshotChunk {
             bytes: Vec::with_capacity(SNAPSHOT_CHUNK_BYTES),
@@ -336,22 +345,22 @@ pub struct SnapshotIncoming {
 }
 
 impl SnapshotIncoming {
-    /// The last row received: the sender goes on after it.
+    /// Returns the last row received. The sender continues after it.
     pub fn last(&self) -> Option<&RowKey> {
         self.last.as_ref()
     }
 
-    /// Takes the chunk that follows [`SnapshotIncoming::last`].
+    /// Appends the chunk that follows [`SnapshotIncoming::last`].
     pub fn append(&mut self, chunk: &[u8]) -> Result<(), StorageError> {
-        let unreadable = || self.slot.bad("a chunk that was sent is unreadable");
+        let unreadable = || self.slot.bad("a received chunk is unreadable");
         let insert = |rows: &[RawRow<'_>]| -> rusqlite::Result<()> {
             self.connection.execute_batch("BEGIN")?;
-            let mut insert = self
-                .connection
-                .prepare_cached("INSERT INTO kv (tbl, key, value, sum) VALUES (?1, ?2, ?3, ?4)")?;
+            let mut insert = self.connection.prepare_cached(
+                "INSERT INTO kv (tbl, key, value, checksum) VALUES (?1, ?2, ?3, ?4)",
+            )?;
             for row in rows {
-                let sum = sum_of(row.table, row.key, row.value);
-                insert.execute(params![row.table, row.key, row.value, sum])?;
+                let checksum = row_checksum(row.table, row.key, row.value);
+                insert.execute(params![row.table, row.key, row.value, checksum])?;
             }
             self.connection.execute_batch("COMMIT")
         };
@@ -366,12 +375,12 @@ impl SnapshotIncoming {
         Ok(())
     }
 
-    /// Checks what was received against the sender's seal and makes it durable. It counts once it
-    /// is adopted.
+    /// Verifies the received rows against the sender's seal and makes them durable. The snapshot still has to
+    /// be adopted.
     pub fn finish(self, expected: &SnapshotSeal) -> Result<SnapshotFile, StorageError> {
         let seal = self.digest.seal();
         if seal != *expected {
-            return Err(self.slot.bad("it is not what its sender sealed"));
+            return Err(self.slot.bad("it does not match the sender's seal"));
         }
         make_durable(&self.connection).map_err(|error| self.slot.bad(error))?;
         Ok(SnapshotFile {
@@ -381,10 +390,10 @@ impl SnapshotIncoming {
     }
 }
 
-/// Makes all rows durable, and a place for the seal; EXTRA, so that the removal of the rollback
-/// journal is durable, too, and nothing rolls back what was sealed.
+/// Makes all rows durable and creates the seal table. `synchronous = EXTRA` also makes the removal of the
+/// rollback journal durable, so a sealed snapshot is never rolled back.
 fn make_durable(connection: &Connection) -> rusqlite::Result<()> {
-    // A commit syncs the whole file, also what was written before without syncing.
+    // A commit syncs the whole file, including earlier unsynced writes.
     connection.execute_batch(
         "PRAGMA synchronous = EXTRA; PRAGMA journal_mode = DELETE;
          CREATE TABLE seal (applied_index INTEGER, rows INTEGER, hash BLOB)",
@@ -397,7 +406,8 @@ struct RawRow<'a> {
     value: &'a [u8],
 }
 
-/// A row as it travels: table number, length of key and of value (u32, big-endian), key, value.
+/// Encodes a row for transfer: the table number, the key and value lengths (big-endian u32), the key, and the
+/// value.
 fn write_row(bytes: &mut Vec<u8>, table: u8, key: &[u8], value: &[u8]) {
     bytes.extend_from_slice(&row_header(table, key, value));
     bytes.extend_from_slice(key);
@@ -405,13 +415,13 @@ fn write_row(bytes: &mut Vec<u8>, table: u8, key: &[u8], value: &[u8]) {
 }
 
 fn row_header(table: u8, key: &[u8], value: &[u8]) -> [u8; 9] {
-    // SQLite keeps no value over 1 GB, so the lengths fit.
+    // SQLite limits values to 1 GB, so the lengths fit.
     let [k0, k1, k2, k3] = (key.len() as u32).to_be_bytes();
     let [v0, v1, v2, v3] = (value.len() as u32).to_be_bytes();
     [table, k0, k1, k2, k3, v0, v1, v2, v3]
 }
 
-/// Reads what [`write_row`] wrote; `None` when it is anything else.
+/// Decodes rows written by [`write_row`]. Returns `None` if the input is malformed.
 fn read_rows(mut bytes: &[u8]) -> Option<Vec<RawRow<'_>>> {
     let mut rows = Vec::new();
     while !bytes.is_empty() {
@@ -427,7 +437,7 @@ fn read_rows(mut bytes: &[u8]) -> Option<Vec<RawRow<'_>>> {
     Some(rows)
 }
 
-/// BLAKE3 over rows as they travel, with what else a seal holds.
+/// Computes a seal incrementally from rows.
 #[derive(Default)]
 struct Digest {
     hasher: blake3::Hasher,
@@ -464,7 +474,7 @@ fn computed_seal(connection: &Connection) -> rusqlite::Result<SnapshotSeal> {
     Ok(digest.seal())
 }
 
-/// The seal that was written down; `None` when there is none.
+/// Reads the stored seal, or returns `None` if there is none.
 fn read_seal(connection: &Connection) -> rusqlite::Result<Option<SnapshotSeal>> {
     let has_table: bool = connection.query_row(
         "SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'seal')",
@@ -485,14 +495,17 @@ fn read_seal(connection: &Connection) -> rusqlite::Result<Option<SnapshotSeal>> 
         .optional()
 }
 
-/// The seal in a slot's file; `None` when there is no file or it was never adopted.
+/// Reads the seal from a slot's file. Returns `None` if the file is missing or was never adopted.
 fn stored_seal(disk: &SharedDisk, slot: &Slot) -> Result<Option<SnapshotSeal>, StorageError> {
     let read = || read_seal(&slot.open(OpenFlags::SQLITE_OPEN_READ_WRITE)?);
     match read() {
         Ok(seal) => Ok(seal),
         Err(error) if is_damage(&error) => {
-            let moved_to = disk.set_aside(slot.file)?;
-            tracing::warn!("{} was damaged and is kept as {moved_to}", slot.file);
+            let moved_to = disk.quarantine(slot.file)?;
+            tracing::warn!(
+                "{} was damaged and has been quarantined as {moved_to}",
+                slot.file
+            );
             Ok(None)
         }
         Err(error) if error.sqlite_error_code() == Some(ErrorCode::CannotOpen) => Ok(None),

@@ -1,11 +1,11 @@
-//! The applied state of the store: the ledger's tables, as of one applied index.
+//! The store's applied state: the ledger's tables at one applied index.
 //!
-//! Invariant: the applied index and whatever else consensus keeps is written in the same
-//! transaction as the rows it stands for, and a reader never sees half a transaction. A power cut
-//! may take back the newest transactions; the Raft log applies them again. A row is given out as it was
-//! written, or not at all (see [`crate::sums`]).
+//! Invariants: the applied index and other consensus metadata are written in the same transaction as the rows
+//! they describe, and a reader never sees part of a transaction. A power failure may roll back the latest
+//! transactions, which are then reapplied from the Raft log. A corrupted row is never returned (see
+//! [`crate::checksums`]).
 //!
-//! There is one writer, and any number of readers that never wait for it.
+//! There is one writer. Any number of readers can run without waiting for it.
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
@@ -15,48 +15,50 @@ use ledger::{Row, Table, TableError, Tables};
 use providers::SharedDisk;
 use rusqlite::{Connection, params};
 
-use crate::database::{self, Attached, Database, DatabaseKind, Durability, Limits, run_cached};
+use crate::checksums::{self, row_checksum};
+use crate::database::{
+    self, Database, DatabaseConnection, DatabaseKind, Durability, Limits, run_cached,
+};
 use crate::gaps::Gaps;
 use crate::journal::lock;
-use crate::sums::{self, sum_of};
-use crate::{RowKey, SetAside, SnapshotFile, StorageError};
+use crate::{QuarantinedFile, RowKey, SnapshotFile, StorageError};
 
-/// Read connections kept open. More are opened while more reads run at once.
-const READERS_KEPT_MAX: usize = 4;
+/// The maximum number of idle read connections. More are opened as needed for concurrent reads.
+const IDLE_READERS_MAX: usize = 4;
 
-/// Rows that are looked at for damage in one go. At least two, or a check would not get on.
-const CHECKED_ROWS_MAX: usize = 384;
+/// The number of rows verified per scrub step. It must be at least 2 for the scrub to make progress.
+const SCRUB_ROWS_MAX: usize = 384;
 
-/// The table number of what is not the ledger's: no [`Table`] has it.
+/// The table number for rows that do not belong to the ledger. No [`Table`] uses it.
 pub(crate) const PRIVATE: u8 = 0;
 /// The private row that holds the applied index, a big-endian u64.
 const APPLIED: &str = "applied-index";
 
 pub(crate) const STATE: DatabaseKind = DatabaseKind {
     file: "store.db",
-    application_id: 0x4c4e_4d53, // LNMS
+    application_id: 0x4c4e_4d53, // "LNMS" in ASCII.
     schema_version: 1,
     schema: "CREATE TABLE kv (
-        tbl INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, sum INTEGER NOT NULL,
+        tbl INTEGER NOT NULL, key BLOB NOT NULL, value BLOB NOT NULL, checksum INTEGER NOT NULL,
         PRIMARY KEY (tbl, key)
     ) WITHOUT ROWID",
     durability: Durability::AtCheckpoint,
     auto_checkpoint_pages: 2000,
     cache_kib: 16 * 1024,
-    verify: changed_row,
+    verify: find_corrupted_row,
 };
 
-/// The state's one writer and its first reader.
+/// The state database's single writer and a cloneable reader.
 pub struct StateDb {
     pub writer: StateWriter,
     pub reader: StateReader,
 }
 
 impl StateDb {
-    /// Opens the state in a lane's folder, or begins one. A damaged state is set aside: consensus
-    /// rebuilds it from its last snapshot and the log.
-    pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<SetAside>), StorageError> {
-        let (database, connection, set_aside) = database::open(&disk, &STATE, Limits::default())?;
+    /// Opens or creates the state in a lane's data directory. A damaged state is quarantined, and consensus
+    /// rebuilds it from the last snapshot and the log.
+    pub fn open(disk: SharedDisk) -> Result<(StateDb, Option<QuarantinedFile>), StorageError> {
+        let (database, connection, quarantined) = database::open(&disk, &STATE, Limits::default())?;
         let reader = StateReader(Arc::new(Pool {
             database: database.clone(),
             idle: Mutex::new(Vec::new()),
@@ -65,7 +67,7 @@ impl StateDb {
             database,
             connection,
         };
-        Ok((StateDb { writer, reader }, set_aside))
+        Ok((StateDb { writer, reader }, quarantined))
     }
 
     pub fn reader(&self) -> StateReader {
@@ -73,14 +75,14 @@ impl StateDb {
     }
 }
 
-/// The only one that writes the state.
+/// The state's only writer.
 pub struct StateWriter {
     database: Database,
-    connection: Attached,
+    connection: DatabaseConnection,
 }
 
 impl StateWriter {
-    /// Runs `write` as one transaction: all of it or, on an error, nothing.
+    /// Runs `write` in a single transaction, which is rolled back on error.
     pub fn transaction<T, E: From<StorageError>>(
         &mut self,
         write: impl FnOnce(&mut StateTransaction<'_>) -> Result<T, E>,
@@ -98,13 +100,13 @@ impl StateWriter {
         })
     }
 
-    /// The index up to which the log has been applied; 0 before the first.
+    /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         self.view().applied_index()
     }
 
-    /// Makes all that was written durable, which a power cut could else take back. To be called while
-    /// nobody reads.
+    /// Makes all earlier writes durable, so that a power failure cannot roll them back. Call this only when
+    /// no reader is active.
     pub fn make_durable(&self) -> Result<(), StorageError> {
         let checkpoint = "PRAGMA wal_checkpoint(FULL)";
         let done = self.connection.query_row(checkpoint, [], |row| {
@@ -115,12 +117,14 @@ impl StateWriter {
         });
         match done {
             Ok((pages, done)) if pages == done => Ok(()),
-            Ok(_) => Err(self.database.io("checkpoint", "something else reads it")),
+            Ok(_) => Err(self
+                .database
+                .io("checkpoint", "another connection is reading it")),
             Err(error) => Err(self.database.error("checkpoint", &error)),
         }
     }
 
-    /// A private value, see [`StateTransaction::set_private`].
+    /// Reads a private value. See [`StateTransaction::set_private`].
     pub fn private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         self.view().private(name)
     }
@@ -129,12 +133,12 @@ impl StateWriter {
         View::new(&self.database, &self.connection)
     }
 
-    /// Replaces everything by a snapshot's rows, if they are those it was sealed with. One
-    /// transaction: readers see the old state or the new one, and so does whoever starts after a
-    /// crash. Chosen over exchanging files because open readers and the write-ahead log stay valid.
+    /// Replaces the whole state with a snapshot's rows, provided that they match its seal. This is a single
+    /// transaction, so readers and crash recovery see either the old state or the new one. Unlike swapping
+    /// files, it keeps open readers and the write-ahead log valid.
     ///
-    /// Waits for no reader, however long it reads. Like every change of the state it becomes durable
-    /// with some later checkpoint; until then an adopted snapshot gives it back after a power cut.
+    /// This never waits for readers. Like any other change, it becomes durable at a later checkpoint. Until
+    /// then, the adopted snapshot restores it after a power failure.
     pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<(), StorageError> {
         let database = &self.database;
         let failed = |error: rusqlite::Error| database.error("install a snapshot in", &error);
@@ -147,22 +151,22 @@ impl StateWriter {
     }
 }
 
-/// The state inside a transaction that writes.
+/// A write transaction on the state.
 ///
-/// Once something has failed in it nothing more is read or written, and it is not committed, even if
-/// whoever writes overlooks the failure: SQLite rolls back by itself after some of them, and what
-/// came behind would be a transaction of its own.
+/// After any failure, all further reads and writes fail and the transaction is not committed, even if the
+/// caller ignores the error. This is necessary because SQLite rolls back automatically after some errors, and
+/// later statements would then run outside the transaction.
 pub struct StateTransaction<'a> {
     view: View<'a>,
 }
 
 impl StateTransaction<'_> {
-    /// Notes the index up to which the log is applied with this transaction.
+    /// Records the last log index that this transaction applies.
     pub fn set_applied_index(&mut self, index: u64) -> Result<(), StorageError> {
         self.set_private(APPLIED, &index.to_be_bytes())
     }
 
-    /// Keeps a value beside the ledger's tables: in snapshots, but not in the state hash.
+    /// Stores a value outside the ledger's tables. It is included in snapshots but not in the state hash.
     pub fn set_private(&mut self, name: &str, value: &[u8]) -> Result<(), StorageError> {
         self.attempt("write", |connection| {
             put(connection, PRIVATE, name.as_bytes(), Some(value))
@@ -181,8 +185,9 @@ impl StateTransaction<'_> {
     }
 }
 
-/// A table's error has no place for what a database's says; the transaction keeps that.
-fn of_table(action: &'static str) -> impl FnOnce(StorageError) -> TableError {
+/// Converts a storage error to a [`TableError`]. This loses the error's kind, so the transaction also keeps
+/// the original.
+fn to_table_error(action: &'static str) -> impl FnOnce(StorageError) -> TableError {
     move |error| TableError {
         action,
         reason: error.to_string(),
@@ -192,15 +197,15 @@ fn of_table(action: &'static str) -> impl FnOnce(StorageError) -> TableError {
 impl Tables for StateTransaction<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         self.attempt("read", |connection| {
-            get_past(
+            get_with_gaps(
                 &mut self.view.gaps.borrow_mut(),
                 connection,
-                Vouch::BothSides,
+                NeighborCheck::BothSides,
                 table as u8,
                 key,
             )
         })
-        .map_err(of_table("read"))
+        .map_err(to_table_error("read"))
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
@@ -208,14 +213,20 @@ impl Tables for StateTransaction<'_> {
         self.attempt("write", |connection| {
             put(connection, table as u8, key, value)
         })
-        .map_err(of_table("written"))
+        .map_err(to_table_error("written"))
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         self.attempt("read", |connection| {
-            scan(connection, Vouch::BothSides, table as u8, from, limit)
+            scan(
+                connection,
+                NeighborCheck::BothSides,
+                table as u8,
+                from,
+                limit,
+            )
         })
-        .map_err(of_table("read"))
+        .map_err(to_table_error("read"))
     }
 }
 
@@ -228,10 +239,10 @@ fn put(
     match value {
         Some(value) => connection
             .prepare_cached(
-                "INSERT INTO kv (tbl, key, value, sum) VALUES (?1, ?2, ?3, ?4)
-                 ON CONFLICT (tbl, key) DO UPDATE SET value = excluded.value, sum = excluded.sum",
+                "INSERT INTO kv (tbl, key, value, checksum) VALUES (?1, ?2, ?3, ?4)
+                 ON CONFLICT (tbl, key) DO UPDATE SET value = excluded.value, checksum = excluded.checksum",
             )?
-            .execute(params![table, key, value, sum_of(table, key, value)])?,
+            .execute(params![table, key, value, row_checksum(table, key, value)])?,
         None => connection
             .prepare_cached("DELETE FROM kv WHERE tbl = ?1 AND key = ?2")?
             .execute(params![table, key])?,
@@ -239,12 +250,11 @@ fn put(
     Ok(())
 }
 
-/// The state through one connection; what it shows is one moment if the connection is in a
-/// transaction.
+/// A view of the state through one connection. It is consistent if the connection is in a transaction.
 pub(crate) struct View<'a> {
     pub database: &'a Database,
     pub connection: &'a Connection,
-    /// The first failure. Whoever looks at the view may overlook it.
+    /// The first error, saved in case the caller ignores it.
     failed: RefCell<Option<StorageError>>,
     gaps: RefCell<Gaps>,
 }
@@ -265,12 +275,17 @@ impl<'a> View<'a> {
     }
 
     fn read_error(&self, error: &rusqlite::Error) -> TableError {
-        of_table("read")(self.failed("read", error))
+        to_table_error("read")(self.failed("read", error))
     }
 
     pub fn private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
-        get(self.connection, Vouch::BothSides, PRIVATE, name.as_bytes())
-            .map_err(|error| self.failed("read", &error))
+        get(
+            self.connection,
+            NeighborCheck::BothSides,
+            PRIVATE,
+            name.as_bytes(),
+        )
+        .map_err(|error| self.failed("read", &error))
     }
 
     pub fn applied_index(&self) -> Result<u64, StorageError> {
@@ -280,13 +295,14 @@ impl<'a> View<'a> {
     }
 }
 
-/// For whoever looks, cashiers above all, who wait for no second search: see [`crate::sums`].
+/// Reads skip the second lookup that verifies a missing key, so that cashiers do not wait for it. See
+/// [`crate::checksums`].
 impl Tables for View<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        get_past(
+        get_with_gaps(
             &mut self.gaps.borrow_mut(),
             self.connection,
-            Vouch::Behind,
+            NeighborCheck::After,
             table as u8,
             key,
         )
@@ -298,38 +314,48 @@ impl Tables for View<'_> {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        scan(self.connection, Vouch::Behind, table as u8, from, limit)
-            .map_err(|error| self.read_error(&error))
+        scan(
+            self.connection,
+            NeighborCheck::After,
+            table as u8,
+            from,
+            limit,
+        )
+        .map_err(|error| self.read_error(&error))
     }
 }
 
-/// A row of the table `kv`, held against its sum: table, key and value.
+/// Verifies the checksum of a `kv` row and returns its table, key and value.
 fn checked<'a>(row: &'a rusqlite::Row<'_>) -> rusqlite::Result<(u8, &'a [u8], &'a [u8])> {
-    let (table, key, value) = (row.get(0)?, sums::bytes(row, 1)?, sums::bytes(row, 2)?);
-    sums::check(table, key, value, row.get_ref(3)?)?;
+    let (table, key, value) = (
+        row.get(0)?,
+        checksums::bytes(row, 1)?,
+        checksums::bytes(row, 2)?,
+    );
+    checksums::check(table, key, value, row.get_ref(3)?)?;
     Ok((table, key, value))
 }
 
-/// Where rows begin.
+/// The position at which a scan starts.
 #[derive(Clone, Copy)]
-enum Begin<'a> {
+enum ScanStart<'a> {
     At(u8, &'a [u8]),
-    Behind(u8, &'a [u8]),
+    After(u8, &'a [u8]),
 }
 
-/// Hands every row from there on, in order, to `visit`, until it says no.
+/// Passes each row from `begin` onward to `visit`, in order, until `visit` breaks.
 fn walk<E: From<rusqlite::Error>>(
     connection: &Connection,
-    begin: Begin<'_>,
+    begin: ScanStart<'_>,
     mut visit: impl FnMut(u8, &[u8], &[u8]) -> Result<ControlFlow<()>, E>,
 ) -> Result<(), E> {
     let (select, params) = match begin {
-        Begin::At(table, key) => (
-            "SELECT tbl, key, value, sum FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
+        ScanStart::At(table, key) => (
+            "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
             (table, key),
         ),
-        Begin::Behind(table, key) => (
-            "SELECT tbl, key, value, sum FROM kv WHERE (tbl, key) > (?1, ?2) ORDER BY tbl, key",
+        ScanStart::After(table, key) => (
+            "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) > (?1, ?2) ORDER BY tbl, key",
             (table, key),
         ),
     };
@@ -344,11 +370,11 @@ fn walk<E: From<rusqlite::Error>>(
     Ok(())
 }
 
-/// Holds the row right before a place against its sum. A search that a changed key has misled ends
-/// beside that key: so, where nothing is found, the rows on both sides of the place vouch for it.
+/// Verifies the checksum of the row just before `key`. A search that was misdirected by a corrupted key ends
+/// next to that key, so verifying the rows on both sides confirms that a row really is absent.
 fn check_before(connection: &Connection, table: u8, key: &[u8]) -> rusqlite::Result<()> {
     let mut select = connection.prepare_cached(
-        "SELECT tbl, key, value, sum FROM kv WHERE (tbl, key) < (?1, ?2) \
+        "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) < (?1, ?2) \
          ORDER BY tbl DESC, key DESC LIMIT 1",
     )?;
     let mut rows = select.query(params![table, key])?;
@@ -358,34 +384,34 @@ fn check_before(connection: &Connection, table: u8, key: &[u8]) -> rusqlite::Res
     }
 }
 
-/// Which rows vouch for there being none at a place that is searched.
+/// The neighboring rows that are verified to confirm that a key is absent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Vouch {
-    /// The one behind it, which the search comes to anyway.
-    Behind,
-    /// Those on both sides, which takes a second search.
+pub(crate) enum NeighborCheck {
+    /// Only the next row, which the search reads anyway.
+    After,
+    /// The rows on both sides, which requires a second search.
     BothSides,
 }
 
-/// A row, where there is one, held against its sum.
+/// Reads a row, if it exists, and verifies its checksum.
 pub(crate) fn get(
     connection: &Connection,
-    vouch: Vouch,
+    neighbors: NeighborCheck,
     table: u8,
     key: &[u8],
 ) -> rusqlite::Result<Option<Vec<u8>>> {
-    get_past(&mut Gaps::default(), connection, vouch, table, key)
+    get_with_gaps(&mut Gaps::default(), connection, neighbors, table, key)
 }
 
-/// The same without a search where the key is known to have no row.
-fn get_past(
+/// Like [`get`], but skips the search if `gaps` shows that the key is absent.
+fn get_with_gaps(
     gaps: &mut Gaps,
     connection: &Connection,
-    vouch: Vouch,
+    neighbors: NeighborCheck,
     table: u8,
     key: &[u8],
 ) -> rusqlite::Result<Option<Vec<u8>>> {
-    if gaps.hold(table, key) {
+    if gaps.contains(table, key) {
         return Ok(None);
     }
     let (mut found, mut next) = (None, None);
@@ -397,25 +423,25 @@ fn get_past(
         }
         Ok::<_, rusqlite::Error>(ControlFlow::Break(()))
     };
-    walk(connection, Begin::At(table, key), visit)?;
+    walk(connection, ScanStart::At(table, key), visit)?;
     if found.is_none() {
-        if vouch == Vouch::BothSides {
+        if neighbors == NeighborCheck::BothSides {
             check_before(connection, table, key)?;
         }
-        gaps.note(table, key, next);
+        gaps.insert(table, key, next);
     }
     Ok(found)
 }
 
-/// Rows held against their sums, with what lies behind them.
+/// Scans rows and verifies their checksums, including that of the row after the last one returned.
 pub(crate) fn scan(
     connection: &Connection,
-    vouch: Vouch,
+    neighbors: NeighborCheck,
     table: u8,
     from: &[u8],
     limit: usize,
 ) -> rusqlite::Result<Vec<Row>> {
-    if vouch == Vouch::BothSides {
+    if neighbors == NeighborCheck::BothSides {
         check_before(connection, table, from)?;
     }
     let mut rows: Vec<Row> = Vec::new();
@@ -426,11 +452,11 @@ pub(crate) fn scan(
         push_in_order(&mut rows, table, key, value)?;
         Ok::<_, rusqlite::Error>(ControlFlow::Continue(()))
     };
-    walk(connection, Begin::At(table, from), visit)?;
+    walk(connection, ScanStart::At(table, from), visit)?;
     Ok(rows)
 }
 
-/// SQLite takes the order of a page's rows for granted.
+/// Appends a row after checking its order, because SQLite does not verify the order of rows in a page.
 fn push_in_order(rows: &mut Vec<Row>, table: u8, key: &[u8], value: &[u8]) -> rusqlite::Result<()> {
     if rows.last().is_some_and(|(last, _)| last.as_slice() >= key) {
         return Err(out_of_order(table));
@@ -440,22 +466,22 @@ fn push_in_order(rows: &mut Vec<Row>, table: u8, key: &[u8], value: &[u8]) -> ru
 }
 
 fn out_of_order(table: u8) -> rusqlite::Error {
-    sums::damage(format!("its table {table} is out of order"))
+    checksums::damage(format!("its table {table} is out of order"))
 }
 
-/// Holds the rows from `place` on, so many, against their sums and in their order; gives the place to
-/// go on at, `None` behind the last row.
+/// Verifies the checksums and order of up to `rows_max` rows, starting at `position`. Returns the position at
+/// which to continue, or `None` after the last row.
 ///
-/// The row at the place itself was seen before and is looked at again: what is right behind it can then
-/// not be stepped over by a search for it.
-fn check_some(
+/// The row at `position` is checked again. This ensures that the search cannot skip the row that directly
+/// follows it.
+fn scrub(
     connection: &Connection,
-    place: Option<&RowKey>,
+    position: Option<&RowKey>,
     rows_max: usize,
 ) -> rusqlite::Result<Option<RowKey>> {
-    let begin = match place {
-        Some((table, key)) => Begin::At(*table, key),
-        None => Begin::At(0, &[]),
+    let begin = match position {
+        Some((table, key)) => ScanStart::At(*table, key),
+        None => ScanStart::At(0, &[]),
     };
     let mut last: Option<RowKey> = None;
     let mut left = rows_max;
@@ -477,26 +503,26 @@ fn check_some(
     Ok(last.filter(|_| left == 0))
 }
 
-/// Goes through every row, from the one after `after`, until `visit` says no.
+/// Passes each row after `after` to `visit`, until `visit` breaks.
 pub(crate) fn for_each_row<E: From<rusqlite::Error>>(
     connection: &Connection,
     after: Option<(u8, &[u8])>,
     visit: impl FnMut(u8, &[u8], &[u8]) -> Result<ControlFlow<()>, E>,
 ) -> Result<(), E> {
     let begin = match after {
-        Some((table, key)) => Begin::Behind(table, key),
-        None => Begin::At(0, &[]),
+        Some((table, key)) => ScanStart::After(table, key),
+        None => ScanStart::At(0, &[]),
     };
     walk(connection, begin, visit)
 }
 
-/// Reads every row of a state in which damage was seen, which says where one is not what was written.
-fn changed_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
+/// Verifies the checksum of every row. Damage is reported as an error.
+fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
     let visit = |_: u8, _: &[u8], _: &[u8]| Ok(ControlFlow::Continue(()));
     for_each_row(connection, None, visit).map(|()| None)
 }
 
-/// What a table that is only read answers to a write.
+/// Returns the error for a write to read-only tables.
 pub(crate) fn read_only() -> TableError {
     TableError {
         action: "written",
@@ -504,11 +530,17 @@ pub(crate) fn read_only() -> TableError {
     }
 }
 
-/// The applied index, 0 before the first; or what is wrong with it.
+/// Reads the applied index, which is 0 if nothing has been applied. The inner error describes a malformed
+/// value.
 pub(crate) fn applied_index(
     connection: &Connection,
 ) -> rusqlite::Result<Result<u64, &'static str>> {
-    let index = match get(connection, Vouch::BothSides, PRIVATE, APPLIED.as_bytes())? {
+    let index = match get(
+        connection,
+        NeighborCheck::BothSides,
+        PRIVATE,
+        APPLIED.as_bytes(),
+    )? {
         None => Ok(0),
         Some(bytes) => bytes
             .try_into()
@@ -518,30 +550,30 @@ pub(crate) fn applied_index(
     Ok(index)
 }
 
-/// The applied index, if that is what the row holds.
+/// Returns the applied index if this is the row that stores it.
 pub(crate) fn applied_index_in(table: u8, key: &[u8], value: &[u8]) -> Option<u64> {
-    let is_it = table == PRIVATE && key == APPLIED.as_bytes();
-    is_it
+    let is_applied_row = table == PRIVATE && key == APPLIED.as_bytes();
+    is_applied_row
         .then(|| value.try_into().ok().map(u64::from_be_bytes))
         .flatten()
 }
 
-/// Reads the state; clones share a few connections.
+/// A cloneable reader for the state. Clones share a small connection pool.
 #[derive(Clone)]
 pub struct StateReader(Arc<Pool>);
 
 struct Pool {
     database: Database,
-    idle: Mutex<Vec<Attached>>,
+    idle: Mutex<Vec<DatabaseConnection>>,
 }
 
 impl StateReader {
-    /// Runs `read` on one moment of the state. Blocks for as long as `read` does.
+    /// Runs `read` on a consistent view of the state, blocking until it returns.
     pub fn read<T>(&self, read: impl FnOnce(&dyn Tables) -> T) -> Result<T, StorageError> {
         self.with(|view| Ok(read(view)))
     }
 
-    /// The same, with the index up to which the log had been applied then.
+    /// Like [`StateReader::read`], but also passes the view's applied index.
     pub fn read_with_index<T>(
         &self,
         read: impl FnOnce(u64, &dyn Tables) -> T,
@@ -549,19 +581,20 @@ impl StateReader {
         self.with(|view| Ok(read(view.applied_index()?, view)))
     }
 
-    /// The index up to which the log has been applied; 0 before the first.
+    /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         self.with(|view| view.applied_index())
     }
 
-    /// Looks for damage in the next rows from `place` on, from the first row with `None`; gives the
-    /// place to go on at, `None` once all were looked at. Damage is remembered like any that is met.
+    /// Checks the next batch of rows for damage, starting at `position`, or at the first row if it is `None`.
+    /// Returns the position at which to continue, or `None` when all rows have been checked. Any damage is
+    /// recorded as usual.
     ///
-    /// Behind the last row SQLite checks the pages themselves: a bit that flipped in one's directory hides
-    /// rows, and none of those that are found is wrong.
-    pub fn check_some(&self, place: Option<&RowKey>) -> Result<Option<RowKey>, StorageError> {
+    /// After the last row, SQLite checks the page structure too. A flipped bit in a page's cell index can
+    /// hide rows without corrupting any visible row.
+    pub fn scrub(&self, position: Option<&RowKey>) -> Result<Option<RowKey>, StorageError> {
         let next = self.with(|view| {
-            check_some(view.connection, place, CHECKED_ROWS_MAX)
+            scrub(view.connection, position, SCRUB_ROWS_MAX)
                 .map_err(|error| view.failed("check", &error))
         })?;
         if next.is_none() {
@@ -570,9 +603,9 @@ impl StateReader {
         Ok(next)
     }
 
-    /// The first damage that was met in the state since it was opened.
+    /// Returns the first damage detected since the state was opened.
     pub fn damage(&self) -> Option<StorageError> {
-        self.0.database.damage_met().first()
+        self.0.database.damage_record().first()
     }
 
     pub(crate) fn database(&self) -> &Database {
@@ -593,14 +626,14 @@ impl StateReader {
         run_cached(&connection, "BEGIN").map_err(failed)?;
         let view = View::new(database, &connection);
         let outcome = read(&view);
-        // What was made of a read that failed is of no worth, and SQLite may have ended the
-        // transaction by itself. The connection is not used again.
+        // A result based on a failed read is invalid, and SQLite may have ended the transaction. Discard the
+        // connection.
         if let Some(error) = view.failed.into_inner() {
             return Err(error);
         }
         run_cached(&connection, "COMMIT").map_err(failed)?;
         let mut idle = lock(&self.0.idle);
-        if idle.len() < READERS_KEPT_MAX {
+        if idle.len() < IDLE_READERS_MAX {
             idle.push(connection);
         }
         outcome

@@ -1,16 +1,17 @@
-//! The store's side of the head office protocol: ships committed entries in batches, moves the
-//! store's cursor by what head office acknowledges, and takes what head office publishes.
+//! The store's side of the head office protocol. It uploads committed entries in batches, advances the
+//! store's cursor as head office acknowledges them, and downloads head office's publications.
 //!
-//! Only what the store has committed is shipped, in the store's own order, so it does not matter
-//! which lane ships it, nor whether two do for a while: head office takes each entry once and
-//! answers how far it has come. Nothing here decides what head office makes of an entry.
+//! Only committed entries are uploaded, in the store's global order. It therefore does not matter which lane
+//! uploads them, or whether two lanes briefly do so at once: head office stores each entry once and responds
+//! with its cursor. This crate does not decide how head office processes an entry.
 
+mod downloader;
 mod link;
-mod shipper;
-mod taker;
+mod uploader;
 
+pub use downloader::{Downloader, DownloaderDeps, PublicationSink};
 pub use link::{HqLink, HqLinkError};
-pub use shipper::{
-    BATCH_BYTES_MAX, Committed, CommittedError, ShipStatus, ShippedStore, Shipper, ShipperParts,
+pub use uploader::{
+    BATCH_BYTES_MAX, CommittedError, CommittedState, StoreIdentity, UploadStatus, Uploader,
+    UploaderDeps,
 };
-pub use taker::{Published, Taker, TakerParts};

@@ -1,53 +1,54 @@
-//! The way to head office.
+//! The interface for communicating with head office.
 
 use async_trait::async_trait;
 use ledger::StoreId;
 use wire::{
-    HoldReturn, HqAck, HqBatch, HqPublication, HqReceipt, HqRights, HqRightsRequest, ReturnHeld,
+    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqReceipt, HqReservationRequest,
+    HqReservationResponse,
 };
 
-/// The way to head office: HTTP in a shop, a simulated WAN in the simulator.
+/// A connection to head office: HTTP in production, a simulated WAN in the simulator.
 #[async_trait]
 pub trait HqLink: Send + Sync + 'static {
-    /// Head office's time in milliseconds since 1970, if it can be had.
+    /// Returns head office's time in Unix milliseconds, if it is available.
     async fn time_ms(&self) -> Option<u64> {
         None
     }
 
-    /// Delivers a batch. Succeeds once head office holds it durably. After an error nobody knows
-    /// whether it does; delivering the batch again is safe.
+    /// Delivers a batch and succeeds once head office has stored it durably. After an error the outcome is
+    /// unknown, and it is safe to retry.
     async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError>;
 
-    /// The first publication for this store behind number `after`, which says at the same time that
-    /// the store has taken everything up to there. `None`: there is nothing new.
-    async fn published(
+    /// Fetches the first publication for this store after number `after`, or `None` if there is none. This
+    /// also tells head office that the store has applied all publications up to `after`.
+    async fn next_publication(
         &self,
         store: StoreId,
         after: u64,
     ) -> Result<Option<HqPublication>, HqLinkError>;
 
-    /// A receipt of any store by what its barcode says, with what of it came back in other stores than this one.
-    /// `None`: no store has sent it.
+    /// Looks up a receipt from any store by its barcode, including the returns made in other stores. Returns
+    /// `None` if no store has uploaded it.
     async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError>;
 
-    /// Has head office keep goods for a sale of this store that takes them back. After an error nobody knows
-    /// whether it does; asking again is safe.
+    /// Asks head office to hold receipt lines for a return in this store. After an error the outcome is
+    /// unknown, and it is safe to retry.
     async fn hold_return(
         &self,
         store: StoreId,
-        keep: HoldReturn,
-    ) -> Result<ReturnHeld, HqLinkError>;
+        request: HoldReturn,
+    ) -> Result<HoldReturnResponse, HqLinkError>;
 
-    /// Asks about gift cards, points and coupons. An exchange may be kept open for seconds, until there is something
-    /// to do.
-    async fn rights(
+    /// Sends a request about gift cards, points or coupons. An exchange request is a long poll and may take
+    /// several seconds.
+    async fn reservations(
         &self,
         store: StoreId,
-        request: HqRightsRequest,
-    ) -> Result<HqRights, HqLinkError>;
+        request: HqReservationRequest,
+    ) -> Result<HqReservationResponse, HqLinkError>;
 }
 
-/// Why a batch was not acknowledged, or a question not answered, in words for a person at a lane.
+/// A failed request to head office. The messages are suitable for display at a lane.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HqLinkError {
     #[error("head office cannot be reached: {0}")]

@@ -1,4 +1,4 @@
-//! Golden files: what this release writes to disk or sends, byte for byte.
+//! Helpers for golden files, which record the exact bytes that this release stores or sends.
 
 use std::collections::BTreeSet;
 use std::fmt::{Debug, Write};
@@ -9,12 +9,12 @@ use serde_json::Value;
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("text takes all");
+        write!(text, "{byte:02x}").expect("writing to a String cannot fail");
         text
     })
 }
 
-/// A golden file's line of a sample, `name hex`. Fails where the sample is not read back as it was written.
+/// Formats a sample as a golden file line, `name hex`. Panics if the sample does not round-trip.
 #[track_caller]
 pub fn line<T: PartialEq + Debug>(
     name: &str,
@@ -27,28 +27,28 @@ pub fn line<T: PartialEq + Debug>(
     format!("{name} {}\n", hex(&bytes))
 }
 
-/// The variant of an enum, as it is written.
+/// Returns the serialized name of an enum value's variant.
 pub fn variant<T: Serialize>(value: &T) -> String {
-    let text = match serde_json::to_value(value).expect("plain data is JSON") {
+    let text = match serde_json::to_value(value).expect("the value serializes to JSON") {
         Value::String(name) => Some(name),
         Value::Object(fields) => fields.keys().next().cloned(),
         _ => None,
     };
-    text.expect("an enum is written with the name of its variant")
+    text.expect("an enum serializes with its variant name")
 }
 
-/// Fails where an enum has a variant of which there is no sample.
+/// Asserts that there is a sample for every variant of an enum.
 #[track_caller]
 pub fn assert_complete<T: Serialize + DeserializeOwned>(samples: &[T]) {
     let found: BTreeSet<String> = samples.iter().map(variant).collect();
     assert_eq!(found, variants::<T>());
 }
 
-/// The names of all variants: what serde names in place of one that there is not.
+/// Returns the names of all variants, parsed from serde's error for an unknown variant.
 fn variants<T: DeserializeOwned>() -> BTreeSet<String> {
     let error = serde_json::from_value::<T>(Value::from("?")).err();
-    let error = error.expect("no variant is called so").to_string();
+    let error = error.expect("no variant has this name").to_string();
     let names = error.strip_prefix("unknown variant `?`, expected ");
-    let names = names.expect("the names of variants").split('`');
+    let names = names.expect("the error lists the variants").split('`');
     names.skip(1).step_by(2).map(str::to_owned).collect()
 }

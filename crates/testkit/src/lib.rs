@@ -1,23 +1,24 @@
-//! Shared by tests: nothing of it is part of a lane.
+//! Shared test utilities. Nothing in this crate is part of a lane.
 //!
-//! The data folder that `LANEMESH_DATA` names holds files that are not the project's own; tests use
-//! them where they are there and say so where they are not.
+//! `LANEMESH_DATA` names a directory of third-party data files. Tests use these files if they are present,
+//! and print a notice otherwise.
 
 pub mod golden;
 pub mod scenario;
-pub mod sums;
-pub mod words;
+pub mod syntax;
+pub mod totals;
 
 use std::path::PathBuf;
 
-/// The folder with the data files, if `LANEMESH_DATA` names one. Tells on standard error what is
-/// left out without it.
-pub fn data_folder(left_out: &str) -> Option<PathBuf> {
+/// Returns the directory named by `LANEMESH_DATA`. If the variable is not set, prints `skipped` to standard
+/// error to say what is being skipped.
+pub fn data_dir(skipped: &str) -> Option<PathBuf> {
     match std::env::var_os("LANEMESH_DATA") {
-        Some(folder) if !folder.is_empty() => Some(PathBuf::from(folder)),
+        Some(dir) if !dir.is_empty() => Some(PathBuf::from(dir)),
         _ => {
             eprintln!(
-                "LANEMESH_DATA is not set: {left_out}. crates/testkit/fetch-data.py makes the files."
+                "LANEMESH_DATA is not set: {skipped}. Run crates/testkit/fetch-data.py to \
+                 create the files."
             );
             None
         }

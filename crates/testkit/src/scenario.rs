@@ -1,34 +1,42 @@
-//! Scenarios as readable data, run against a register or against a whole lane.
+//! Data-driven sale scenarios, which run against a register or a whole lane process.
 //!
-//! A scenario says what was done before (`given`), what is done (`when`) or which code's price is asked
-//! for (`check`, whose answer has the rows `price`), and what comes of it: the events (`then`), or the
-//! words of a refusal (`refused`) and what is said to do next (`hint`); and rows that the open sale
-//! (`cart`), the last receipt (`receipt`), the sums of the period (`report`) or the lane (`lane`) must
-//! have, or must not have where `!` stands before one. Commands are written as [`crate::words`] reads
-//! them, with `/` between them; `settings` are the store's, as their file has them. One with
-//! `on_a_lane` is run against a lane's process, too, which shows nobody its sums, what is in its drawer,
-//! and what it is like outside of a training. Every scenario expects something.
+//! A scenario has these keys:
+//!
+//! - `given`: the commands that set up the scenario, separated by `/`, in the syntax of [`crate::syntax`].
+//! - `when`: the command under test.
+//! - `check`: a code to run a price check on instead. `price` lists the rows expected in the result.
+//! - `then`: the expected events.
+//! - `refused`, `hint`: the expected refusal message and hint.
+//! - `cart`, `receipt`, `report`, `lane`: rows expected for the open sale, the last receipt, the period
+//!   totals and the lane. A row that starts with `!` must be absent.
+//! - `settings`: the store's settings, in the format of the settings file.
+//! - `end_to_end`: also run the scenario against a lane process. A lane process does not expose its period
+//!   totals, its drawer contents or, in training mode, its real register.
+//!
+//! Every scenario must have at least one expectation.
 
 use std::path::PathBuf;
 
 use catalog::Settings;
-use sale::{CountSum, Event, PriceCheck, Receipt, Refusal, Register, Tally, Tender, Totals};
+use sale::{
+    DrawerCountTotals, Event, PriceCheck, Receipt, Refusal, Register, Tally, Tender, Totals,
+};
 use serde::Deserialize;
 
-use crate::sums::{assert_adds_up, assert_balances};
-use crate::words::show;
+use crate::syntax::show;
+use crate::totals::{assert_adds_up, assert_balances};
 
-/// What a scenario is run against.
-pub trait Till {
-    /// Carries out a command of [`crate::words`].
+/// The system that a scenario runs against.
+pub trait ScenarioTarget {
+    /// Executes a command written in the syntax of [`crate::syntax`].
     fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal>;
-    /// What one of what a code stands for costs.
+    /// Returns the price of one unit of the item with this code.
     fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal>;
     fn register(&self) -> Register;
-    /// What the open sale costs now.
+    /// Returns the open sale's current totals.
     fn totals(&self) -> Option<Totals>;
-    /// What is wrong with the till, whatever was done at it.
-    fn wrong(&self) -> Option<String>;
+    /// Returns a description of a violated invariant, if there is one.
+    fn invariant_violation(&self) -> Option<String>;
 }
 
 #[derive(Debug, Deserialize)]
@@ -41,9 +49,9 @@ pub struct File {
 #[serde(deny_unknown_fields)]
 pub struct SaleScript {
     pub name: String,
-    /// Run against a lane's process, too.
+    /// Whether to also run the scenario against a lane process.
     #[serde(default)]
-    pub on_a_lane: bool,
+    pub end_to_end: bool,
     #[serde(default)]
     pub settings: Settings,
     #[serde(default)]
@@ -67,20 +75,20 @@ pub struct SaleScript {
 }
 
 impl SaleScript {
-    /// The same at the lane with another number than 3, for which scenarios are written.
+    /// Adapts the scenario to another lane number. Scenarios are written for lane 3.
     pub fn at_lane(&self, number: u32) -> SaleScript {
-        let words = |text: &String| {
+        let text_of = |text: &String| {
             let receipts = text.replace("3-0", &format!("{number}-0"));
             let slips = receipts.replace("S3-", &format!("S{number}-"));
             slips.replace("K3-", &format!("K{number}-"))
         };
-        let rows = |rows: &Vec<String>| rows.iter().map(words).collect();
+        let rows = |rows: &Vec<String>| rows.iter().map(text_of).collect();
         SaleScript {
-            given: words(&self.given),
-            when: words(&self.when),
-            then: self.then.as_ref().map(words),
-            refused: self.refused.as_ref().map(words),
-            hint: self.hint.as_ref().map(words),
+            given: text_of(&self.given),
+            when: text_of(&self.when),
+            then: self.then.as_ref().map(text_of),
+            refused: self.refused.as_ref().map(text_of),
+            hint: self.hint.as_ref().map(text_of),
             price: rows(&self.price),
             cart: rows(&self.cart),
             receipt: rows(&self.receipt),
@@ -91,9 +99,9 @@ impl SaleScript {
     }
 }
 
-/// What differs from what the scenario expects; empty where nothing does.
-pub fn run(scenario: &SaleScript, till: &mut dyn Till) -> Vec<String> {
-    let mut wrong = Vec::new();
+/// Runs a scenario and returns its failed expectations.
+pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String> {
+    let mut failures = Vec::new();
     let rows = [
         &scenario.price,
         &scenario.cart,
@@ -101,71 +109,86 @@ pub fn run(scenario: &SaleScript, till: &mut dyn Till) -> Vec<String> {
         &scenario.report,
         &scenario.lane,
     ];
-    let says = [&scenario.then, &scenario.refused, &scenario.hint];
-    if says.iter().all(|text| text.is_none()) && rows.iter().all(|rows| rows.is_empty()) {
-        wrong.push("it expects nothing, so it cannot fail".to_owned());
+    let texts = [&scenario.then, &scenario.refused, &scenario.hint];
+    if texts.iter().all(|text| text.is_none()) && rows.iter().all(|rows| rows.is_empty()) {
+        failures.push("it expects nothing, so it cannot fail".to_owned());
     }
     for text in commands(&scenario.given) {
-        if let Err(refusal) = till.submit(text) {
-            wrong.push(format!("given '{text}' was refused: {refusal}"));
-            return wrong;
+        if let Err(refusal) = target.submit(text) {
+            failures.push(format!("given '{text}' was refused: {refusal}"));
+            return failures;
         }
     }
-    let before = till.register();
+    let before = target.register();
     let done = match &scenario.check {
-        None => till.submit(&scenario.when),
-        Some(code) => till.price_check(code).map(|check| {
-            check_rows(&mut wrong, "price", &scenario.price, &price(&check));
+        None => target.submit(&scenario.when),
+        Some(code) => target.price_check(code).map(|check| {
+            check_rows(&mut failures, "price", &scenario.price, &price(&check));
             Vec::new()
         }),
     };
     match done {
         Ok(events) => {
-            let got = shown(&events);
-            said(
-                &mut wrong,
+            let got = format_events(&events);
+            check_text(
+                &mut failures,
                 "then",
                 scenario.then.as_deref(),
                 &got.join(" / "),
             );
             if scenario.refused.is_some() {
-                wrong.push(format!("it was not refused: {}", got.join(" / ")));
+                failures.push(format!("it was not refused: {}", got.join(" / ")));
             }
         }
         Err(refusal) => {
-            let words = refusal.to_string();
+            let message = refusal.to_string();
             match &scenario.refused {
-                Some(_) => said(&mut wrong, "refused", scenario.refused.as_deref(), &words),
-                None => wrong.push(format!("it was refused: {words}")),
+                Some(_) => check_text(
+                    &mut failures,
+                    "refused",
+                    scenario.refused.as_deref(),
+                    &message,
+                ),
+                None => failures.push(format!("it was refused: {message}")),
             }
-            said(&mut wrong, "hint", scenario.hint.as_deref(), refusal.hint());
-            let mut after = till.register();
+            check_text(
+                &mut failures,
+                "hint",
+                scenario.hint.as_deref(),
+                refusal.hint(),
+            );
+            let mut after = target.register();
             after.wrong_pins.clone_from(&before.wrong_pins);
             if after != before {
-                wrong.push("the refusal changed the register".to_owned());
+                failures.push("the refusal changed the register".to_owned());
             }
         }
     }
-    wrong.extend(till.wrong());
+    failures.extend(target.invariant_violation());
     if !scenario.cart.is_empty() {
-        let got = till.totals().map(|open| totals(&open));
-        check_rows(&mut wrong, "cart", &scenario.cart, &got.unwrap_or_default());
+        let got = target.totals().map(|open| totals(&open));
+        check_rows(
+            &mut failures,
+            "cart",
+            &scenario.cart,
+            &got.unwrap_or_default(),
+        );
     }
-    let register = till.register();
+    let register = target.register();
     let got = register.last_receipt.as_deref().map(receipt);
     let got = got.unwrap_or_default();
-    check_rows(&mut wrong, "receipt", &scenario.receipt, &got);
+    check_rows(&mut failures, "receipt", &scenario.receipt, &got);
     let got = report(&register.period);
-    check_rows(&mut wrong, "report", &scenario.report, &got);
-    check_rows(&mut wrong, "lane", &scenario.lane, &state(&register));
-    wrong
+    check_rows(&mut failures, "report", &scenario.report, &got);
+    check_rows(&mut failures, "lane", &scenario.lane, &state(&register));
+    failures
 }
 
-/// The events as a script names them. Rights are left out: only a real lane journals them.
-fn shown(events: &[Event]) -> Vec<String> {
+/// Formats events for comparison. Reservation events are omitted, because only a real lane journals them.
+fn format_events(events: &[Event]) -> Vec<String> {
     events
         .iter()
-        .filter(|event| !matches!(event, Event::RightsHeld { .. }))
+        .filter(|event| !matches!(event, Event::ReservationsHeld { .. }))
         .map(show)
         .collect()
 }
@@ -176,23 +199,23 @@ fn commands(text: &str) -> impl Iterator<Item = &str> {
         .filter(|text| !text.is_empty())
 }
 
-fn said(wrong: &mut Vec<String>, what: &str, expected: Option<&str>, got: &str) {
+fn check_text(failures: &mut Vec<String>, key: &str, expected: Option<&str>, got: &str) {
     if let Some(expected) = expected.filter(|expected| *expected != got) {
-        wrong.push(format!(
-            "{what}:\n      expected {expected}\n      got      {got}"
+        failures.push(format!(
+            "{key}:\n      expected {expected}\n      got      {got}"
         ));
     }
 }
 
-/// `!row` is a row that must not be there.
-fn check_rows(wrong: &mut Vec<String>, what: &str, expected: &[String], got: &[String]) {
+/// Checks that each expected row is present, or absent if it starts with `!`.
+fn check_rows(failures: &mut Vec<String>, key: &str, expected: &[String], got: &[String]) {
     let differs = |row: &&String| match row.strip_prefix('!') {
         Some(absent) => got.iter().any(|got| got == absent),
         None => !got.contains(row),
     };
     for row in expected.iter().filter(differs) {
         let rows: Vec<String> = got.iter().map(|row| format!("\n        {row}")).collect();
-        wrong.push(format!("{what}: '{row}' does not hold of{}", rows.concat()));
+        failures.push(format!("{key}: '{row}' does not hold of{}", rows.concat()));
     }
 }
 
@@ -267,7 +290,7 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
             .iter()
             .map(|text| format!("reference {text}")),
     );
-    let certificate = &receipt.detail.terms.standing.exemption;
+    let certificate = &receipt.detail.terms.customer_snapshot.exemption;
     rows.extend(certificate.iter().map(|text| format!("certificate {text}")));
     rows.extend(
         receipt
@@ -285,8 +308,12 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
     let tenders = receipt.tenders.iter();
     rows.extend(tenders.map(|tender| format!("paid {} {}", tender.kind(), tender.amount())));
     rows.extend(receipt.tenders.iter().filter_map(|tender| match tender {
-        Tender::GiftCard { number, left, .. } => Some(format!("gift card {number} holds {left}")),
-        Tender::Points { points, left, .. } => Some(format!("points {points}, {left} left")),
+        Tender::GiftCard {
+            number, balance, ..
+        } => Some(format!("gift card {number} holds {balance}")),
+        Tender::Points {
+            points, balance, ..
+        } => Some(format!("points {points}, {balance} left")),
         _ => None,
     }));
     for line in &receipt.lines {
@@ -323,7 +350,7 @@ fn report(tally: &Tally) -> Vec<String> {
         format!("tax added {}", tally.tax_added),
         format!("tax included {}", tally.tax_included),
         format!("cash {}", tally.cash()),
-        format!("set aside {}", tally.set_aside),
+        format!("set aside {}", tally.suspended_cash),
     ];
     for (name, sum) in [
         ("receipts", tally.receipts),
@@ -357,7 +384,7 @@ fn report(tally: &Tally) -> Vec<String> {
         );
     }
     for (of, sum) in &tally.counts {
-        let CountSum {
+        let DrawerCountTotals {
             expected,
             counted,
             dropped,
@@ -399,17 +426,17 @@ fn state(register: &Register) -> Vec<String> {
         }
         None => rows.push("no sale".to_owned()),
     }
-    if let Some(open) = &register.cards.open {
-        rows.push(format!("card {} is asked", open.ask.number));
+    if let Some(open) = &register.cards.in_flight {
+        rows.push(format!("card {} is asked", open.request.number));
     }
     rows.extend(
         register
             .cards
-            .left
+            .deferred
             .keys()
             .map(|n| format!("card {n} is left")),
     );
-    let stored = register.cards.stored.keys();
+    let stored = register.cards.uncharged.keys();
     rows.extend(stored.map(|n| format!("card {n} is to be charged")));
     match &register.drawer {
         Some(drawer) => rows.push(format!(
@@ -440,9 +467,9 @@ fn state(register: &Register) -> Vec<String> {
     rows
 }
 
-/// The scenarios of each file.
+/// Loads all scenarios, grouped by file name.
 pub fn files() -> Vec<(String, Vec<SaleScript>)> {
-    let folder: PathBuf = [
+    let dir: PathBuf = [
         env!("CARGO_MANIFEST_DIR"),
         "..",
         "sale",
@@ -451,7 +478,7 @@ pub fn files() -> Vec<(String, Vec<SaleScript>)> {
     ]
     .iter()
     .collect();
-    let paths = std::fs::read_dir(&folder).expect("the folder of scenarios is there");
+    let paths = std::fs::read_dir(&dir).expect("the scenario directory exists");
     let mut paths: Vec<PathBuf> = paths.map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     paths
@@ -466,13 +493,13 @@ pub fn files() -> Vec<(String, Vec<SaleScript>)> {
         .collect()
 }
 
-/// A failure as a person reads it.
-pub fn failure(file: &str, scenario: &SaleScript, wrong: &[String]) -> String {
+/// Formats a human-readable failure report.
+pub fn format_failure(file: &str, scenario: &SaleScript, failures: &[String]) -> String {
     format!(
         "\n{file}: {}\n  given {}\n  when  {}\n    {}\n",
         scenario.name,
         scenario.given,
         scenario.when,
-        wrong.join("\n    ")
+        failures.join("\n    ")
     )
 }

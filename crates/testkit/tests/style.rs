@@ -1,9 +1,9 @@
-//! House rules that the sources keep: a function fits on a screen, and a public type's name means one thing.
+//! Style rules for the source code: functions are short, and public type names are unique.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The longest that a function may be, from its name to its last brace.
+/// The maximum length of a function in lines, from its signature to its closing brace.
 const LINES_MAX: usize = 70;
 
 type Found = BTreeMap<String, usize>;
@@ -18,7 +18,7 @@ fn functions_fit_on_a_screen() {
             let Some(name) = function(line) else { continue };
             let indent = line.len() - line.trim_start().len();
             let is_end = |end: &&str| end.len() == indent + 1 && end.ends_with('}');
-            // A signature may take several lines, and in a trait it may have no body.
+            // A signature may span several lines, and a trait method may have no body.
             let head = lines[at..]
                 .iter()
                 .find(|line| line.ends_with(['{', '}', ';']));
@@ -35,7 +35,7 @@ fn functions_fit_on_a_screen() {
     assert!(found.is_empty(), "split these functions: {found:?}");
 }
 
-/// The name of the function that begins on a line.
+/// Returns the name of the function that starts on this line, if any.
 fn function(line: &str) -> Option<&str> {
     let (before, after) = line.trim_start().split_once("fn ")?;
     let mut words = before.split_whitespace();
@@ -47,7 +47,7 @@ fn function(line: &str) -> Option<&str> {
 }
 
 #[test]
-fn a_public_type_has_a_name_of_its_own() {
+fn public_type_names_are_unique() {
     let mut found = Found::new();
     for (_, text) in sources() {
         for line in text.lines() {
@@ -72,19 +72,19 @@ fn a_public_type_has_a_name_of_its_own() {
     );
 }
 
-/// Everything that we wrote but for tests.
+/// Returns the path and contents of every non-test source file in the workspace.
 fn sources() -> Vec<(PathBuf, String)> {
     let root = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."));
     let mut files = Vec::new();
-    for folder in ["crates", "consensus", "node", "simulations", "ui"] {
-        collect(&root.join(folder), &mut files);
+    for dir in ["crates", "consensus", "node", "simulations", "ui"] {
+        collect(&root.join(dir), &mut files);
     }
     assert!(files.len() > 100);
     files
 }
 
-fn collect(folder: &Path, files: &mut Vec<(PathBuf, String)>) {
-    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+fn collect(dir: &Path, files: &mut Vec<(PathBuf, String)>) {
+    for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
         let path = entry.path();
         let name = entry.file_name();
         if path.is_dir() {

@@ -1,1 +1,1 @@
-//! Empty on purpose: see `Cargo.toml`.
+//! Intentionally empty. See `Cargo.toml`.

@@ -1,25 +1,25 @@
-//! Bytes to messages and back.
+//! Message encoding and decoding.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The version of every message, its first byte.
+/// The format version, which is the first byte of every message.
 pub const WIRE_FORMAT: u8 = 1;
 
-/// The largest message, in bytes, format byte included.
+/// The maximum size of a message in bytes, including the format byte.
 pub const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
-    #[error("a message of format {found}; this release speaks {WIRE_FORMAT}")]
+    #[error("the message has format {found}, but this release supports format {WIRE_FORMAT}")]
     UnknownFormat { found: u8 },
-    #[error("a message of {bytes} bytes is over the limit of {MESSAGE_BYTES_MAX}")]
+    #[error("a message of {bytes} bytes exceeds the limit of {MESSAGE_BYTES_MAX}")]
     TooLarge { bytes: usize },
-    #[error("a message cannot be read: {0}")]
+    #[error("the message cannot be read: {0}")]
     Unreadable(String),
 }
 
-/// Encodes a message. One over the limit is the sender's bug to avoid: callers bound their batches.
+/// Encodes a message. Fails if it exceeds the size limit, which callers must avoid by bounding their batches.
 pub fn encode<T: Serialize>(message: &T) -> Result<Vec<u8>, WireError> {
     let bytes = cbor4ii::serde::to_vec(vec![WIRE_FORMAT], message)
         .map_err(|error| WireError::Unreadable(error.to_string()))?;

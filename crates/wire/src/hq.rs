@@ -1,19 +1,20 @@
-//! Between a store and head office: batches of committed entries up; cursors, and what head office
-//! publishes, down; and questions about receipts, so that what one store sold comes back in another one.
+//! Messages between a store and head office. The store uploads batches of committed entries, and downloads
+//! cursors and publications. It can also look up receipts, so that items sold in one store can be returned in
+//! another.
 
 use std::collections::BTreeMap;
 
 use catalog::Record;
 use ledger::{CartId, Entry, Epoch, LaneId, Seq, StoreId, Transfer};
-use sale::ReturnedGoods;
+use sale::ReturnedQuantity;
 use serde::{Deserialize, Serialize};
 
 use crate::{WireError, decode, encode};
 
-/// The most entries in one batch.
+/// The maximum number of entries in one batch.
 pub const HQ_BATCH_ENTRIES_MAX: usize = 2_000;
 
-/// A lane as head office names it in reports.
+/// A lane's id, number and name, for head office reports.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqLane {
     pub lane: LaneId,
@@ -21,48 +22,49 @@ pub struct HqLane {
     pub name: String,
 }
 
-/// A committed entry and its place in the store's order, from 1 without gaps.
+/// A committed entry with its global sequence number. These numbers start at 1 and have no gaps.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqEntry {
     pub global: u64,
     pub entry: Entry,
 }
 
-/// Entries in the store's order. An empty batch asks for the cursor.
+/// A batch of entries in global order. An empty batch queries the cursor.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqBatch {
     pub store: StoreId,
     pub store_name: String,
-    /// The store's epoch, as far as the lane that ships has heard.
+    /// The store's epoch as known to the uploading lane.
     pub epoch: Epoch,
     /// Every lane that occurs in `entries`.
     pub lanes: Vec<HqLane>,
     pub entries: Vec<HqEntry>,
 }
 
-/// Head office holds, durably, every entry of the store up to `cursor`; the next batch begins
-/// behind it.
+/// Acknowledges that head office has durably stored all of the store's entries up to `cursor`. The next batch
+/// starts after it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqAck {
     pub cursor: u64,
-    /// The number of the last publication for this store, so that nothing new has to be asked for; 0
-    /// where there is none.
+    /// The number of the latest publication for this store, or 0 if there is none. It saves the store from
+    /// polling.
     pub published: u64,
 }
 
-/// The most records in one publication; larger ones are cut into several.
+/// The maximum number of records in one publication. Larger changes are split into several publications.
 pub const HQ_PUBLICATION_RECORDS_MAX: usize = 500;
 
-/// The most bytes of records in one publication.
+/// The maximum total size of the records in one publication, in bytes.
 pub const HQ_PUBLICATION_BYTES_MAX: usize = 1024 * 1024;
 
-/// The longest name of an author, in characters.
+/// The maximum length of an author's name, in characters.
 pub const HQ_AUTHOR_CHARS_MAX: usize = 100;
 
-/// The most stores that one publication names.
-pub const HQ_STORES_NAMED_MAX: usize = 10_000;
+/// The maximum number of stores that one publication can target.
+pub const HQ_TARGET_STORES_MAX: usize = 10_000;
 
-/// A record as bytes of its own: one of a later release is told from the others, and left out alone.
+/// A separately encoded record, so that a record from a later release can be skipped without losing the
+/// others.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct HqRecord(#[serde(with = "serde_bytes")] pub Vec<u8>);
@@ -72,109 +74,111 @@ impl HqRecord {
         encode(record).map(HqRecord)
     }
 
-    /// Fails on a record that only a later release reads.
+    /// Decodes the record. Fails if it requires a later release.
     pub fn record(&self) -> Result<Record, WireError> {
         decode(&self.0)
     }
 }
 
-/// Reference data that head office is to publish.
+/// A request to publish reference data through head office.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqPublish {
-    /// Who says so, for people.
+    /// The author's display name.
     pub author: String,
-    /// The stores that it is for; `None`: all of them.
+    /// The target stores, or `None` for all stores.
     pub stores: Option<Vec<StoreId>>,
     pub records: Vec<HqRecord>,
 }
 
-/// What head office published under a number.
+/// A numbered set of records published by head office.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqPublication {
     pub number: u64,
     pub author: String,
-    /// By head office's clock.
+    /// The time of publication by head office's clock.
     pub at_ms: u64,
     pub records: Vec<HqRecord>,
 }
 
-/// What comes behind the publication that a store took last.
+/// The response to a store's request for its next publication.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqNext {
-    /// The first of them that is for this store.
+pub struct HqNextPublication {
+    /// The first publication for this store after the last one that it applied.
     pub publication: Option<HqPublication>,
 }
 
-/// A receipt of any store, for a store where its goods come back.
+/// A receipt from any store, sent to a store that is processing a return against it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HqReceipt {
-    /// The entry that printed it.
+    /// The journal entry that contains the receipt.
     pub entry: Entry,
-    /// Thousandths of its lines that came back in other stores than the one that asks.
+    /// The quantity of each line that was returned in stores other than the requesting one, in thousandths.
     pub returned_milli: BTreeMap<u32, i64>,
-    /// What those gave back to its tenders, counted from 1, in minor units.
+    /// The amount that those stores refunded to each tender, in minor units. Tenders are numbered from 1.
     pub refunded_minor: BTreeMap<u32, i64>,
 }
 
-/// What head office knows of a receipt.
+/// The response to a receipt lookup.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqFound {
-    /// `None` where no store has sent it.
+pub struct HqReceiptResponse {
+    /// The receipt, or `None` if no store has uploaded it.
     pub receipt: Option<Box<HqReceipt>>,
 }
 
-/// Asks head office to keep goods for a sale that takes them back, so that no other one does. Asked again it keeps
-/// what it kept, and more where more is asked for. It lets go of them once it has the entry that ends the sale.
+/// Asks head office to hold receipt lines for a return, so that no other sale can refund them. Repeating the
+/// request can increase the hold but never reduces it. Head office releases the hold when it receives the
+/// entry that ends the sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HoldReturn {
     pub cart: CartId,
-    /// The lane that asks, and the last entry of its journal then: a question that was long on its way may arrive
-    /// behind the sale's end.
+    /// The requesting lane. Together with `after`, the last entry in its journal at the time, this lets head
+    /// office detect a delayed request that arrives after the sale has ended.
     pub lane: LaneId,
     pub after: Seq,
-    pub goods: Vec<ReturnedGoods>,
+    pub items: Vec<ReturnedQuantity>,
 }
 
-/// How much head office keeps of what it was asked to: as much as is left. Nothing for a sale that has ended.
+/// The quantities that head office is holding, limited to what is still returnable. The list is empty if the
+/// sale has already ended.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReturnHeld {
-    pub goods: Vec<ReturnedGoods>,
+pub struct HoldReturnResponse {
+    pub items: Vec<ReturnedQuantity>,
 }
 
-/// The most transfers of each direction in one message.
+/// The maximum number of transfers per direction in one message.
 pub const HQ_TRANSFERS_MAX: usize = 100;
-/// How long head office keeps an exchange open while it has nothing to give or take.
-pub const HQ_EXCHANGE_OPEN_FOR: std::time::Duration = std::time::Duration::from_secs(8);
+/// How long head office keeps an exchange request open while there are no transfers to report (a long poll).
+pub const HQ_LONG_POLL_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(8);
 
-/// A store's question about what is good in every store of the chain. Asking twice does no harm.
+/// A request about balances and coupons that are valid in all stores of a chain. All requests are idempotent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum HqRightsRequest {
-    /// Are there other stores?
+pub enum HqReservationRequest {
+    /// Asks whether there are other stores.
     Probe,
-    /// Have the other stores hand this balance over.
-    Recall(String),
-    /// Has that happened?
-    Recalled(String),
-    /// Keep this single-use coupon for me for a while.
+    /// Asks for this balance to be transferred from the other stores.
+    RequestBalance(String),
+    /// Asks whether the transfer of this balance has completed.
+    PollBalance(String),
+    /// Temporarily reserves this single-use coupon for the requesting store.
     Coupon(String),
-    /// This is what I have done of the last answer. What am I to give and take now?
+    /// Reports the transfers completed since the last response and asks for the next ones.
     Exchange {
-        given: Vec<Transfer>,
-        taken: Vec<Transfer>,
+        sent: Vec<Transfer>,
+        received: Vec<Transfer>,
     },
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HqRights {
+pub struct HqReservationResponse {
     pub has_other_stores: bool,
-    /// Whether another store has the coupon, or has yet to hand over the balance.
+    /// Whether another store holds the coupon or has yet to transfer the balance.
     pub is_elsewhere: bool,
-    pub give: Vec<Transfer>,
-    pub take: Vec<Transfer>,
+    pub outgoing: Vec<Transfer>,
+    pub incoming: Vec<Transfer>,
 }
 
-impl HqRights {
+impl HqReservationResponse {
     pub fn has_transfers(&self) -> bool {
-        !self.give.is_empty() || !self.take.is_empty()
+        !self.outgoing.is_empty() || !self.incoming.is_empty()
     }
 }

@@ -1,34 +1,35 @@
-//! Between lanes: questions and answers, matched by number on one stream.
+//! Messages between lanes. Requests and responses share a stream and are matched by id.
 
 use std::collections::BTreeMap;
 
-use ledger::{Entry, Epoch, Head, Hlc, LaneId, Run, Seq, StoreId};
-use sale::{ApprovalAsked, Approver};
+use ledger::{Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq, StoreId};
+use sale::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
 use crate::decode;
 
-/// The ends of the journals that a lane holds.
+/// The head of each journal that a lane holds.
 pub type Heads = BTreeMap<LaneId, Head>;
 
-/// One frame of a stream: a question, or the answer to the question of the same number.
+/// One frame of a stream: a request, or the response to the request with the same id.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum Frame {
-    Ask { id: u64, ask: LaneRequest },
-    Answer { id: u64, answer: LaneResponse },
+    Request { id: u64, request: LaneRequest },
+    Response { id: u64, response: LaneResponse },
 }
 
-/// The number of a question, also where this release does not know its kind: then it is answered
-/// with [`LaneResponse::Refused`], so that the asker need not wait. `None` for everything else.
-pub fn question_id(frame: &[u8]) -> Option<u64> {
-    /// A frame of which only the kind and the number are looked at.
+/// Returns the id of a request frame, even if this release does not know the kind of request. This allows
+/// replying with [`LaneResponse::Refused`] instead of letting the sender time out. Returns `None` for any
+/// other frame.
+pub fn request_id(frame: &[u8]) -> Option<u64> {
+    /// Decodes only the frame type and the id.
     #[derive(Deserialize)]
-    enum Numbered {
-        Ask { id: u64 },
+    enum FrameHeader {
+        Request { id: u64 },
     }
     match decode(frame) {
-        Ok(Numbered::Ask { id }) => Some(id),
+        Ok(FrameHeader::Request { id }) => Some(id),
         Err(_) => None,
     }
 }
@@ -37,36 +38,36 @@ pub fn question_id(frame: &[u8]) -> Option<u64> {
 pub enum LaneRequest {
     /// A Raft request, opaque here.
     Raft(ByteBuf),
-    /// Which journals do you hold, and how far?
+    /// Requests the heads of all journals that the peer holds.
     Heads,
-    /// Keep these entries; answer once they are durable.
-    Copy {
+    /// Asks the peer to store replicas of these entries and to respond once they are durable.
+    Replicate {
         entries: Vec<Entry>,
     },
-    /// Propose this ledger command, for the leader.
+    /// Asks the leader to propose this encoded ledger command.
     Propose(ByteBuf),
-    /// How can you be reached, and how can others, as far as you know?
+    /// Exchanges the known addresses of lanes.
     Contacts {
         known: Vec<LaneContact>,
     },
     Join(JoinRequest),
-    /// This is who I am: do I belong to the store? The one question that is answered to a lane that
-    /// has left, or is of another epoch. The first one on every stream between members.
-    Standing(Hello),
-    /// Which process of this lane do you deal with?
-    WhichRun {
+    /// Identifies the sender and asks whether it is still a member. This is the first request on every stream
+    /// between members, and the only one answered for a lane that has left or is in another epoch.
+    Hello(Hello),
+    /// Asks which incarnation of `lane` the peer considers active.
+    WhichIncarnation {
         lane: LaneId,
     },
-    /// This is what a cashier of mine asks others to approve now; nothing, where it is over.
-    AskApproval(Option<Box<ApprovalAsked>>),
-    /// Somebody approves what you ask for under this id. Their PIN was proved here.
+    /// Announces the sender's pending approval request. `None` withdraws it.
+    RequestApproval(Option<Box<ApprovalRequest>>),
+    /// Approves the request with this id. The sending lane has verified the approver's PIN.
     Approve {
         id: String,
         by: Approver,
     },
-    /// Print this for me.
-    Print(HandedPaper),
-    /// What do you hold of this lane's journal from here on?
+    /// Asks the peer to print a document.
+    Print(ForwardedPrintJob),
+    /// Requests the peer's entries of `lane`'s journal, starting at `from`.
     Entries {
         lane: LaneId,
         from: Seq,
@@ -77,13 +78,13 @@ pub enum LaneRequest {
 pub enum LaneResponse {
     Raft(ByteBuf),
     Heads(Heads),
-    /// Durable here: the next sequence number wanted of each lane that was sent.
-    Copied {
+    /// The entries are durable. `next` holds the next expected sequence number of each lane in the request.
+    Replicated {
         next: BTreeMap<LaneId, Seq>,
     },
     /// The command was committed and applied with this outcome.
     Proposed(ByteBuf),
-    /// Not the leader; the leader's peer where it is known.
+    /// The responder is not the leader. `leader` is the leader's peer id, if known.
     NotLeader {
         leader: Option<String>,
     },
@@ -92,129 +93,131 @@ pub enum LaneResponse {
     },
     Welcome(Welcome),
     JoinRefused(JoinRefusal),
-    /// The question was not understood, or cannot be answered now.
+    /// The request was not understood or cannot be handled right now.
     Refused {
         reason: String,
     },
-    Standing(Standing),
-    /// `None`: with none that lives.
-    Run(Option<SeenRun>),
-    /// It is shown here.
+    Hello(HelloResponse),
+    /// The lane's current incarnation, or `None` if the responder knows of no live one.
+    Incarnation(Option<SeenIncarnation>),
+    /// The approval request is being displayed.
     ApprovalShown,
-    /// It was carried out; or why not, in words for whoever approved it.
+    /// The result of an approval. If it was not executed, `refused` holds a message for the approver.
     Approved {
         refused: Option<String>,
     },
-    /// The paper is kept until it is printed, also where it was handed over before.
-    PaperKept,
+    /// The job is queued until it is printed. A duplicate of an earlier job gets the same response.
+    PrintJobQueued,
     Entries(Vec<Entry>),
 }
 
-/// A paper that one lane's printer does not print, for that of another lane.
+/// A print job that one lane forwards to another because its own printer cannot print it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct HandedPaper {
+pub struct ForwardedPrintJob {
     pub from: LaneId,
-    /// Its number there.
+    /// The job number on the originating lane.
     pub number: u64,
-    /// By that lane's wall clock. With the number it tells a paper from all others.
-    pub made_at_ms: u64,
+    /// The creation time by the originating lane's wall clock. Together with `number`, it uniquely identifies
+    /// the job.
+    pub created_at_ms: u64,
     pub title: String,
-    /// The paper itself, opaque here.
+    /// The encoded document, which this crate does not interpret.
     pub document: ByteBuf,
 }
 
-/// A process of some lane, as another lane heard of it.
+/// An incarnation of a lane, as observed by a peer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeenRun {
-    pub run: Run,
-    /// Whether the lane that answers deals with it; otherwise it is about to find out whether it may.
-    pub seated: bool,
+pub struct SeenIncarnation {
+    pub incarnation: Incarnation,
+    /// Whether the responding lane has accepted this incarnation. If not, the incarnation is a candidate that
+    /// is still being checked.
+    pub active: bool,
 }
 
-/// What a lane says of itself, on every stream, and every second to every sibling.
+/// A lane's identity and status. It is sent at the start of every stream, and to every peer once per second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
     pub lane: LaneId,
     pub epoch: Epoch,
-    pub run: Run,
-    /// The ticket of the last answer from the lane that is asked, 0 for none: it proves that this
-    /// run was there after that answer.
-    pub ticket: u64,
-    /// The stamp that its hybrid clock gave last.
-    pub stamp: Hlc,
-    /// The end of its journal once this run had noted its start there; none from one that only looks
-    /// around. By it a run with an image of a disk with which another machine went on meanwhile is
-    /// told from that lane.
+    pub incarnation: Incarnation,
+    /// The nonce from the recipient's last response, or 0 if there was none. It proves that this incarnation
+    /// was alive after that response.
+    pub nonce: u64,
+    /// The latest timestamp of the sender's hybrid logical clock.
+    pub timestamp: Hlc,
+    /// The head of the sender's journal after this incarnation recorded its start, or `None` if the sender is
+    /// only probing. It is used to detect an incarnation that started from an old disk image while another
+    /// machine continued the journal.
     pub started: Option<Head>,
 }
 
-/// What time a lane takes it to be.
+/// A lane's estimate of the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TimeReport {
     pub unix_ms: u64,
-    /// Whether a person confirmed it.
+    /// Whether a person confirmed the time.
     pub is_confirmed: bool,
 }
 
-/// How the asker stands with the lane that answers.
+/// The response to a [`Hello`], which tells the sender its membership status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Standing {
-    /// The lane that answers, and its epoch.
+pub struct HelloResponse {
+    /// The responding lane.
     pub lane: LaneId,
     pub epoch: Epoch,
     pub verdict: Verdict,
-    /// To be shown with the next question. Never given out twice by one run.
-    pub ticket: u64,
-    /// How far the answering lane has applied the store's log.
+    /// A value to echo in the next [`Hello`]. An incarnation never issues the same nonce twice.
+    pub nonce: u64,
+    /// The responding lane's applied log index.
     pub applied: u64,
-    /// The stamp that the answering lane's hybrid clock gave last.
-    pub stamp: Hlc,
-    /// The process that answers.
-    pub run: Run,
-    /// Whether the answering lane deals with the process that asked; it does so with one process of
+    /// The latest timestamp of the responding lane's hybrid logical clock.
+    pub timestamp: Hlc,
+    /// The responding incarnation.
+    pub incarnation: Incarnation,
+    /// Whether the responding lane has accepted the sender's incarnation. It accepts only one incarnation of
     /// each lane.
-    pub seated: bool,
-    /// [`Hello::started`] of the process that answers.
+    pub active: bool,
+    /// The [`Hello::started`] value of the responding incarnation.
     pub started: Head,
-    /// Its time, unless it doubts it or took it from others.
+    /// The responder's time, unless it distrusts its clock or adopted the time from other machines.
     pub time: Option<TimeReport>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Verdict {
-    /// Nothing speaks against it.
+    /// The sender is a member as far as the responder knows.
     Member,
-    /// It has left the store; why, in words for a person.
-    Left { why: String },
-    /// Its disk was copied, and the other process with it is the one that goes on.
-    Copied,
-    /// The store has other entries of its lane than its journal: a copy of its disk was at work. Said
-    /// to none but those that say where they started.
-    Parted,
+    /// The sender has left the store. `reason` is a human-readable explanation.
+    Left { reason: String },
+    /// The sender's disk was cloned, and the other incarnation stays active.
+    Cloned,
+    /// The sender's journal has forked from the store's, because a clone of its disk has been running. This
+    /// is sent only in response to a [`Hello`] that includes `started`.
+    Forked,
 }
 
-/// A lane and where it was last reached.
+/// A lane and the addresses at which it was last reached.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LaneContact {
     pub peer: String,
-    /// Multiaddr text, most recent success first.
+    /// Addresses as multiaddr text, with the most recently successful one first.
     pub addresses: Vec<String>,
 }
 
-/// A lane that is no member asks to become one. It shows that it knows the code without sending it.
+/// A request to join the store. The sender proves that it knows the invitation code without revealing it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct JoinRequest {
     pub invitation: u32,
-    /// Keyed BLAKE3 over both peers and the lane id, see `node`'s invitation module.
+    /// A keyed BLAKE3 hash of both peer ids and the lane id. See the invitation module in `node`.
     #[serde(with = "serde_bytes")]
     pub proof: [u8; 32],
     pub lane: LaneId,
     pub lane_name: String,
-    /// The newest version that it supports, see [`ledger::CLUSTER_VERSION`].
+    /// The newest version that the joining lane supports. See [`ledger::CLUSTER_VERSION`].
     pub supports: u16,
 }
 
-/// What a new member needs to take part. Sent inside the authenticated, encrypted stream.
+/// The information that a new member needs. It is sent over the authenticated, encrypted stream.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Welcome {
     pub store: StoreId,
@@ -223,17 +226,17 @@ pub struct Welcome {
     /// The new lane's Raft node id.
     pub node: u64,
     pub number: u32,
-    /// The members, the answering lane first.
+    /// The store's members, starting with the responding lane.
     pub members: Vec<LaneContact>,
-    /// Where head office is, and the key that opens it.
+    /// The URL and access token of head office.
     pub hq: Option<(String, String)>,
-    /// Proves to the joining lane that the store knows the code, too.
+    /// Proves to the joining lane that the store also knows the code.
     #[serde(with = "serde_bytes")]
     pub proof: [u8; 32],
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JoinRefusal {
-    /// In words for the person at the joining lane.
+    /// An explanation to show at the joining lane.
     pub reason: String,
 }

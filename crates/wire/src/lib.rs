@@ -1,9 +1,10 @@
-//! What lanes say to each other and to head office: versioned, bounded CBOR.
+//! The messages that lanes exchange with each other and with head office, encoded as versioned, size-limited
+//! CBOR.
 //!
-//! Every message begins with a format byte. From the first tagged release on a lane one release older or newer
-//! still talks: fields are only added, with a default, and what a release does not send before all lanes read
-//! it stands behind a [`ledger::Gate`]. A question of an unknown kind is answered with `Answer::Refused`, not
-//! with silence. Nothing here does I/O.
+//! Every message starts with a format byte. After the first tagged release, lanes that are one release apart
+//! must stay compatible. Fields may only be added, and need a default. Anything that must not be sent until
+//! all lanes can read it is guarded by a [`ledger::Gate`]. A request of an unknown kind gets a
+//! [`LaneResponse::Refused`] instead of being ignored. This crate performs no I/O.
 
 mod codec;
 mod hq;
@@ -11,13 +12,13 @@ mod lanes;
 
 pub use codec::{MESSAGE_BYTES_MAX, WIRE_FORMAT, WireError, decode, encode};
 pub use hq::{
-    HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_EXCHANGE_OPEN_FOR, HQ_PUBLICATION_BYTES_MAX,
-    HQ_PUBLICATION_RECORDS_MAX, HQ_STORES_NAMED_MAX, HQ_TRANSFERS_MAX, HoldReturn, HqAck, HqBatch,
-    HqEntry, HqFound, HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, HqRights,
-    HqRightsRequest, ReturnHeld,
+    HQ_AUTHOR_CHARS_MAX, HQ_BATCH_ENTRIES_MAX, HQ_LONG_POLL_TIMEOUT, HQ_PUBLICATION_BYTES_MAX,
+    HQ_PUBLICATION_RECORDS_MAX, HQ_TARGET_STORES_MAX, HQ_TRANSFERS_MAX, HoldReturn,
+    HoldReturnResponse, HqAck, HqBatch, HqEntry, HqLane, HqNextPublication, HqPublication,
+    HqPublish, HqReceipt, HqReceiptResponse, HqRecord, HqReservationRequest, HqReservationResponse,
 };
 pub use lanes::{
-    Frame, HandedPaper, Heads, Hello, JoinRefusal, JoinRequest, LaneContact, LaneRequest,
-    LaneResponse, SeenRun, Standing, TimeReport, Verdict, Welcome, question_id,
+    ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest, LaneContact,
+    LaneRequest, LaneResponse, SeenIncarnation, TimeReport, Verdict, Welcome, request_id,
 };
-pub use sale::ReturnedGoods;
+pub use sale::ReturnedQuantity;

@@ -1,24 +1,25 @@
-//! What goes over the wire, byte for byte, and what is made of bytes that are no message.
+//! Golden tests for the wire encoding, and tests for malformed input.
 //!
-//! `UPDATE_EXPECT=1 cargo test -p wire` writes the golden file anew. From the first tagged release on, what stands in
-//! it is only added to (see `ledger`'s `cluster_version`).
+//! `UPDATE_EXPECT=1 cargo test -p wire` regenerates the golden file. After the first tagged release, existing
+//! lines must not change (see `cluster_version` in `ledger`).
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use catalog::{Record, Role};
 use expect_test::expect_file;
-use ledger::{Entry, EntryHash, Epoch, Head, Hlc, LaneId, Run, StoreId};
+use ledger::{Entry, EntryHash, Epoch, Head, Hlc, Incarnation, LaneId, StoreId};
 use proptest::prelude::*;
-use sale::{ApprovalAsked, Approver, CartId, LocalTime};
+use sale::{ApprovalRequest, Approver, CartId, LocalTime};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use testkit::golden::{assert_complete, line, variant};
 use wire::{
-    Frame, HQ_BATCH_ENTRIES_MAX, HandedPaper, Hello, HoldReturn, HqAck, HqBatch, HqEntry, HqFound,
-    HqLane, HqNext, HqPublication, HqPublish, HqReceipt, HqRecord, JoinRefusal, JoinRequest,
-    LaneContact, LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, ReturnHeld, ReturnedGoods, SeenRun,
-    Standing, Verdict, WIRE_FORMAT, Welcome, WireError, decode, encode, question_id,
+    ForwardedPrintJob, Frame, HQ_BATCH_ENTRIES_MAX, Hello, HelloResponse, HoldReturn,
+    HoldReturnResponse, HqAck, HqBatch, HqEntry, HqLane, HqNextPublication, HqPublication,
+    HqPublish, HqReceipt, HqReceiptResponse, HqRecord, JoinRefusal, JoinRequest, LaneContact,
+    LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, ReturnedQuantity, SeenIncarnation, Verdict,
+    WIRE_FORMAT, Welcome, WireError, decode, encode, request_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
@@ -27,7 +28,7 @@ const EPOCH: Epoch = Epoch {
     number: 2,
     mark: 0xfeed_f00d,
 };
-const STAMP: Hlc = Hlc {
+const TIMESTAMP: Hlc = Hlc {
     wall_ms: 1_795_773_600_000,
     counter: 3,
 };
@@ -47,7 +48,7 @@ fn contact() -> LaneContact {
     }
 }
 
-fn asks() -> Vec<LaneRequest> {
+fn requests() -> Vec<LaneRequest> {
     let join = JoinRequest {
         invitation: 4711,
         proof: [7; 32],
@@ -58,9 +59,9 @@ fn asks() -> Vec<LaneRequest> {
     let hello = Hello {
         lane: LANE,
         epoch: EPOCH,
-        run: Run(u64::MAX),
-        ticket: 4711,
-        stamp: STAMP,
+        incarnation: Incarnation(u64::MAX),
+        nonce: 4711,
+        timestamp: TIMESTAMP,
         started: Some(HEAD),
     };
     let approver = Approver {
@@ -68,17 +69,17 @@ fn asks() -> Vec<LaneRequest> {
         name: "Barbara".to_owned(),
         role: Role::Supervisor,
     };
-    let paper = HandedPaper {
+    let job = ForwardedPrintJob {
         from: LANE,
         number: 17,
-        made_at_ms: 1_795_773_600_000,
+        created_at_ms: 1_795_773_600_000,
         title: "Receipt 1-000042".to_owned(),
         document: vec![1, 2].into(),
     };
     vec![
         LaneRequest::Raft(vec![1, 2, 3].into()),
         LaneRequest::Heads,
-        LaneRequest::Copy {
+        LaneRequest::Replicate {
             entries: vec![entry()],
         },
         LaneRequest::Propose(vec![4, 5].into()),
@@ -86,20 +87,20 @@ fn asks() -> Vec<LaneRequest> {
             known: vec![contact()],
         },
         LaneRequest::Join(join),
-        LaneRequest::Standing(hello),
-        // Of one that only looks around.
-        LaneRequest::Standing(Hello {
+        LaneRequest::Hello(hello),
+        // A hello from a lane that is only probing.
+        LaneRequest::Hello(Hello {
             started: None,
             ..hello
         }),
-        LaneRequest::WhichRun { lane: LANE },
-        LaneRequest::AskApproval(Some(Box::new(approval()))),
-        LaneRequest::AskApproval(None),
+        LaneRequest::WhichIncarnation { lane: LANE },
+        LaneRequest::RequestApproval(Some(Box::new(approval()))),
+        LaneRequest::RequestApproval(None),
         LaneRequest::Approve {
             id: approval().id,
             by: approver,
         },
-        LaneRequest::Print(paper),
+        LaneRequest::Print(job),
         LaneRequest::Entries {
             lane: LANE,
             from: 300,
@@ -107,19 +108,19 @@ fn asks() -> Vec<LaneRequest> {
     ]
 }
 
-fn approval() -> ApprovalAsked {
-    ApprovalAsked {
+fn approval() -> ApprovalRequest {
+    ApprovalRequest {
         id: "5e1f0c".to_owned(),
         lane_number: 2,
         lane_name: "Lane 2".to_owned(),
         cashier: "101".into(),
         cashier_name: "Ada".to_owned(),
         command: "override-price".to_owned(),
-        about: "Milk: 1.99 → 1.50".to_owned(),
+        summary: "Milk: 1.99 → 1.50".to_owned(),
         reason: "the shelf label says so".to_owned(),
-        needs: Role::Supervisor,
+        required_role: Role::Supervisor,
         at: LocalTime {
-            unix_ms: STAMP.wall_ms,
+            unix_ms: TIMESTAMP.wall_ms,
             offset_minutes: -300,
         },
     }
@@ -131,16 +132,16 @@ const HEAD: Head = Head {
 };
 
 fn verdicts() -> Vec<Verdict> {
-    let why = "A manager took this lane out of the store.".to_owned();
+    let reason = "A manager took this lane out of the store.".to_owned();
     vec![
         Verdict::Member,
-        Verdict::Left { why },
-        Verdict::Copied,
-        Verdict::Parted,
+        Verdict::Left { reason },
+        Verdict::Cloned,
+        Verdict::Forked,
     ]
 }
 
-fn answers() -> Vec<LaneResponse> {
+fn responses() -> Vec<LaneResponse> {
     let welcome = Welcome {
         store: STORE,
         store_name: "Corner shop".to_owned(),
@@ -152,30 +153,30 @@ fn answers() -> Vec<LaneResponse> {
         proof: [8; 32],
     };
     let standing = |verdict| {
-        LaneResponse::Standing(Standing {
+        LaneResponse::Hello(HelloResponse {
             lane: LANE,
             epoch: EPOCH,
             verdict,
-            ticket: 4712,
+            nonce: 4712,
             applied: 90_000,
-            stamp: STAMP,
+            timestamp: TIMESTAMP,
             time: Some(wire::TimeReport {
-                unix_ms: STAMP.wall_ms,
+                unix_ms: TIMESTAMP.wall_ms,
                 is_confirmed: false,
             }),
-            run: Run(42),
-            seated: true,
+            incarnation: Incarnation(42),
+            active: true,
             started: HEAD,
         })
     };
-    let seen = SeenRun {
-        run: Run(42),
-        seated: true,
+    let seen = SeenIncarnation {
+        incarnation: Incarnation(42),
+        active: true,
     };
-    let mut answers = vec![
+    let mut responses = vec![
         LaneResponse::Raft(vec![1, 2, 3].into()),
         LaneResponse::Heads([(LANE, HEAD)].into()),
-        LaneResponse::Copied {
+        LaneResponse::Replicated {
             next: BTreeMap::from([(LANE, 301)]),
         },
         LaneResponse::Proposed(vec![6].into()),
@@ -192,28 +193,28 @@ fn answers() -> Vec<LaneResponse> {
         LaneResponse::Refused {
             reason: "That is not understood.".to_owned(),
         },
-        LaneResponse::Run(Some(seen)),
+        LaneResponse::Incarnation(Some(seen)),
         LaneResponse::ApprovalShown,
         LaneResponse::Approved {
             refused: Some("That is not asked for any more.".to_owned()),
         },
-        LaneResponse::PaperKept,
+        LaneResponse::PrintJobQueued,
         LaneResponse::Entries(vec![entry()]),
     ];
-    answers.extend(verdicts().into_iter().map(standing));
-    answers
+    responses.extend(verdicts().into_iter().map(standing));
+    responses
 }
 
-/// Each with its name in the golden file.
+/// Returns every frame with its name in the golden file.
 fn frames() -> Vec<(String, Frame)> {
-    let asks = asks().into_iter().map(|ask| {
-        let name = format!("Ask.{}", variant(&ask));
-        (name, Frame::Ask { id: 1, ask })
+    let asks = requests().into_iter().map(|request| {
+        let name = format!("Request.{}", variant(&request));
+        (name, Frame::Request { id: 1, request })
     });
-    let answers = answers().into_iter().map(|answer| {
-        let name = format!("Answer.{}", variant(&answer));
+    let answers = responses().into_iter().map(|response| {
+        let name = format!("Response.{}", variant(&response));
         let id = u64::MAX;
-        (name, Frame::Answer { id, answer })
+        (name, Frame::Response { id, response })
     });
     asks.chain(answers).collect()
 }
@@ -240,27 +241,27 @@ fn records() -> Vec<HqRecord> {
     vec![HqRecord::of(&promotions).unwrap()]
 }
 
-fn next() -> HqNext {
+fn next() -> HqNextPublication {
     let publication = HqPublication {
         number: 7,
         at_ms: 0,
         author: "Ada".to_owned(),
         records: records(),
     };
-    HqNext {
+    HqNextPublication {
         publication: Some(publication),
     }
 }
 
-fn goods(milli: i64) -> Vec<ReturnedGoods> {
-    vec![ReturnedGoods {
+fn items(milli: i64) -> Vec<ReturnedQuantity> {
+    vec![ReturnedQuantity {
         receipt: "1-000042-K7QF".to_owned(),
         line: 1,
         milli,
     }]
 }
 
-/// What goes between a store and head office.
+/// Returns the golden lines for head office messages.
 fn hq_lines() -> [String; 7] {
     let ack = HqAck {
         cursor: 70_000,
@@ -276,7 +277,7 @@ fn hq_lines() -> [String; 7] {
         returned_milli: BTreeMap::from([(1, 2000)]),
         refunded_minor: BTreeMap::from([(1, 250)]),
     };
-    let found = HqFound {
+    let found = HqReceiptResponse {
         receipt: Some(Box::new(receipt)),
     };
     let hold = HoldReturn {
@@ -286,22 +287,22 @@ fn hq_lines() -> [String; 7] {
         },
         lane: LANE,
         after: 300,
-        goods: goods(i64::MAX),
+        items: items(i64::MAX),
     };
-    let held = ReturnHeld { goods: goods(1000) };
+    let held = HoldReturnResponse { items: items(1000) };
     [
-        written("HqBatch", &batch()),
-        written("HqAck", &ack),
-        written("HqPublish", &publish),
-        written("HqNext", &next()),
-        written("HqFound", &found),
-        written("HoldReturn", &hold),
-        written("ReturnHeld", &held),
+        golden_line("HqBatch", &batch()),
+        golden_line("HqAck", &ack),
+        golden_line("HqPublish", &publish),
+        golden_line("HqNext", &next()),
+        golden_line("HqFound", &found),
+        golden_line("HoldReturn", &hold),
+        golden_line("ReturnHeld", &held),
     ]
 }
 
-fn rights_lines() -> Vec<String> {
-    use wire::{HqRights, HqRightsRequest};
+fn reservation_lines() -> Vec<String> {
+    use wire::{HqReservationRequest, HqReservationResponse};
     let balance = || "USD/gift:G-1".to_owned();
     let transfers = || {
         vec![ledger::Transfer {
@@ -311,54 +312,60 @@ fn rights_lines() -> Vec<String> {
         }]
     };
     let requests = [
-        HqRightsRequest::Probe,
-        HqRightsRequest::Recall(balance()),
-        HqRightsRequest::Recalled(balance()),
-        HqRightsRequest::Coupon("SAVE:17".to_owned()),
-        HqRightsRequest::Exchange {
-            given: transfers(),
-            taken: transfers(),
+        HqReservationRequest::Probe,
+        HqReservationRequest::RequestBalance(balance()),
+        HqReservationRequest::PollBalance(balance()),
+        HqReservationRequest::Coupon("SAVE:17".to_owned()),
+        HqReservationRequest::Exchange {
+            sent: transfers(),
+            received: transfers(),
         },
     ];
     assert_complete(&requests);
-    let answer = HqRights {
+    let response = HqReservationResponse {
         has_other_stores: true,
         is_elsewhere: true,
-        give: transfers(),
-        take: transfers(),
+        outgoing: transfers(),
+        incoming: transfers(),
     };
     let lines = requests
         .iter()
-        .map(|request| written(&format!("HqRightsRequest.{}", variant(request)), request));
-    lines.chain([written("HqRights", &answer)]).collect()
+        .map(|request| golden_line(&format!("HqRightsRequest.{}", variant(request)), request));
+    lines.chain([golden_line("HqRights", &response)]).collect()
 }
 
-fn written<T: Serialize + DeserializeOwned + PartialEq + Debug>(name: &str, message: &T) -> String {
+fn golden_line<T: Serialize + DeserializeOwned + PartialEq + Debug>(
+    name: &str,
+    message: &T,
+) -> String {
     let write = |message: &T| encode(message).unwrap();
     line(name, message, write, |bytes| decode(bytes).unwrap())
 }
 
 #[test]
 fn messages() {
-    assert_complete(&asks());
-    assert_complete(&answers());
+    assert_complete(&requests());
+    assert_complete(&responses());
     assert_complete(&verdicts());
     let frames = frames();
-    let lines = frames.iter().map(|(name, frame)| written(name, frame));
-    let text: String = lines.chain(hq_lines()).chain(rights_lines()).collect();
+    let lines = frames.iter().map(|(name, frame)| golden_line(name, frame));
+    let text: String = lines.chain(hq_lines()).chain(reservation_lines()).collect();
     expect_file!["golden/messages.txt"].assert_eq(&text);
 }
 
 #[test]
-fn bytes_that_are_no_message_are_told_apart() {
+fn reports_why_malformed_bytes_cannot_be_decoded() {
     let good = encode(&batch()).unwrap();
     let check = |bytes: &[u8], expected: &str| {
         let message = decode::<HqBatch>(bytes).unwrap_err().to_string();
         assert!(message.contains(expected), "{message}");
     };
     check(&[], "it is empty");
-    check(&[0], "a message of format 0; this release speaks 1");
-    check(&[2, 1, 2, 3], "a message of format 2");
+    check(
+        &[0],
+        "the message has format 0, but this release supports format 1",
+    );
+    check(&[2, 1, 2, 3], "the message has format 2");
     check(&[WIRE_FORMAT], "cannot be read");
     check(b"\x01GET / HTTP/1.1", "cannot be read");
     for end in 1..good.len() {
@@ -368,21 +375,21 @@ fn bytes_that_are_no_message_are_told_apart() {
     check(&frame, "cannot be read");
 }
 
-/// A field that is passed over is still walked through: a hostile one must not exhaust the stack.
+/// The decoder still traverses unknown fields, so a deeply nested one must not overflow the stack.
 #[test]
-fn endless_nesting_is_refused() {
+fn rejects_excessive_nesting() {
     let mut bytes = vec![WIRE_FORMAT];
-    bytes.extend(b"\xa1\x63Ask\xa2\x62id\x07\x61x");
+    bytes.extend(b"\xa1\x67Request\xa2\x62id\x07\x61x");
     let nested = |depth: usize| [bytes.clone(), vec![0x81; depth], vec![0]].concat();
-    assert_eq!(question_id(&nested(3)), Some(7));
-    assert_eq!(question_id(&nested(MESSAGE_BYTES_MAX / 2)), None);
+    assert_eq!(request_id(&nested(3)), Some(7));
+    assert_eq!(request_id(&nested(MESSAGE_BYTES_MAX / 2)), None);
 }
 
 #[test]
-fn what_is_too_large_is_neither_sent_nor_read() {
-    let message = |bytes: usize| Frame::Ask {
+fn oversized_messages_are_neither_encoded_nor_decoded() {
+    let message = |bytes: usize| Frame::Request {
         id: 1,
-        ask: LaneRequest::Raft(vec![0; bytes].into()),
+        request: LaneRequest::Raft(vec![0; bytes].into()),
     };
     let around = encode(&message(100_000)).unwrap().len() - 100_000;
     let largest = encode(&message(MESSAGE_BYTES_MAX - around)).unwrap();
@@ -410,7 +417,7 @@ fn a_full_batch_of_ordinary_entries_fits() {
     assert_eq!(decode::<HqBatch>(&encode(&full).unwrap()).unwrap(), full);
 }
 
-/// Messages as a later release may send them.
+/// Messages as a later release might define them.
 mod later {
     use serde::Serialize;
 
@@ -429,19 +436,19 @@ mod later {
 
     #[derive(Serialize)]
     pub enum Frame {
-        Ask { id: u64, ask: Ask },
+        Request { id: u64, request: Request },
         Tell { id: u64 },
     }
 
     #[derive(Serialize)]
-    pub enum Ask {
+    pub enum Request {
         Heads,
         Weather { where_to: Vec<String> },
     }
 }
 
 #[test]
-fn fields_of_a_later_release_are_passed_over() {
+fn ignores_fields_from_a_later_release() {
     let bytes = encode(&later::HqAck {
         cursor: 5,
         published: 0,
@@ -458,51 +465,58 @@ fn fields_of_a_later_release_are_passed_over() {
 }
 
 #[test]
-fn a_record_of_a_later_release_is_told_from_the_others() {
+fn an_unknown_record_does_not_affect_the_others() {
     let later = HqRecord(encode(&later::Record::Weather("rain".to_owned())).unwrap());
     let mut message = next();
     if let Some(publication) = &mut message.publication {
         publication.records.push(later);
     }
-    let read: HqNext = decode(&encode(&message).unwrap()).unwrap();
+    let read: HqNextPublication = decode(&encode(&message).unwrap()).unwrap();
     let records = read.publication.unwrap().records;
     let readable: Vec<bool> = records.iter().map(|r| r.record().is_ok()).collect();
     assert_eq!(readable, [true, false]);
 }
 
 #[test]
-fn a_question_of_a_later_release_can_be_answered() {
+fn extracts_the_id_of_an_unknown_request() {
     let check = |frame: &later::Frame, understood: bool, id: Option<u64>| {
         let bytes = encode(frame).unwrap();
         assert_eq!(decode::<Frame>(&bytes).is_ok(), understood);
-        assert_eq!(question_id(&bytes), id);
+        assert_eq!(request_id(&bytes), id);
     };
-    let heads = later::Ask::Heads;
-    check(&later::Frame::Ask { id: 7, ask: heads }, true, Some(7));
-    let ask = later::Ask::Weather {
+    let heads = later::Request::Heads;
+    check(
+        &later::Frame::Request {
+            id: 7,
+            request: heads,
+        },
+        true,
+        Some(7),
+    );
+    let request = later::Request::Weather {
         where_to: vec!["here".to_owned()],
     };
-    check(&later::Frame::Ask { id: 8, ask }, false, Some(8));
+    check(&later::Frame::Request { id: 8, request }, false, Some(8));
     check(&later::Frame::Tell { id: 9 }, false, None);
     for (name, frame) in frames() {
-        let expected = name.starts_with("Ask").then_some(1);
-        assert_eq!(question_id(&encode(&frame).unwrap()), expected, "{name}");
+        let expected = name.starts_with("Request").then_some(1);
+        assert_eq!(request_id(&encode(&frame).unwrap()), expected, "{name}");
     }
-    assert_eq!(question_id(b"\x01garbage"), None);
+    assert_eq!(request_id(b"\x01garbage"), None);
 }
 
 proptest! {
     #[test]
-    fn no_bytes_make_reading_panic(mut bytes in prop::collection::vec(any::<u8>(), 1..600)) {
+    fn decoding_arbitrary_bytes_never_panics(mut bytes in prop::collection::vec(any::<u8>(), 1..600)) {
         bytes[0] = WIRE_FORMAT;
-        // Random bytes may be a message by chance; all that matters is an answer.
+        // Random bytes may happen to be a valid message. This only checks that decoding does not panic.
         let _ = decode::<Frame>(&bytes);
         let _ = decode::<HqBatch>(&bytes);
-        let _ = question_id(&bytes);
+        let _ = request_id(&bytes);
     }
 
     #[test]
-    fn no_damage_makes_reading_panic(
+    fn decoding_corrupted_frames_never_panics(
         which in any::<prop::sample::Index>(),
         at in any::<prop::sample::Index>(),
         to: u8,
@@ -512,16 +526,16 @@ proptest! {
         let at = at.index(bytes.len());
         bytes[at] = to;
         let _ = decode::<Frame>(&bytes);
-        let _ = question_id(&bytes);
+        let _ = request_id(&bytes);
     }
 
     #[test]
-    fn entries_arrive_as_they_were_sent(
+    fn entries_round_trip(
         seqs in prop::collection::vec((any::<u64>(), prop::collection::vec(any::<u8>(), 0..50)), 0..20),
     ) {
         let entries = seqs.into_iter().map(|(seq, bytes)| Entry { lane: LANE, seq, bytes });
-        let ask = LaneRequest::Copy { entries: entries.collect() };
-        let frame = Frame::Ask { id: 3, ask };
+        let request = LaneRequest::Replicate { entries: entries.collect() };
+        let frame = Frame::Request { id: 3, request };
         prop_assert_eq!(decode::<Frame>(&encode(&frame).unwrap()).unwrap(), frame);
     }
 }

@@ -1,4 +1,5 @@
-//! `lanemesh token` and `lanemesh badge`, and how other commands name a manager or a token.
+//! `lanemesh token` and `lanemesh badge`, plus the arguments with which other commands authorize as a manager
+//! or with a token.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -13,28 +14,28 @@ use super::pin::{self, PinArg};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
-pub struct AuthorArgs {
-    /// A manager's number [default: asked for, once the store has a manager].
+pub struct AuthArgs {
+    /// The manager's employee number [default: prompt, if the store has a manager].
     #[arg(long)]
     manager: Option<String>,
     #[command(flatten)]
     pin: PinArg,
-    /// File with a program's token from `lanemesh token`, instead of a manager.
+    /// Authorize with the token in this file (see `lanemesh token`) instead of as a manager.
     #[arg(long, value_name = "FILE", conflicts_with = "manager")]
     token_file: Option<PathBuf>,
 }
 
-impl AuthorArgs {
-    /// A client that the lane lets change the store.
+impl AuthArgs {
+    /// Returns a client that is authorized to change the store.
     pub async fn client(&self, dir: &Path) -> anyhow::Result<LaneClient> {
-        let client = LaneClient::of_folder(dir)?;
+        let client = LaneClient::from_dir(dir)?;
         let manager = |number: &str| {
             let pin = pin::read(self.pin.pin_file.as_deref())?;
             anyhow::Ok(Authorization::Manager(number.trim().into(), pin))
         };
-        let given = if let Some(file) = &self.token_file {
+        let authorization = if let Some(file) = &self.token_file {
             let token = std::fs::read_to_string(file)
-                .with_context(|| format!("{} cannot be read", file.display()))?;
+                .with_context(|| format!("cannot read {}", file.display()))?;
             Authorization::Token(token.trim().to_owned())
         } else if let Some(number) = &self.manager {
             manager(number)?
@@ -50,7 +51,7 @@ impl AuthorArgs {
                 "only a manager may do this: add --manager NUMBER --pin-file FILE, or --token-file FILE"
             );
         };
-        let client = client.authorized(given);
+        let client = client.authorized(authorization);
         match refusal(&client).await? {
             None => Ok(client),
             Some(_) if self.token_file.is_some() => {
@@ -68,12 +69,12 @@ async fn refusal(client: &LaneClient) -> anyhow::Result<Option<String>> {
             status: StatusCode::FORBIDDEN,
             message,
         }) => Ok(Some(message)),
-        Err(other) => Err(explained(other)),
+        Err(other) => Err(into_user_error(other)),
     }
 }
 
-/// A lane that refuses is running, so its reason is all there is to say.
-pub fn explained(error: ClientError) -> anyhow::Error {
+/// Reduces a lane's refusal to its message. The lane is evidently running, so no other context is needed.
+pub fn into_user_error(error: ClientError) -> anyhow::Error {
     match error {
         ClientError::Failed { message, .. } => anyhow!(message),
         other => other.into(),
@@ -81,75 +82,70 @@ pub fn explained(error: ClientError) -> anyhow::Error {
 }
 
 #[derive(Debug, Args)]
-struct Issuing {
-    /// The folder of a running lane of the store.
+struct CredentialArgs {
+    /// The data directory of a running lane.
     dir: PathBuf,
-    /// A manager's number.
+    /// The manager's employee number.
     #[arg(long)]
     manager: String,
     #[command(flatten)]
     pin: PinArg,
-    /// Revoke it instead of issuing a new one.
+    /// Revoke the existing credential instead of issuing a new one.
     #[arg(long)]
     revoke: bool,
 }
 
-impl Issuing {
-    /// The report's text is the bare secret, so that it can be redirected to a file.
+impl CredentialArgs {
+    /// Issues or revokes the credential. The report's text is only the secret, so that it can be redirected
+    /// to a file.
     fn run(&self, path: &str, scopes: &[String]) -> anyhow::Result<Report> {
-        let client = LaneClient::of_folder(&self.dir)?;
+        let client = LaneClient::from_dir(&self.dir)?;
         let pin = pin::read(self.pin.pin_file.as_deref())?;
         let body =
             json!({ "manager": self.manager, "pin": pin, "scopes": scopes, "revoke": self.revoke });
-        let mut answer = super::runtime()?
+        let mut response = super::runtime()?
             .block_on(client.post(path, &body))
-            .map_err(explained)?;
-        answer["ok"] = Value::Bool(true);
-        let text = answer["secret"].as_str().unwrap_or("Revoked.").to_owned();
-        Ok(Report::done(text, answer))
+            .map_err(into_user_error)?;
+        response["ok"] = Value::Bool(true);
+        let text = response["secret"].as_str().unwrap_or("Revoked.").to_owned();
+        Ok(Report::done(text, response))
     }
 }
 
 #[derive(Debug, Args)]
 pub struct TokenArgs {
     #[command(flatten)]
-    issuing: Issuing,
-    /// The program's name, as the journal will show it.
+    credential: CredentialArgs,
+    /// The name of the program that will use the token, as recorded in the journal.
     name: String,
-    /// What it may change, separated by commas: catalog, customers, employees, promotions, settings, invite.
+    /// The token's scopes, separated by commas: catalog, customers, employees, promotions, settings, invite.
     #[arg(long, value_delimiter = ',', required_unless_present = "revoke")]
     scope: Vec<String>,
 }
 
 pub fn token(args: &TokenArgs) -> anyhow::Result<Report> {
-    args.issuing
+    args.credential
         .run(&format!("/v1/tokens/{}", args.name), &args.scope)
 }
 
 #[derive(Debug, Args)]
 pub struct BadgeArgs {
     #[command(flatten)]
-    issuing: Issuing,
+    credential: CredentialArgs,
     /// The employee's number.
     number: String,
-    /// Also write the badge as a PDF file with its barcode.
+    /// Also write the badge, with its barcode, to a PDF file.
     #[arg(long, value_name = "FILE", conflicts_with = "revoke")]
     out: Option<PathBuf>,
 }
 
 pub fn badge(args: &BadgeArgs) -> anyhow::Result<Report> {
     let report = args
-        .issuing
+        .credential
         .run(&format!("/v1/employees/{}/badge", args.number), &[])?;
     if let Some(file) = &args.out {
-        std::fs::write(file, devices::badge_pdf(&args.number, &report.text)).with_context(
-            || {
-                format!(
-                    "{} cannot be written: issue the badge again",
-                    file.display()
-                )
-            },
-        )?;
+        std::fs::write(file, devices::badge_pdf(&args.number, &report.text))
+            .with_context(|| format!("cannot write {}: issue the badge again", file.display()))?;
     }
     Ok(report)
 }

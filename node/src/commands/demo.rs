@@ -1,4 +1,4 @@
-//! `lanemesh demo`.
+//! `lanemesh demo`: runs a demo store on this machine.
 
 use demo::DemoArgs;
 use tokio::sync::watch;
@@ -6,18 +6,23 @@ use tokio::sync::watch;
 use crate::report::Report;
 
 pub fn run(args: &DemoArgs, json: bool) -> anyhow::Result<Report> {
-    let shown = super::runtime()?.block_on(async { demo::run(args, json, stops()).await })?;
-    Ok(Report::checked(shown.is_right, shown.text, shown.json))
+    let outcome =
+        super::runtime()?.block_on(async { demo::run(args, json, stop_requests()).await })?;
+    Ok(Report::from_check(
+        outcome.totals_match,
+        outcome.text,
+        outcome.json,
+    ))
 }
 
-/// Counts Ctrl-C and polite requests to end.
-fn stops() -> watch::Receiver<u32> {
-    let (asked, stops) = watch::channel(0);
+/// Returns a channel that counts Ctrl-C presses and termination signals.
+fn stop_requests() -> watch::Receiver<u32> {
+    let (sender, receiver) = watch::channel(0);
     tokio::spawn(async move {
         loop {
-            super::asked_to_stop().await;
-            asked.send_modify(|count| *count += 1);
+            super::shutdown_requested().await;
+            sender.send_modify(|count| *count += 1);
         }
     });
-    stops
+    receiver
 }

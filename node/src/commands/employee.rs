@@ -1,4 +1,4 @@
-//! `lanemesh employee`: another PIN, and that somebody has left.
+//! `lanemesh employee`: changes an employee's PIN or records that they have left.
 
 use std::path::PathBuf;
 
@@ -14,7 +14,7 @@ use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct EmployeeArgs {
-    /// The folder of a running lane of the store.
+    /// The data directory of a running lane.
     pub dir: PathBuf,
     /// The employee's number.
     pub number: String,
@@ -24,17 +24,17 @@ pub struct EmployeeArgs {
 
 #[derive(Debug, Subcommand)]
 pub enum EmployeeChange {
-    /// Choose another PIN.
+    /// Change the employee's PIN.
     Pin {
         #[command(flatten)]
         pin: PinArg,
-        /// A file that holds the new PIN; asked for where it is missing.
+        /// Read the new PIN from this file [default: prompt].
         #[arg(long, value_name = "FILE")]
         new_pin_file: Option<PathBuf>,
     },
-    /// Note that they have left the store.
+    /// Record that the employee has left, which revokes their access.
     Leave {
-        /// A manager's number.
+        /// The manager's employee number.
         #[arg(long)]
         manager: String,
         #[command(flatten)]
@@ -47,7 +47,7 @@ pub fn run(args: &EmployeeArgs) -> anyhow::Result<Report> {
 }
 
 async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
-    let client = LaneClient::of_folder(&args.dir)?;
+    let client = LaneClient::from_dir(&args.dir)?;
     let employee = EmployeeId(args.number.clone());
     let (changed, text) = match &args.change {
         EmployeeChange::Pin {
@@ -55,17 +55,17 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
             new_pin_file,
         } => {
             let old = pin::read(old.pin_file.as_deref())?;
-            let new = pin::read_called("new PIN", new_pin_file.as_deref())?;
+            let new = pin::read_named("new PIN", new_pin_file.as_deref())?;
             let changed = client.change_pin(&employee, &old, &new).await;
-            (changed, format!("Employee {employee} has another PIN."))
+            (changed, format!("Changed the PIN of employee {employee}."))
         }
         EmployeeChange::Leave { manager, pin: file } => {
             let pin = pin::read(file.pin_file.as_deref())?;
             let manager = EmployeeId(manager.clone());
-            let left = client.leave(&employee, &manager, &pin).await;
+            let left = client.deactivate_employee(&employee, &manager, &pin).await;
             (
                 left,
-                format!("Employee {employee} has left, and may do nothing any more."),
+                format!("Employee {employee} has left and no longer has access."),
             )
         }
     };

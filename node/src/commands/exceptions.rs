@@ -1,4 +1,4 @@
-//! `lanemesh exceptions`: what a person has to look at, and what was decided.
+//! `lanemesh exceptions`: lists and settles exceptions that need review.
 
 use std::path::PathBuf;
 
@@ -7,27 +7,27 @@ use lane_http::LaneClient;
 use ledger::Settlement;
 use serde_json::{Value, json};
 
-use super::access::explained;
+use super::access::into_user_error;
 use super::pin::{self, PinArg};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct ExceptionsArgs {
-    /// The folder of a running lane of the store.
+    /// The data directory of a running lane.
     dir: PathBuf,
-    /// Also list those that are settled.
+    /// Include exceptions that are already settled.
     #[arg(long)]
     all: bool,
     /// Settle the exception with this number.
     #[arg(long, value_name = "NUMBER", requires_all = ["decision", "manager"])]
     settle: Option<u64>,
-    /// What was done about it, such as "written off".
+    /// A description of how the exception was settled, such as "written off".
     #[arg(long, requires = "settle")]
     decision: Option<String>,
-    /// Where head office's change of a record was held back: let it take effect.
+    /// If the exception is about a held-back change from head office, apply that change.
     #[arg(long, requires = "settle")]
-    take_published: bool,
-    /// A manager's number.
+    accept_published: bool,
+    /// The manager's employee number.
     #[arg(long)]
     manager: Option<String>,
     #[command(flatten)]
@@ -35,15 +35,15 @@ pub struct ExceptionsArgs {
 }
 
 pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
-    let (runtime, client) = (super::runtime()?, LaneClient::of_folder(&args.dir)?);
+    let (runtime, client) = (super::runtime()?, LaneClient::from_dir(&args.dir)?);
     if let Some(number) = args.settle {
         let pin = pin::read(args.pin.pin_file.as_deref())?;
         let body = json!({ "manager": args.manager, "pin": pin, "decision": args.decision,
-            "takes_published": args.take_published });
+            "accept_published": args.accept_published });
         let path = format!("/v1/exceptions/{number}/settle");
         runtime
             .block_on(client.post(&path, &body))
-            .map_err(explained)?;
+            .map_err(into_user_error)?;
         return Ok(Report::done(
             format!("Exception {number} is settled."),
             json!({ "ok": true, "number": number }),
@@ -53,7 +53,7 @@ pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
         serde_json::from_value(runtime.block_on(client.json("/v1/exceptions"))?)?;
     list.retain(|one| args.all || one["settled"].is_null());
     let text = match list.is_empty() {
-        true => "Nothing to look at.".to_owned(),
+        true => "No open exceptions.".to_owned(),
         false => Vec::from_iter(list.iter().map(describe)).join("\n"),
     };
     Ok(Report::done(

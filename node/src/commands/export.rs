@@ -1,4 +1,4 @@
-//! `lanemesh export`.
+//! `lanemesh export`: exports a lane's journal.
 
 use audit::ExportArgs;
 

@@ -1,4 +1,4 @@
-//! `lanemesh gift-cards`: numbers that cannot be guessed, for whoever prints a store's gift cards.
+//! `lanemesh gift-cards`: generates unguessable numbers to print on a store's gift cards.
 
 use providers::Random;
 use serde_json::json;
@@ -14,7 +14,7 @@ pub fn run(count: u16) -> Report {
     )
 }
 
-/// Sixteen digits with 49 random bits. No payment network begins a number with 7.
+/// Returns a 16-digit number with 49 random bits. It starts with 7, which no payment network uses.
 fn number(random: u64) -> String {
     format!("7{:015}", random % 10_u64.pow(15))
 }
@@ -22,10 +22,10 @@ fn number(random: u64) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn no_number_is_taken_for_a_payment_card() {
+    fn numbers_are_never_mistaken_for_payment_cards() {
         for n in 0..10_000_u64 {
             let number = super::number(n.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-            assert!(number.len() == 16 && !catalog::holds_card_data(&number));
+            assert!(number.len() == 16 && !catalog::contains_card_data(&number));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! `lanemesh hq`: runs a head office until it is asked to stop, or publishes at one.
+//! `lanemesh hq`: runs head office until it is stopped, or publishes data through a running one.
 
 mod preview;
 mod publish;
@@ -19,13 +19,13 @@ use publish::{HeadOfficeArgs, PublishArgs};
 pub struct HqArgs {
     #[command(subcommand)]
     pub command: Option<HqCommand>,
-    /// Folder for head office's books.
+    /// The data directory for head office.
     #[arg(required = true)]
     pub dir: Option<PathBuf>,
-    /// Address and port to listen on.
+    /// The address and port to listen on.
     #[arg(long, default_value = "127.0.0.1:7800")]
     pub listen: SocketAddr,
-    /// Close when standard input ends, for whoever runs head office as a child process.
+    /// Exit when stdin is closed. Use this when running head office as a child process.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
 }
@@ -34,7 +34,7 @@ pub struct HqArgs {
 pub enum HqCommand {
     /// Publish items, prices, people, taxes, promotions or settings to the stores.
     Publish(PublishArgs),
-    /// List what was published, and how far each store has come.
+    /// List publications and each store's progress in applying them.
     Publications(HeadOfficeArgs),
 }
 
@@ -43,7 +43,7 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
         (Some(HqCommand::Publish(args)), _) => publish::publish(args),
         (Some(HqCommand::Publications(office)), _) => publish::publications(office),
         (None, Some(dir)) => serve_until_stopped(args, dir, json),
-        (None, None) => anyhow::bail!("name the folder for head office's books"),
+        (None, None) => anyhow::bail!("specify the data directory for head office"),
     }
 }
 
@@ -63,14 +63,15 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
             eprintln!("{}", json!({ "running": true, "url": url }));
         } else {
             eprintln!(
-                "Head office is running on {url}. Its token for stores is in {}. Ctrl-C closes it.",
+                "Head office is running on {url}. Its token for stores is in {}. Press \
+                 Ctrl-C to stop.",
                 dir.join(::hq::TOKEN_FILE).display(),
             );
         }
-        if let Some(note) = running.set_aside() {
+        if let Some(note) = running.quarantined() {
             eprintln!("{note}");
         }
-        super::asked_to_stop().await;
+        super::shutdown_requested().await;
         running.shutdown().await;
         Ok(Report::done("Closed.", json!({ "ok": true })))
     })

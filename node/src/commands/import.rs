@@ -1,4 +1,4 @@
-//! `lanemesh import`.
+//! `lanemesh import`: imports a file into a running store.
 
 use std::io::{IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -6,55 +6,56 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use catalog::{ColumnMap, ColumnUse, ImportSummary};
 use clap::Args;
-use devices::Picture;
+use devices::Bitmap;
 use serde_json::Value;
 
 use crate::report::{Exit, Report};
 
-/// Problems printed for a person; `--json` has them all.
-const PROBLEMS_SHOWN: usize = 20;
-/// From this many changed records on, a person at a terminal is asked first.
-const LARGE: u64 = 100;
-/// The setting that may name a file.
-const LOGO: &str = "receipt_logo";
+/// The maximum number of problems in the text output. `--json` lists all of them.
+const PROBLEMS_SHOWN_MAX: usize = 20;
+/// The number of changed records at which an interactive user is asked to confirm.
+const CONFIRM_THRESHOLD: u64 = 100;
+/// The setting whose value may be a file name.
+const LOGO_SETTING: &str = "receipt_logo";
 
 #[derive(Debug, Args)]
 pub struct ImportArgs {
-    /// The folder of a running lane.
+    /// The data directory of a running lane.
     pub dir: PathBuf,
-    /// CSV with a header (gzip or plain), or a promotions or settings file (TOML).
+    /// The file to import: plain or gzipped CSV with a header row, or a promotions or settings file in TOML.
     pub file: PathBuf,
-    /// items, departments, taxes, employees, customers, recalls, promotions or settings [default: by the
-    /// file's content].
+    /// The kind of data in the file: items, departments, taxes, employees, customers, recalls, promotions or
+    /// settings [default: inferred from the content].
     #[arg(long)]
     pub kind: Option<String>,
-    /// Say what would change, and change nothing.
+    /// Show what would change, without changing anything.
     #[arg(long)]
     pub dry_run: bool,
-    /// What the columns mean (TOML). If the file is not there, a proposal is written to it and nothing is imported.
+    /// A TOML file that maps columns to fields. If the file does not exist, a suggested mapping is written to
+    /// it and nothing is imported.
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// Do not ask before many records change or any loses something.
+    /// Do not ask for confirmation before changing many records or clearing any field.
     #[arg(long)]
     pub yes: bool,
     #[command(flatten)]
-    pub author: super::access::AuthorArgs,
+    pub auth: super::access::AuthArgs,
 }
 
 pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
-    let bytes = content(&args.file)?;
+    let bytes = read_content(&args.file)?;
     let kind = args.kind.clone().or_else(|| kind_of(&args.file));
     let to_propose = args.map.as_deref().filter(|file| !file.exists());
     let map = serde_json::to_string(&read_map(args.map.as_deref().filter(|file| file.exists()))?)?;
     let runtime = super::runtime()?;
-    let client = runtime.block_on(args.author.client(&args.dir))?;
+    let client = runtime.block_on(args.auth.client(&args.dir))?;
     let send = |dry_run: bool| {
         let mut options = vec![
             ("map", map.as_str()),
             ("dry_run", if dry_run { "true" } else { "false" }),
         ];
         options.extend(kind.as_deref().map(|kind| ("kind", kind)));
-        let mut meter = Meter::default();
+        let mut meter = ProgressMeter::default();
         let report = runtime
             .block_on(client.import_with(&options, bytes.clone(), &mut |done| meter.show(done)));
         meter.clear();
@@ -85,7 +86,7 @@ pub fn run(args: &ImportArgs) -> anyhow::Result<Report> {
         json,
         exit: match count {
             0 => Exit::Done,
-            _ => Exit::RowsLeftOut,
+            _ => Exit::RowsSkipped,
         },
     })
 }
@@ -94,10 +95,10 @@ fn summary_of(report: &Value) -> ImportSummary {
     serde_json::from_value(report["summary"].clone()).unwrap_or_default()
 }
 
-/// Asks a person before many records change or any loses something.
+/// Asks the user to confirm if the import would change many records or clear any field.
 pub fn confirm(file: &Path, preview: &Value) -> anyhow::Result<()> {
     let summary = summary_of(preview);
-    if summary.changed >= LARGE || !summary.losses.is_empty() {
+    if summary.changed >= CONFIRM_THRESHOLD || !summary.cleared.is_empty() {
         eprint!(
             "{}\nGo ahead? [y/N] ",
             describe(file, preview, "would take effect")
@@ -114,15 +115,18 @@ pub fn read_map(file: Option<&Path>) -> anyhow::Result<ColumnMap> {
         return Ok(ColumnMap::new());
     };
     let read = || anyhow::Ok(toml::from_str(&std::fs::read_to_string(file)?)?);
-    read().with_context(|| format!("the map {} cannot be read", file.display()))
+    read().with_context(|| format!("cannot read the map {}", file.display()))
 }
 
-/// Writes how the columns were read, to be corrected and kept.
+/// Writes the detected column mapping to a file that the user can correct and reuse.
 fn propose_map(file: &Path, report: &Value) -> anyhow::Result<String> {
     let mut columns: Vec<ColumnUse> = serde_json::from_value(report["columns"].clone())?;
     let mut seen = std::collections::BTreeSet::new();
     columns.retain(|used| seen.insert(used.column.clone()));
-    let mut map = "# Column = field: item_id, description, price, gtin, department, tax, stock … Empty leaves it out.\n".to_owned();
+    let mut map =
+        "# Column = field: item_id, description, price, gtin, department, tax, stock … An empty \
+     field ignores the column.\n"
+            .to_owned();
     for ColumnUse {
         column,
         field,
@@ -131,7 +135,7 @@ fn propose_map(file: &Path, report: &Value) -> anyhow::Result<String> {
     {
         map += &format!("{} = \"{field}\"  # {example}\n", Value::from(column));
     }
-    std::fs::write(file, &map).with_context(|| format!("{} cannot be written", file.display()))?;
+    std::fs::write(file, &map).with_context(|| format!("cannot write {}", file.display()))?;
     Ok(format!(
         "\n\n{map}\nThis is now in {}. Correct it, then run the same command again.",
         file.display()
@@ -152,7 +156,7 @@ fn summary_text(summary: &ImportSummary) -> String {
         .iter()
         .map(|(field, count)| format!("\n  {field}: {count} changed"));
     let losses = summary
-        .losses
+        .cleared
         .iter()
         .map(|(field, count)| format!("\n  {field}: {count} REMOVED"));
     let notes = summary.notes.iter().map(|note| format!("\n{note}"));
@@ -164,41 +168,41 @@ fn summary_text(summary: &ImportSummary) -> String {
         .collect()
 }
 
-/// A file as it is imported: in settings, a logo that is named as a file beside them stands in its place.
-pub fn content(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let bytes =
-        std::fs::read(file).with_context(|| format!("{} cannot be read", file.display()))?;
+/// Reads a file for import. If a settings file refers to a logo file next to it, the logo's contents are
+/// inlined.
+pub fn read_content(file: &Path) -> anyhow::Result<Vec<u8>> {
+    let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
     let Some(settings) = std::str::from_utf8(&bytes)
         .ok()
-        .filter(|text| text.contains(LOGO))
+        .filter(|text| text.contains(LOGO_SETTING))
     else {
         return Ok(bytes);
     };
     let named = settings.parse::<toml::Table>().ok().and_then(|table| {
-        let logo = table.get(LOGO)?.as_str()?.to_owned();
-        // Base64 has no such end.
+        let logo = table.get(LOGO_SETTING)?.as_str()?.to_owned();
+        // Base64 data can never end in ".png".
         logo.to_ascii_lowercase().ends_with(".png").then_some(logo)
     });
     let Some(name) = named else {
         return Ok(bytes);
     };
     let path = file.with_file_name(&name);
-    let logo = std::fs::read(&path)
-        .with_context(|| format!("the logo {} cannot be read", path.display()))?;
-    let logo = Picture::from_png(&logo)
-        .with_context(|| format!("{} cannot be the logo", path.display()))?;
-    // Line by line, so that what is wrong elsewhere keeps its line.
-    let lines =
-        settings
-            .split_inclusive('\n')
-            .map(|line| match line.trim_start().starts_with(LOGO) {
-                true => line.replacen(&name, &logo.to_base64(), 1),
-                false => line.to_owned(),
-            });
+    let logo =
+        std::fs::read(&path).with_context(|| format!("cannot read the logo {}", path.display()))?;
+    let logo = Bitmap::from_png(&logo)
+        .with_context(|| format!("cannot use {} as the logo", path.display()))?;
+    // Replace within the line, so that errors elsewhere in the file keep their line numbers.
+    let lines = settings.split_inclusive('\n').map(|line| {
+        match line.trim_start().starts_with(LOGO_SETTING) {
+            true => line.replacen(&name, &logo.to_base64(), 1),
+            false => line.to_owned(),
+        }
+    });
     Ok(lines.collect::<String>().into_bytes())
 }
 
-/// The kind of a TOML file: only promotions name their schema. CSV files are told by their header.
+/// Infers the kind of a TOML file: only promotion files have a `schema` key. Returns `None` for CSV files,
+/// whose kind is inferred from their header.
 pub fn kind_of(file: &Path) -> Option<String> {
     let name = file
         .file_name()?
@@ -218,39 +222,40 @@ pub fn kind_of(file: &Path) -> Option<String> {
     )
 }
 
-/// What became of a file; `done` is what was done with its good rows.
+/// Describes the result of importing a file. `done` says what happened to its valid rows.
 pub fn describe(file: &Path, report: &Value, done: &str) -> String {
     let count = report["problem_count"].as_u64().unwrap_or(0);
     let kind = report["kind"].as_str().unwrap_or("records");
     // Promotions and settings take effect as a whole file.
-    let what = match kind {
+    let subject = match kind {
         "promotions" | "settings" if report["imported"] == 1 => format!("the {kind}"),
         _ => format!("{} {kind}", report["imported"]),
     };
     let mut text = match report["version"].as_u64() {
         Some(version @ 1..) => {
             format!(
-                "{}: {what} {done} (book version {version}).",
+                "{}: {subject} {done} (book version {version}).",
                 file.display()
             )
         }
         _ if report["imported"] == 0 => format!("{}: nothing {done}.", file.display()),
-        _ => format!("{}: {what} {done}.", file.display()),
+        _ => format!("{}: {subject} {done}.", file.display()),
     };
     text += &summary_text(&summary_of(report));
     if let Some(ignored) = report["ignored_columns"].as_array()
         && !ignored.is_empty()
     {
         let names: Vec<&str> = ignored.iter().filter_map(Value::as_str).collect();
-        text.push_str(&format!("\nColumns left out: {}.", names.join(", ")));
+        text.push_str(&format!("\nIgnored columns: {}.", names.join(", ")));
     }
-    if let Some(letters) = report["missing_letters"]
+    if let Some(letters) = report["missing_characters"]
         .as_str()
         .filter(|letters| !letters.is_empty())
     {
         text.push_str(&format!(
-            "\nReceipts cannot show {letters}: install fonts with these letters on the lane's computer, such as \
-             fonts-noto-core and fonts-noto-cjk, and start the lane again."
+            "\nReceipts cannot show {letters}: install fonts with these characters on the \
+             lane's computer, such as fonts-noto-core and fonts-noto-cjk, and restart the \
+             lane."
         ));
     }
     let warnings = report["warnings"].as_array().into_iter().flatten();
@@ -259,14 +264,14 @@ pub fn describe(file: &Path, report: &Value, done: &str) -> String {
     }
     let problems = report["problems"].as_array().cloned().unwrap_or_default();
     if count > 0 {
-        let rows = report["rows_left_out"].as_u64().unwrap_or(count);
+        let rows = report["rows_skipped"].as_u64().unwrap_or(count);
         let were = if rows == 1 { "row was" } else { "rows were" };
-        text.push_str(&format!("\n{rows} {were} left out:"));
+        text.push_str(&format!("\n{rows} {were} skipped:"));
     }
-    for problem in problems.iter().take(PROBLEMS_SHOWN) {
+    for problem in problems.iter().take(PROBLEMS_SHOWN_MAX) {
         text.push_str(&format!("\n  {}", problem_line(problem)));
     }
-    if count as usize > PROBLEMS_SHOWN {
+    if count as usize > PROBLEMS_SHOWN_MAX {
         text.push_str("\n  … (--json lists more)");
     }
     text
@@ -286,13 +291,13 @@ fn problem_line(problem: &Value) -> String {
     )
 }
 
-/// Progress on a terminal; silent elsewhere.
+/// A progress indicator that is shown only on a terminal.
 #[derive(Default)]
-struct Meter {
+struct ProgressMeter {
     shown: bool,
 }
 
-impl Meter {
+impl ProgressMeter {
     fn show(&mut self, done: u64) {
         if std::io::stderr().is_terminal() {
             self.shown = true;

@@ -1,18 +1,24 @@
-//! `lanemesh invite`.
+//! `lanemesh invite`: generates a code with which a new lane can join.
 
 use std::path::Path;
 
 use serde_json::json;
 
-use super::access::{AuthorArgs, explained};
+use super::access::{AuthArgs, into_user_error};
 use crate::report::Report;
 
-pub fn run(dir: &Path, author: &AuthorArgs) -> anyhow::Result<Report> {
-    let invitation = super::runtime()?
-        .block_on(async { author.client(dir).await?.invite().await.map_err(explained) })?;
+pub fn run(dir: &Path, auth: &AuthArgs) -> anyhow::Result<Report> {
+    let invitation = super::runtime()?.block_on(async {
+        auth.client(dir)
+            .await?
+            .invite()
+            .await
+            .map_err(into_user_error)
+    })?;
     let address = invitation.addresses.first().cloned().unwrap_or_default();
     let text = format!(
-        "Code for one lane, good for {} minutes:\n\n    {}\n\nOn the new lane: lanemesh join DIR --code {}\nWhere multicast is blocked, add: --peer {address}",
+        "Code for one lane, valid for {} minutes:\n\n    {}\n\nOn the new lane: lanemesh \
+         join DIR --code {}\nIf multicast is blocked, add: --peer {address}",
         invitation.valid_minutes, invitation.code, invitation.code,
     );
     let json = json!({

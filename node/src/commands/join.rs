@@ -1,4 +1,4 @@
-//! `lanemesh join`.
+//! `lanemesh join`: joins a store as a new lane.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -6,30 +6,32 @@ use std::time::Duration;
 
 use anyhow::bail;
 use clap::Args;
-use lane::{Code, Identity, JoinParts, LANE_FILE, join, leave_behind};
+use lane::{Identity, InvitationCode, JoinDeps, LANE_FILE, join, reset_for_rejoin};
 use providers::{Discovery, SharedDisk};
 use serde_json::json;
 use storage::FileDisk;
 use wire::LaneContact;
 
-use crate::production::{FolderCheck, NetworkOptions, PLACE_FILE, Site, keep_hq_token, parse_peer};
+use crate::production::{
+    BINDING_FILE, DirCheck, LaneEnvironment, NetworkOptions, parse_peer, save_hq_token,
+};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct JoinArgs {
-    /// A folder for the new lane.
+    /// The data directory for the new lane.
     pub dir: PathBuf,
-    /// The code, as `lanemesh invite` shows it.
+    /// The code shown by `lanemesh invite`.
     #[arg(long)]
     pub code: String,
     /// The lane's name.
     #[arg(long, default_value = "Lane")]
     pub lane_name: String,
-    /// The folder holds a lane that was damaged: join as a new lane and share what its journal
-    /// still has. The old databases are moved aside.
+    /// Replace the damaged lane in the data directory: join as a new lane and replicate the entries that
+    /// remain in the old journal. The old databases are moved aside.
     #[arg(long)]
     pub again: bool,
-    /// How long to look for a lane of the store, in seconds.
+    /// The time to spend searching for the store's lanes, in seconds.
     #[arg(long, default_value_t = 30)]
     pub wait: u64,
     #[command(flatten)]
@@ -55,13 +57,13 @@ pub fn run(args: JoinArgs) -> anyhow::Result<Report> {
     Ok(Report::done(text, json))
 }
 
-/// Joins, and leaves the folder ready to run.
+/// Joins the store and leaves the data directory ready to run.
 pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
     super::check_name(&args.lane_name)?;
-    let code = Code::parse(&args.code)?;
+    let code = InvitationCode::parse(&args.code)?;
     prepare(args)?;
     let peers = &args.network.peers;
-    let known = peers
+    let known_lanes = peers
         .iter()
         .map(|text| {
             let (peer, addresses) = parse_peer(text)?;
@@ -71,25 +73,25 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
             })
         })
         .collect::<anyhow::Result<Vec<_>>>()?;
-    let site = Site::open(&args.dir, FolderCheck::AsMade, &args.network).await?;
-    let joined = join(JoinParts {
+    let site = LaneEnvironment::open(&args.dir, DirCheck::Original, &args.network).await?;
+    let joined = join(JoinDeps {
         providers: site.providers.clone(),
         discovery: site.discovery.clone() as Arc<dyn Discovery>,
         code,
         lane_name: args.lane_name.clone(),
-        known,
+        known_lanes,
         limit: Duration::from_secs(args.wait),
     })
     .await;
     site.mesh.shutdown().await;
     let joined = joined?;
     if let Some(token) = &joined.hq_token {
-        keep_hq_token(&site.providers.disk, token)?;
+        save_hq_token(&site.providers.disk, token)?;
     }
     Ok(joined.identity)
 }
 
-/// Makes sure that the folder can take a new lane.
+/// Prepares the data directory for a new lane.
 fn prepare(args: &JoinArgs) -> anyhow::Result<()> {
     let disk: SharedDisk = Arc::new(FileDisk::new(&args.dir)?);
     if disk.read(LANE_FILE)?.is_none() {
@@ -97,11 +99,11 @@ fn prepare(args: &JoinArgs) -> anyhow::Result<()> {
     }
     if !args.again {
         bail!(
-            "{} holds a lane already: choose another folder, or add --again to let a damaged lane \
-             join as a new one",
+            "{} already contains a lane: choose another directory, or add --again to let a \
+             damaged lane join as a new one",
             args.dir.display()
         );
     }
-    disk.remove(PLACE_FILE)?;
-    Ok(leave_behind(&disk)?)
+    disk.remove(BINDING_FILE)?;
+    Ok(reset_for_rejoin(&disk)?)
 }

@@ -1,4 +1,4 @@
-//! `lanemesh lane`: runs a lane until it is asked to stop or its window is closed.
+//! `lanemesh lane`: runs a lane until it is stopped or its window is closed.
 
 use std::path::PathBuf;
 
@@ -10,7 +10,7 @@ use crate::production::{LaneOptions, RunningLane, log_to_files, start_lane};
 use crate::report::Report;
 
 mod first_run;
-mod goods;
+mod item_import;
 mod supervisor;
 mod window_server;
 
@@ -18,18 +18,18 @@ pub use window_server::WindowServer;
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct LaneArgs {
-    /// The lane's folder. With --window it may be empty: the window then asks what is to begin there.
+    /// The lane's data directory. With --window it may be empty, and the window then starts first-time setup.
     pub dir: PathBuf,
-    /// Open the checkout window, and restart it or the lane after a crash.
+    /// Open the checkout window, and restart the window or the lane if either crashes.
     #[arg(long)]
     pub window: bool,
-    /// The window fills the screen, without a frame.
+    /// Show the window in full screen, without a frame.
     #[arg(long, requires = "window")]
     pub fullscreen: bool,
-    /// Close when standard input ends, for whoever runs lanes as child processes.
+    /// Exit when stdin is closed. Use this when running a lane as a child process.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
-    /// This is the lane's own process under `--window`.
+    /// Run as the supervised lane process that `--window` starts.
     #[arg(long, hide = true)]
     pub supervised: bool,
     #[command(flatten)]
@@ -45,18 +45,18 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         return runtime.block_on(supervisor::run(args, json));
     }
     let _log = log_to_files(&args.dir, "lane");
-    let begins = args.window && first_run::is_empty(&args.dir);
+    let needs_setup = args.window && first_run::is_empty(&args.dir);
     let mut running = None;
-    if !begins {
+    if !needs_setup {
         let started = runtime.block_on(start_lane(&args.dir, &args.options));
-        let started = started
-            .with_context(|| format!("the lane in {} was not started", args.dir.display()))?;
+        let started =
+            started.with_context(|| format!("cannot start the lane in {}", args.dir.display()))?;
         announce(&started, json);
         running = Some(started);
     }
     runtime.block_on(async {
         let server = WindowServer::start(args, running).await;
-        super::asked_to_stop().await;
+        super::shutdown_requested().await;
         server.close().await;
     });
     Ok(Report::done("Closed.", json!({ "ok": true })))
@@ -73,16 +73,16 @@ fn announce(running: &RunningLane, json: bool) {
             "peer": network.local_peer().0,
             "addresses": network.local_addresses(),
         });
-        // One write: the window may be printing to the same file.
+        // Use a single write, because the window may be printing to the same file.
         let line = format!("{line}\n");
         eprint!("{line}");
         return;
     }
     eprintln!(
-        "{} of '{}' is running. Local API: {} (token in {}/api-token). Ctrl-C closes it.",
+        "{} of '{}' is running. Local API: {} (token in {}/api-token). Press Ctrl-C to stop.",
         identity.lane_name,
         identity.store_name,
         running.api_url,
-        running.folder.display(),
+        running.dir.display(),
     );
 }

@@ -1,4 +1,4 @@
-//! One module per command of `lanemesh`.
+//! One module per `lanemesh` subcommand.
 
 pub mod access;
 pub mod bench;
@@ -31,33 +31,34 @@ use anyhow::Context;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
 
-/// Names are journalled, and a card may have been swiped into one.
+/// Rejects a name that contains card data. Names are journaled, and someone may have swiped a card into the
+/// input.
 fn check_name(name: &str) -> anyhow::Result<()> {
     anyhow::ensure!(
-        !catalog::holds_card_data(name),
+        !catalog::contains_card_data(name),
         "that name looks like a payment card number, which is never stored: choose another"
     );
     Ok(())
 }
 
-/// The runtime of a command.
+/// Creates the async runtime for a command.
 pub fn runtime() -> anyhow::Result<Runtime> {
-    Runtime::new().context("this machine gives no threads to work with")
+    Runtime::new().context("cannot start the async runtime")
 }
 
-/// Becomes true when standard input has ended, in a process that was told to close then.
+/// Becomes true when stdin is closed. Only initialized after [`close_with_stdin`] has been called.
 static STDIN_ENDED: OnceLock<watch::Receiver<bool>> = OnceLock::new();
 
-/// From now on [`asked_to_stop`] also completes when standard input ends: whoever holds the other
-/// end need only die for this process to close in good order.
+/// Makes [`shutdown_requested`] also complete when stdin is closed, so that this process shuts down cleanly
+/// if its parent dies.
 pub fn close_with_stdin() {
     let (ended, seen) = watch::channel(false);
     if STDIN_ENDED.set(seen).is_err() {
         return;
     }
-    // A thread of its own: a read that waits for ever would keep a runtime from ending.
+    // Use a dedicated thread, because a blocked read would prevent a runtime from shutting down.
     std::thread::spawn(move || {
-        // What is sent is of no interest, and an error is an end, too.
+        // Discard the input. A read error also counts as the end of input.
         let _ = std::io::copy(&mut std::io::stdin(), &mut std::io::sink());
         ended.send_replace(true);
     });
@@ -65,22 +66,21 @@ pub fn close_with_stdin() {
 
 async fn stdin_ended() {
     match STDIN_ENDED.get() {
-        // The sender lives in the thread that waits for the end: without it, it has come.
+        // The reader thread owns the sender, so a closed channel also means that stdin has ended.
         Some(ended) => drop(ended.clone().wait_for(|ended| *ended).await),
         None => std::future::pending().await,
     }
 }
 
-/// Completes on Ctrl-C, on a polite request to end, or at the end of standard input where that was
-/// asked for.
-pub async fn asked_to_stop() {
+/// Completes on Ctrl-C or SIGTERM, or when stdin is closed if [`close_with_stdin`] was called.
+pub async fn shutdown_requested() {
     tokio::select! {
-        () = signalled() => {}
+        () = signal_received() => {}
         () = stdin_ended() => {}
     }
 }
 
-async fn signalled() {
+async fn signal_received() {
     let interrupt = tokio::signal::ctrl_c();
     #[cfg(unix)]
     {

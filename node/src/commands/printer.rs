@@ -1,4 +1,4 @@
-//! `lanemesh printer`: how a lane's receipt printer stands, and its papers.
+//! `lanemesh printer`: shows the status of a lane's receipt printer and manages its print jobs.
 
 use std::path::PathBuf;
 
@@ -13,32 +13,32 @@ use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct PrinterArgs {
-    /// The running lane's folder.
+    /// The data directory of a running lane.
     pub dir: PathBuf,
-    /// Print a receipt of any lane, by its number.
+    /// Print the receipt with this number, which may be from any lane.
     #[arg(long, value_name = "NUMBER")]
     pub receipt: Option<String>,
-    /// Print what was sold on a receipt, without prices.
+    /// Print a gift receipt, without prices, for this receipt.
     #[arg(long, value_name = "NUMBER")]
     pub gift_receipt: Option<String>,
-    /// Print what cards paid on a receipt.
+    /// Print the card slip for this receipt.
     #[arg(long, value_name = "NUMBER")]
     pub card_slip: Option<String>,
-    /// Print the credit note that a receipt made, as a reprint.
+    /// Reprint the store credit issued with this receipt.
     #[arg(long, value_name = "NUMBER")]
-    pub credit_note: Option<String>,
-    /// Print the slip of a sale that is put aside.
+    pub store_credit: Option<String>,
+    /// Print the ticket of a suspended sale.
     #[arg(long, value_name = "NUMBER")]
-    pub slip: Option<String>,
-    /// Print a Z report of this lane.
+    pub ticket: Option<String>,
+    /// Print one of this lane's Z reports.
     #[arg(long, value_name = "NUMBER")]
     pub report_z: Option<u64>,
-    /// Take back a paper that waits.
-    #[arg(long, value_name = "PAPER")]
+    /// Cancel a queued print job.
+    #[arg(long, value_name = "JOB")]
     pub cancel: Option<u64>,
-    /// Have all that waits printed at another lane: at the one with this number, or at the first one that can.
+    /// Redirect all queued jobs to the lane with this number, or to the first lane that can print them.
     #[arg(long, value_name = "LANE", num_args = 0..=1)]
-    pub elsewhere: Option<Option<u32>>,
+    pub redirect: Option<Option<u32>>,
 }
 
 pub fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
@@ -46,30 +46,30 @@ pub fn run(args: &PrinterArgs) -> anyhow::Result<Report> {
 }
 
 async fn printer(args: &PrinterArgs) -> anyhow::Result<Report> {
-    let client = LaneClient::of_folder(&args.dir)?;
-    let asked = [
+    let client = LaneClient::from_dir(&args.dir)?;
+    let requests = [
         args.receipt.as_ref().map(|id| json!({ "receipt": id })),
         args.gift_receipt
             .as_ref()
             .map(|id| json!({ "gift-receipt": id })),
         args.card_slip.as_ref().map(|id| json!({ "card-slip": id })),
-        args.credit_note
+        args.store_credit
             .as_ref()
-            .map(|id| json!({ "credit-note": id })),
-        args.slip.as_ref().map(|slip| json!({ "slip": slip })),
+            .map(|id| json!({ "store-credit": id })),
+        args.ticket.as_ref().map(|slip| json!({ "ticket": slip })),
         args.report_z.map(|number| json!({ "report-z": number })),
     ];
-    for paper in asked.into_iter().flatten() {
-        client.print(&paper).await.map_err(refused)?;
+    for job in requests.into_iter().flatten() {
+        client.print(&job).await.map_err(refused)?;
     }
     if let Some(number) = args.cancel {
-        client.cancel_paper(number).await.map_err(refused)?;
+        client.cancel_print_job(number).await.map_err(refused)?;
     }
     let mut text = String::new();
     let mut sent = Value::Null;
-    if let Some(lane) = args.elsewhere {
-        let to = client.print_elsewhere(lane).await.map_err(refused)?;
-        text = format!("{}\n", to.said(Language::English));
+    if let Some(lane) = args.redirect {
+        let to = client.redirect_print_jobs(lane).await.map_err(refused)?;
+        text = format!("{}\n", to.localize(Language::English));
         sent = serde_json::to_value(&to)?;
     }
     let view = client.json("/v1/printer").await?;
@@ -82,7 +82,7 @@ async fn printer(args: &PrinterArgs) -> anyhow::Result<Report> {
     Ok(Report::done(text, json))
 }
 
-/// What the lane says of a paper that it does not print: it runs, and need not be looked for.
+/// Reduces a lane's refusal to print to its message, so that it is not reported as an unreachable lane.
 fn refused(error: ClientError) -> anyhow::Error {
     match error {
         ClientError::Failed { status, message }
@@ -96,24 +96,24 @@ fn refused(error: ClientError) -> anyhow::Error {
 
 fn describe(view: &Value) -> String {
     let printer = &view["printer"];
-    let mut text = match (printer["name"].as_str(), printer["trouble"].as_str()) {
+    let mut text = match (printer["name"].as_str(), printer["error"].as_str()) {
         (None, _) => {
             "This lane has no printer: start it with --printer, such as --printer 192.168.1.50."
                 .to_owned()
         }
-        (Some(name), None) => format!("The printer {name} is all right."),
-        (Some(name), Some(why)) => format!("The printer {name} does not print: {why}."),
+        (Some(name), None) => format!("The printer {name} is ready."),
+        (Some(name), Some(why)) => format!("The printer {name} is not printing: {why}."),
     };
-    let papers = view["papers"].as_array().map_or(&[][..], Vec::as_slice);
-    for paper in papers {
+    let jobs = view["jobs"].as_array().map_or(&[][..], Vec::as_slice);
+    for job in jobs {
         text.push_str(&format!(
             "\n  {:>3}  {}",
-            paper["number"].as_u64().unwrap_or_default(),
-            paper["title"].as_str().unwrap_or_default(),
+            job["number"].as_u64().unwrap_or_default(),
+            job["title"].as_str().unwrap_or_default(),
         ));
     }
-    if papers.is_empty() {
-        text.push_str(" No paper waits.");
+    if jobs.is_empty() {
+        text.push_str(" No print jobs are queued.");
     }
     text
 }

@@ -1,6 +1,6 @@
-//! `lanemesh price` and `lanemesh promotions`: promotion files tried out before they go live.
+//! `lanemesh price` and `lanemesh promotions`: test promotion files before they go live.
 //!
-//! Works from files alone; no lane need run.
+//! These commands work entirely from files and do not need a running lane.
 
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
@@ -15,40 +15,40 @@ use jiff::fmt::temporal::Pieces;
 use jiff::tz::{Offset, TimeZone};
 use money::{Currency, Money, Quantity};
 use promotions::{
-    BasketLine, CheckItem, CompiledBook, Instant, Place, PromotionFile, PromotionFileProblem, check,
+    BasketLine, CheckItem, CompiledBook, Instant, PromotionFile, PromotionFileProblem,
+    SaleLocation, check,
 };
 use serde_json::json;
 
 use crate::report::{Exit, Report};
 
-mod given;
 mod past;
 mod price;
+mod redemptions;
 mod replay;
 
 pub use price::{PriceArgs, price};
 use replay::PromotionsTryArgs;
 
-/// Lines of problems and findings that are printed for a person; `--json` has them all.
+/// The maximum number of problems and findings in the text output. `--json` lists all of them.
 const SHOWN_MAX: usize = 40;
 
 #[derive(Debug, Subcommand)]
 pub enum PromotionsCommand {
-    /// Find promotions that are wrong, impossible, shadowed or loss-making.
+    /// Find promotions that are invalid, unreachable, shadowed or unprofitable.
     Check(PromotionsCheckArgs),
-    /// Price past baskets and say what each promotion would have cost and moved.
+    /// Replay past baskets and report each promotion's cost and sales.
     Try(PromotionsTryArgs),
 }
 
 #[derive(Debug, Args)]
 pub struct PromotionsCheckArgs {
-    /// Promotions (TOML or JSON).
+    /// The promotion file (TOML or JSON).
     pub file: PathBuf,
-    /// Items to check them with (CSV, gzip or plain).
+    /// The items to check the promotions against (plain or gzipped CSV).
     #[arg(long)]
     pub catalog: Option<PathBuf>,
-    /// What the store pays for its items (CSV with the columns `item` and `cost`), to find what is
-    /// sold for less.
+    /// The items' costs (CSV with the columns `item` and `cost`), used to find sales below cost.
     #[arg(long, requires = "catalog")]
     pub costs: Option<PathBuf>,
     /// The currency of all amounts.
@@ -63,8 +63,8 @@ pub fn run(command: &PromotionsCommand) -> anyhow::Result<Report> {
     }
 }
 
-/// The time that was given, or now. A time without an offset is on the wall clock of `zone`.
-fn moment(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
+/// Parses a time, defaulting to now. A time without an offset is interpreted in `zone`.
+fn parse_time(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
     let Some(text) = text else {
         let now = Timestamp::now();
         return instant(now, zone.to_offset(now));
@@ -78,7 +78,7 @@ fn moment(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
         Some(offset) => offset.to_timestamp(wall)?,
         None => zone.to_timestamp(wall)?,
     };
-    // A `Z` says nothing about the store's own offset.
+    // A `Z` suffix identifies the instant, but not the store's UTC offset.
     let stated = pieces
         .to_numeric_offset()
         .filter(|_| !text.ends_with(['Z', 'z']));
@@ -88,7 +88,7 @@ fn moment(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
 fn instant(at: Timestamp, offset: Offset) -> anyhow::Result<Instant> {
     let unix_ms = u64::try_from(at.as_millisecond());
     Ok(Instant {
-        unix_ms: unix_ms.context("a time before 1970 cannot be priced at")?,
+        unix_ms: unix_ms.context("times before 1970 are not supported")?,
         offset_minutes: offset.seconds() / 60,
     })
 }
@@ -98,7 +98,8 @@ fn settings(path: &Path) -> anyhow::Result<Settings> {
         .with_context(|| format!("{} is not a settings file", path.display()))
 }
 
-/// The store's time zone: that of its settings, else the first that a promotion names, else this computer's.
+/// Returns the store's time zone from its settings, or else the first zone named by a promotion, or else this
+/// computer's.
 fn zone(settings: Option<&Settings>, file: &PromotionFile) -> anyhow::Result<TimeZone> {
     let named = file
         .promotions
@@ -112,25 +113,25 @@ fn zone(settings: Option<&Settings>, file: &PromotionFile) -> anyhow::Result<Tim
 }
 
 pub(super) fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
-    std::fs::read(path).with_context(|| format!("{} cannot be read", path.display()))
+    std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
-/// The bytes of a file, gzip or plain.
-fn unpacked(path: &Path) -> anyhow::Result<Vec<u8>> {
+/// Reads a file, decompressing it if it is gzipped.
+fn read_decompressed(path: &Path) -> anyhow::Result<Vec<u8>> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     let bytes = read(path)?;
     if !bytes.starts_with(&GZIP) {
         return Ok(bytes);
     }
     let mut text = Vec::new();
-    let unpacked = MultiGzDecoder::new(Cursor::new(bytes)).read_to_end(&mut text);
-    unpacked.with_context(|| format!("{} is broken gzip", path.display()))?;
+    let result = MultiGzDecoder::new(Cursor::new(bytes)).read_to_end(&mut text);
+    result.with_context(|| format!("{} is not a valid gzip file", path.display()))?;
     Ok(text)
 }
 
-/// The records of a CSV, gzip or plain; rows that cannot be read are left out.
+/// Reads the records of a plain or gzipped CSV file, skipping invalid rows.
 fn records(path: &Path, kind: ImportKind, currency: Currency) -> anyhow::Result<Vec<Record>> {
-    let reader = Cursor::new(unpacked(path)?);
+    let reader = Cursor::new(read_decompressed(path)?);
     let no_pins = Box::new(|_: &str| String::new());
     let records = Import::new(Box::new(reader), Some(kind), currency, no_pins);
     Ok(records.filter_map(Result::ok).collect())
@@ -145,7 +146,7 @@ pub(super) fn items(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<
     let items: BTreeMap<ItemId, Item> = items.collect();
     if items.is_empty() {
         bail!(
-            "{} holds no item: it needs a header and rows",
+            "{} contains no items: it needs a header and rows",
             path.display()
         );
     }
@@ -163,7 +164,7 @@ fn book(path: &Path, currency: Currency) -> anyhow::Result<Compiled> {
     }))
 }
 
-fn unusable(path: &Path, problems: &[PromotionFileProblem]) -> Report {
+fn problems_report(path: &Path, problems: &[PromotionFileProblem]) -> Report {
     let mut text = format!("{} cannot be used:", path.display());
     for problem in problems.iter().take(SHOWN_MAX) {
         text.push_str(&format!("\n  {problem}"));
@@ -191,12 +192,13 @@ fn line_of(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
     }
 }
 
-/// The columns `item` and `value` of a CSV, which is called `what` where something is wrong with it.
-fn of_items(path: &Path, what: &str, value: &str) -> anyhow::Result<Vec<(ItemId, String)>> {
+/// Reads the column `item` and the column named by `value` from a CSV file. `what` names the file in error
+/// messages.
+fn read_item_column(path: &Path, what: &str, value: &str) -> anyhow::Result<Vec<(ItemId, String)>> {
     let mut rows = csv::ReaderBuilder::new()
         .trim(csv::Trim::All)
         .from_path(path)
-        .with_context(|| format!("{} cannot be read", path.display()))?;
+        .with_context(|| format!("cannot read {}", path.display()))?;
     let headers = rows.headers();
     let headers = headers.with_context(|| format!("the {what} has no header"))?;
     let column = |name: &str| {
@@ -212,12 +214,12 @@ fn of_items(path: &Path, what: &str, value: &str) -> anyhow::Result<Vec<(ItemId,
     read.collect()
 }
 
-/// What the store pays for its items.
+/// Reads the cost of each item.
 fn costs(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Money>> {
-    let rows = of_items(path, "file of costs", "cost")?.into_iter();
+    let rows = read_item_column(path, "cost file", "cost")?.into_iter();
     let costs = rows.zip(1_u32..).map(|((item, text), number)| {
         let money = Money::parse(&text, currency)
-            .with_context(|| format!("row {number} of the costs: '{text}' is no amount"))?;
+            .with_context(|| format!("row {number} of the cost file: '{text}' is not an amount"))?;
         Ok((item, money))
     });
     costs.collect()
@@ -226,7 +228,7 @@ fn costs(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Mon
 fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
     let (file, book) = match book(&args.file, args.currency)? {
         Ok(book) => book,
-        Err(problems) => return Ok(unusable(&args.file, &problems)),
+        Err(problems) => return Ok(problems_report(&args.file, &problems)),
     };
     let items = match &args.catalog {
         Some(catalog) => items(catalog, args.currency)?,
@@ -236,19 +238,16 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
         Some(path) => costs(path, args.currency)?,
         None => BTreeMap::new(),
     };
-    let goods: Vec<CheckItem> = items
+    let check_items: Vec<CheckItem> = items
         .values()
-        .map(|item| CheckItem::of(item.clone(), costs.get(&item.id).copied()))
+        .map(|item| CheckItem::from_item(item.clone(), costs.get(&item.id).copied()))
         .collect();
-    let findings = check(&file, args.currency, &goods);
+    let findings = check(&file, args.currency, &check_items);
     let name = args.file.display();
     let mut text = match findings.as_slice() {
-        [] => format!(
-            "{name}: {} promotions, nothing to find fault with.",
-            book.len()
-        ),
+        [] => format!("{name}: {} promotions, no problems found.", book.len()),
         findings => format!(
-            "{name}: {} promotions, {} to look at:",
+            "{name}: {} promotions, {} to review:",
             book.len(),
             findings.len()
         ),
@@ -268,12 +267,12 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
     })
 }
 
-fn place(settings: Option<Settings>) -> Place {
+fn place(settings: Option<Settings>) -> SaleLocation {
     let settings = settings.unwrap_or_default();
-    Place {
+    SaleLocation {
         store: Some(settings.store_number).filter(|number| !number.is_empty()),
         store_groups: settings.store_groups,
-        ..Place::default()
+        ..SaleLocation::default()
     }
 }
 
@@ -289,16 +288,16 @@ mod tests {
             .join(name)
     }
 
-    pub fn written(folder: &tempfile::TempDir, name: &str, text: &str) -> PathBuf {
-        let path = folder.path().join(name);
+    pub fn write_file(dir: &tempfile::TempDir, name: &str, text: &str) -> PathBuf {
+        let path = dir.path().join(name);
         std::fs::write(&path, text).unwrap();
         path
     }
 
     #[test]
-    fn a_file_is_checked_with_and_without_a_catalog() {
-        let folder = tempfile::tempdir().unwrap();
-        let costs = written(&folder, "costs.csv", "item,cost\n16102,1.00\n");
+    fn checks_a_promotion_file_against_a_catalog() {
+        let dir = tempfile::tempdir().unwrap();
+        let costs = write_file(&dir, "costs.csv", "item,cost\n16102,1.00\n");
         let check = |file: PathBuf, exit: Exit, expected: &str| {
             let report = run_check(&PromotionsCheckArgs {
                 file,
@@ -310,18 +309,18 @@ mod tests {
             assert_eq!(report.exit, exit, "{}", report.text);
             assert!(report.text.contains(expected), "{}", report.text);
         };
-        let sound = " promotions, nothing to find fault with";
-        check(sample("promotions.toml"), Exit::Done, sound);
+        let clean = " promotions, no problems found";
+        check(sample("promotions.toml"), Exit::Done, clean);
         let wrong = "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\npercent_of = 5\n";
-        let hint = "line 5: 'percent_of' is not understood here: did you mean percent_off?";
-        check(written(&folder, "wrong.toml", wrong), Exit::Failed, hint);
+        let hint = "line 5: unknown key 'percent_of': did you mean percent_off?";
+        check(write_file(&dir, "wrong.toml", wrong), Exit::Failed, hint);
         let cheap = "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\nprice = \"0.95\"\nitems = [\"16102\"]\n";
-        let finding = "'16102' is then sold for 0.95, and costs 1.00";
-        check(written(&folder, "cheap.toml", cheap), Exit::Failed, finding);
+        let finding = "'16102' would sell for 0.95, below its cost of 1.00";
+        check(write_file(&dir, "cheap.toml", cheap), Exit::Failed, finding);
         let unknown = "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\npercent_off = 5\nitems = [\"no\"]\n";
         let finding = "the item 'no' is not in the catalog";
         check(
-            written(&folder, "unknown.toml", unknown),
+            write_file(&dir, "unknown.toml", unknown),
             Exit::Failed,
             finding,
         );

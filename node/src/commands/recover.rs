@@ -1,4 +1,4 @@
-//! `lanemesh recover`: goes on with one lane after the majority was lost for good.
+//! `lanemesh recover`: restarts a store from one lane after a majority of its lanes is permanently lost.
 
 use std::fmt::Write as _;
 use std::io::{BufRead, IsTerminal, Write};
@@ -8,28 +8,28 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::Args;
-use lane::{PinCheck, Survey, Surveyed, confirm, survey};
+use lane::{PinCheck, RecoverySurvey, SurveyedLane, confirm_recovery, survey};
 use lane_http::pins;
 use sale::Pin;
 use serde_json::json;
 
 use super::pin::PinArg;
-use crate::production::{MovedArg, NetworkOptions, Site};
+use crate::production::{LaneEnvironment, MovedArg, NetworkOptions};
 use crate::report::{Exit, Report};
 
 #[derive(Debug, Args)]
 pub struct RecoverArgs {
-    /// The folder of the lane to go on with; it must not be running.
+    /// The data directory of the lane to recover from. The lane must not be running.
     pub dir: PathBuf,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,
-    /// A manager's number; asked for where it is missing and the store has a manager.
+    /// The manager's employee number [default: prompt, if the store has a manager].
     #[arg(long)]
     pub manager: Option<String>,
     #[command(flatten)]
     pub pin: PinArg,
-    /// How long to look for the other lanes, in seconds.
+    /// The time to spend searching for the other lanes, in seconds.
     #[arg(long, default_value_t = 10)]
     pub wait: u64,
     #[command(flatten)]
@@ -43,9 +43,9 @@ pub fn run(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
 }
 
 async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
-    let site = Site::open(&args.dir, args.moved.into(), &args.network)
+    let site = LaneEnvironment::open(&args.dir, args.moved.into(), &args.network)
         .await
-        .context("`lanemesh recover` works in the folder of a lane that does not run")?;
+        .context("`lanemesh recover` needs the data directory of a lane that is not running")?;
     let found = survey(&site.providers, Duration::from_secs(args.wait)).await;
     site.mesh.shutdown().await;
     let found = found?;
@@ -55,18 +55,18 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
         eprintln!("{shown}");
         if !can_ask {
             return Ok(Report {
-                text: "Nothing was changed. Add --yes to go on.".to_owned(),
+                text: "Nothing was changed. Add --yes to continue.".to_owned(),
                 json: json!({ "ok": false, "confirmed": false, "survey": found }),
                 exit: Exit::Failed,
             });
         }
-        if ask("Go on with this lane alone? Type yes: ")? != "yes" {
+        if prompt("Continue with only this lane? Type yes: ")? != "yes" {
             bail!("nothing was changed");
         }
     }
     let by = match (&args.manager, found.needs_manager) {
         (Some(manager), _) => Some(manager.clone()),
-        (None, true) if can_ask => Some(ask("Manager's number: ")?),
+        (None, true) if can_ask => Some(prompt("Manager's number: ")?),
         (None, _) => None,
     };
     let pin = match &by {
@@ -75,9 +75,9 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     };
     let pin_check: PinCheck = Arc::new(pins::matches);
     let by = by.as_deref().map(|number| (number, &pin));
-    let identity = confirm(&site.providers, &pin_check, by)?;
+    let identity = confirm_recovery(&site.providers, &pin_check, by)?;
     let text = format!(
-        "The store goes on with this lane, in epoch {}. Start it: lanemesh lane {}",
+        "The store continues from this lane, in epoch {}. Start it with: lanemesh lane {}",
         identity.epoch.number,
         args.dir.display()
     );
@@ -90,7 +90,7 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
     Ok(Report::done(text, json))
 }
 
-fn ask(question: &str) -> anyhow::Result<String> {
+fn prompt(question: &str) -> anyhow::Result<String> {
     eprint!("{question}");
     std::io::stderr().flush()?;
     let mut line = String::new();
@@ -98,7 +98,7 @@ fn ask(question: &str) -> anyhow::Result<String> {
     Ok(line.trim().to_owned())
 }
 
-fn describe(survey: &Survey) -> String {
+fn describe(survey: &RecoverySurvey) -> String {
     let mut text = format!(
         "{}: recovering on lane {} ({}).\n\n",
         survey.store_name, survey.lane_number, survey.lane_name
@@ -108,29 +108,30 @@ fn describe(survey: &Survey) -> String {
         let _ = writeln!(text, "  {}", describe_lane(lane));
     }
     text.push_str(
-        "\nWhat this means:\n\
-         - This lane goes on as the whole store. The lanes above are out of it until they join again.\n\
-         - Every sale that this lane or its journal's copies hold is kept and counted once.\n\
-         - What a missing lane sold last is on its own disk. When its machine comes back, let it join\n  \
-           again (`lanemesh join DIR --again --code CODE`): its sales are then taken over.\n\
-         - Until then, whatever a missing lane was allowed to give out counts as given out.\n\
-         - Do this only when the missing lanes cannot be brought back. If their machines or the network\n  \
-           can be mended today, do that instead: every lane goes on selling meanwhile.\n",
+        "\nWhat this means:\n- This lane becomes the whole store. The lanes above are \
+         removed until they join again.\n- Every sale in this lane's journal or in its \
+         replicas of other journals is kept and counted once.\n- A missing lane's latest \
+         sales are on its own disk. When its machine comes back, let it join\n  again \
+         (`lanemesh join DIR --again --code CODE`) to add those sales to the store.\n- Until \
+         then, everything that was reserved for a missing lane counts as spent.\n- Do this \
+         only if the missing lanes cannot be brought back. If their machines or the \
+         network\n  can be repaired today, do that instead: every lane keeps selling in the \
+         meantime.\n",
     );
     if let Some(better) = survey.others.iter().find(|lane| lane.knows_more) {
         let _ = writeln!(
             text,
-            "\nLane {} ({}) knows more of the store than this lane: recover there instead, or the \
-             prices and people that changed last have to be entered again.",
+            "\nLane {} ({}) has newer store data than this lane: recover there instead, or \
+             you will have to re-enter the latest changes to prices and people.",
             better.number, better.name
         );
     }
     text
 }
 
-fn describe_lane(lane: &Surveyed) -> String {
+fn describe_lane(lane: &SurveyedLane) -> String {
     let state = match lane.reachable {
-        true => "runs and can be reached; it has to join again",
+        true => "running and reachable; it must join again",
         false => "missing",
     };
     format!(
@@ -145,8 +146,8 @@ mod tests {
     use ledger::{Epoch, LaneId};
 
     #[test]
-    fn a_shop_owner_is_told_what_is_missing_and_what_it_means() {
-        let lane = |number, reachable, knows_more| Surveyed {
+    fn describes_the_missing_lanes_and_the_consequences() {
+        let lane = |number, reachable, knows_more| SurveyedLane {
             lane: LaneId([number as u8; 16]),
             number,
             name: format!("Till {number}"),
@@ -155,7 +156,7 @@ mod tests {
             known_up_to: 120,
             knows_more,
         };
-        let mut survey = Survey {
+        let mut survey = RecoverySurvey {
             store_name: "Corner Shop".to_owned(),
             lane_number: 2,
             lane_name: "Till 2".to_owned(),
@@ -166,13 +167,13 @@ mod tests {
         let text = describe(&survey);
         for expected in [
             "lane 1 (Till 1): missing; its journal is known up to entry 120",
-            "lane 3 (Till 3): runs and can be reached; it has to join again",
+            "lane 3 (Till 3): running and reachable; it must join again",
             "kept and counted once",
         ] {
             assert!(text.contains(expected), "{text}");
         }
         assert!(!text.contains("recover there instead"), "{text}");
         survey.others[1].knows_more = true;
-        assert!(describe(&survey).contains("Lane 3 (Till 3) knows more"));
+        assert!(describe(&survey).contains("Lane 3 (Till 3) has newer store data"));
     }
 }

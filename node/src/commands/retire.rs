@@ -1,4 +1,4 @@
-//! `lanemesh retire`: takes a lane out of the store for good.
+//! `lanemesh retire`: permanently removes a lane from the store.
 
 use std::path::{Path, PathBuf};
 
@@ -13,11 +13,11 @@ use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct RetireArgs {
-    /// The folder of a running lane of the store.
+    /// The data directory of a running lane.
     pub dir: PathBuf,
-    /// The lane to take out: its number or its id, as `lanemesh status` shows them.
+    /// The number or id of the lane to remove, as shown by `lanemesh status`.
     pub lane: String,
-    /// A manager's number.
+    /// The manager's employee number.
     #[arg(long)]
     pub manager: String,
     #[command(flatten)]
@@ -29,14 +29,14 @@ pub fn run(args: &RetireArgs) -> anyhow::Result<Report> {
 }
 
 async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
-    let client = LaneClient::of_folder(dir)?;
+    let client = LaneClient::from_dir(dir)?;
     let status = client.status().await?;
-    let is_meant = |lane: &&api::PeerStatus| {
+    let is_target = |lane: &&api::PeerStatus| {
         lane.number.to_string() == args.lane || lane.lane.to_string() == args.lane
     };
-    let lane = status.lanes.iter().find(is_meant).ok_or_else(|| {
+    let lane = status.lanes.iter().find(is_target).ok_or_else(|| {
         anyhow!(
-            "this store has no lane '{}': name it by its number or id, as `lanemesh status` shows it",
+            "this store has no lane '{}': use its number or id, as shown by `lanemesh status`",
             args.lane
         )
     })?;
@@ -49,8 +49,8 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
         other => other.into(),
     })?;
     let text = format!(
-        "Lane {} ({}) is out of the store. What it sold stays counted. If its machine comes back, it \
-         has to join again as a new lane.",
+        "Lane {} ({}) was removed from the store. Its sales still count. If its machine \
+         comes back, it must join again as a new lane.",
         lane.number, lane.name
     );
     let json = json!({

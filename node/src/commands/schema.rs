@@ -1,4 +1,4 @@
-//! `lanemesh schema`: what may stand in a file, for editors and programs.
+//! `lanemesh schema`: prints the JSON Schema of a file format, for editors and other programs.
 
 use anyhow::Context;
 use catalog::Settings;
@@ -7,21 +7,22 @@ use serde_json::{Value, json};
 
 use crate::report::Report;
 
-/// A file of which there is a JSON Schema.
+/// A file format that has a JSON Schema.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum SchemaOf {
+pub enum SchemaKind {
     Promotions,
     Settings,
 }
 
-pub fn run(file: SchemaOf) -> anyhow::Result<Report> {
+pub fn run(file: SchemaKind) -> anyhow::Result<Report> {
     let (text, schema) = match file {
-        SchemaOf::Promotions => {
+        SchemaKind::Promotions => {
             let text = promotions::JSON_SCHEMA.trim_end();
-            let schema: Value = serde_json::from_str(text).context("the schema is damaged")?;
+            let schema: Value =
+                serde_json::from_str(text).context("the built-in schema is not valid JSON")?;
             (text.to_owned(), schema)
         }
-        SchemaOf::Settings => {
+        SchemaKind::Settings => {
             let schema = Settings::schema();
             (format!("{schema:#}"), schema)
         }

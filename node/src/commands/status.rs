@@ -1,4 +1,4 @@
-//! `lanemesh status`.
+//! `lanemesh status`: shows a lane's status.
 
 use std::path::Path;
 
@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::report::Report;
 
 pub fn run(dir: &Path) -> anyhow::Result<Report> {
-    let view = super::runtime()?.block_on(async { LaneClient::of_folder(dir)?.view().await })?;
+    let view = super::runtime()?.block_on(async { LaneClient::from_dir(dir)?.view().await })?;
     let json = json!({
         "ok": true,
         "store": view.store,
@@ -29,14 +29,15 @@ fn describe(view: &LaneView) -> String {
         view.store_name, view.lane_name, view.lane_number, status.mode,
     );
     text.push_str(&format!(
-        "leader {} · term {} · applied {} of {} · journal {} · unshared {} entries, {} sales\n",
+        "leader {} · term {} · applied {} of {} · journal {} · unreplicated {} entries, {} \
+         sales\n",
         status.leader.as_deref().unwrap_or("none"),
         status.term,
         status.applied_index,
         status.committed_index,
         status.journal_seq,
-        status.unshared_entries,
-        status.unshared_sales,
+        status.unreplicated_entries,
+        status.unreplicated_sales,
     ));
     text.push_str(&format!(
         "{} items · book version {} · {} receipts · {} exceptions · head office {}\n",
@@ -53,7 +54,7 @@ fn describe(view: &LaneView) -> String {
     if status.hq.published > 0 {
         let published = status.hq.published;
         text.push_str(&format!(
-            "head office's publication {published} is in force\n"
+            "head office publication {published} is in effect\n"
         ));
     }
     for lane in &status.lanes {
@@ -72,10 +73,10 @@ fn describe(view: &LaneView) -> String {
     }
     if let Some(printer) = &status.printer {
         text.push_str(&format!(
-            "printer {} · {} papers wait{}\n",
+            "printer {} · {} jobs queued{}\n",
             printer.name.as_deref().unwrap_or("none"),
             printer.waiting,
-            (printer.trouble.as_ref()).map_or(String::new(), |why| format!(": {why}")),
+            (printer.error.as_ref()).map_or(String::new(), |why| format!(": {why}")),
         ));
     }
     for warning in &status.warnings {

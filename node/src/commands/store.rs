@@ -1,4 +1,4 @@
-//! `lanemesh store create`.
+//! `lanemesh store create`: creates a store and its first lane.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use sale::{LaneId, StoreId};
 use serde_json::json;
 use storage::FileDisk;
 
-use crate::production::{SystemRandom, keep_hq_token};
+use crate::production::{SystemRandom, save_hq_token};
 use crate::report::Report;
 
 /// The Raft node id of the lane that creates a store.
@@ -20,9 +20,9 @@ const FOUNDER_NODE: u64 = 1;
 
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
-    /// Create a new store whose first lane lives in DIR.
+    /// Create a new store, with its first lane in DIR.
     Create {
-        /// A folder that holds no lane yet.
+        /// The data directory for the first lane. It must not contain a lane yet.
         dir: PathBuf,
         /// The store's name.
         #[arg(long, default_value = "My store")]
@@ -30,10 +30,10 @@ pub enum StoreCommand {
         /// The first lane's name.
         #[arg(long, default_value = "Lane 1")]
         lane_name: String,
-        /// Address of head office, such as http://hq.example:7800.
+        /// The URL of head office, such as http://hq.example:7800.
         #[arg(long, requires = "hq_token_file")]
         hq: Option<String>,
-        /// File with head office's token, as `lanemesh hq` wrote it.
+        /// The file that contains head office's token, as written by `lanemesh hq`.
         #[arg(long)]
         hq_token_file: Option<PathBuf>,
     },
@@ -47,12 +47,13 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         hq,
         hq_token_file,
     } = command;
-    let token = match hq_token_file {
-        Some(file) => Some(std::fs::read_to_string(&file).with_context(|| {
-            format!("head office's token in {} cannot be read", file.display())
-        })?),
-        None => None,
-    };
+    let token =
+        match hq_token_file {
+            Some(file) => Some(std::fs::read_to_string(&file).with_context(|| {
+                format!("cannot read head office's token from {}", file.display())
+            })?),
+            None => None,
+        };
     let identity = create(&dir, name, lane_name, hq, token)?;
     let text = format!(
         "Created the store '{}' ({}). Its first lane is in {}.\nStart it with: lanemesh lane {}",
@@ -70,7 +71,7 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
     Ok(Report::done(text, json))
 }
 
-/// Mints a store and its first lane.
+/// Creates a store and its first lane.
 pub fn create(
     dir: &Path,
     name: String,
@@ -83,12 +84,12 @@ pub fn create(
     let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
     if disk.read(LANE_FILE)?.is_some() {
         bail!(
-            "{} holds a lane already: choose another folder",
+            "{} already contains a lane: choose another directory",
             dir.display()
         );
     }
     if let Some(token) = hq_token {
-        keep_hq_token(&disk, token.trim())?;
+        save_hq_token(&disk, token.trim())?;
     }
     let identity = Identity {
         format: 1,

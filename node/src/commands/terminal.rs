@@ -1,5 +1,5 @@
-//! `lanemesh terminal`: a card terminal that is none, for trying out what a lane does when cards are
-//! declined and answers are lost.
+//! `lanemesh terminal`: a simulated card terminal, for testing how a lane handles declined cards and lost
+//! responses.
 
 use std::io::{BufRead, Write};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,129 +7,125 @@ use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
-use devices::nexo::{Behaviour, Script, Simulator};
+use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
 use serde_json::{Value, json};
 
 use crate::report::Report;
 
-/// How often it looks what was charged and shown.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The interval for polling the simulator's charges and display.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What the terminal is told, a line each.
-const WORDS: &str = "\
-What it does with the next payments, until it is told something else:
-  approve         charges
-  tip CENTS       charges with a tip, where the lane has it asked for one
-  sign            charges, and has the cardholder sign
-  offline         charges without asking the acquirer
-  decline
-  unreachable     reads the card, and does not reach the acquirer
-  delay SECONDS   charges after so long
-  drop-before     hangs up without charging
-  drop-after      charges, then hangs up
-  deaf            answers nothing at all";
+/// The commands that the terminal accepts on stdin, one per line.
+const USAGE: &str = "Type a command to choose how the terminal handles subsequent payments:\n  approve         \
+ charge the card\n  tip CENTS       charge with a tip, if the lane asks for one\n  \
+ sign            charge, and ask the cardholder to sign\n  offline         charge without \
+ contacting the acquirer\n  decline         decline the card\n  unreachable     read the \
+ card, but fail to reach the acquirer\n  delay SECONDS   charge after a delay\n  \
+ drop-before     disconnect without charging\n  drop-after      charge, then disconnect\n  \
+ unresponsive    never respond";
 
-/// What the terminal does from now on.
+/// A command that sets the simulated terminal's behavior.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Told {
-    Payments(Behaviour),
+enum TerminalMode {
+    Payments(PaymentBehavior),
     Unreachable,
-    Deaf,
+    Unresponsive,
 }
 
-impl std::str::FromStr for Told {
+impl std::str::FromStr for TerminalMode {
     type Err = String;
 
-    fn from_str(line: &str) -> Result<Told, String> {
+    fn from_str(line: &str) -> Result<TerminalMode, String> {
         let mut words = line.split_whitespace();
-        let behaviour = match (words.next(), words.next(), words.next()) {
-            (Some("approve"), None, _) => Behaviour::Approve,
-            (Some("sign"), None, _) => Behaviour::Sign,
-            (Some("offline"), None, _) => Behaviour::ApproveOffline,
-            (Some("decline"), None, _) => Behaviour::Decline,
-            (Some("drop-before"), None, _) => Behaviour::DropBefore,
-            (Some("drop-after"), None, _) => Behaviour::DropAfter,
-            (Some("unreachable"), None, _) => return Ok(Told::Unreachable),
-            (Some("deaf"), None, _) => return Ok(Told::Deaf),
+        let behavior = match (words.next(), words.next(), words.next()) {
+            (Some("approve"), None, _) => PaymentBehavior::Approve,
+            (Some("sign"), None, _) => PaymentBehavior::RequireSignature,
+            (Some("offline"), None, _) => PaymentBehavior::ApproveOffline,
+            (Some("decline"), None, _) => PaymentBehavior::Decline,
+            (Some("drop-before"), None, _) => PaymentBehavior::DisconnectBeforeCharge,
+            (Some("drop-after"), None, _) => PaymentBehavior::DisconnectAfterCharge,
+            (Some("unreachable"), None, _) => return Ok(TerminalMode::Unreachable),
+            (Some("unresponsive"), None, _) => return Ok(TerminalMode::Unresponsive),
             (Some("tip"), Some(cents), None) => match cents.parse() {
-                Ok(cents @ 1..=100_000_i64) => Behaviour::Tip(cents),
+                Ok(cents @ 1..=100_000_i64) => PaymentBehavior::Tip(cents),
                 _ => return Err("A tip is 1 to 100000 cents, such as: tip 150".to_owned()),
             },
             (Some("delay"), Some(seconds), None) => match seconds.parse() {
-                Ok(seconds @ 0..=600_u64) => Behaviour::Delay(Duration::from_secs(seconds)),
+                Ok(seconds @ 0..=600_u64) => PaymentBehavior::Delay(Duration::from_secs(seconds)),
                 _ => return Err("A delay is 0 to 600 seconds, such as: delay 20".to_owned()),
             },
-            _ => return Err(format!("'{}' is none of its words.\n{WORDS}", line.trim())),
+            _ => return Err(format!("Unknown command '{}'.\n{USAGE}", line.trim())),
         };
-        Ok(Told::Payments(behaviour))
+        Ok(TerminalMode::Payments(behavior))
     }
 }
 
 #[derive(Debug, Args)]
 pub struct TerminalArgs {
-    /// Where it listens on this machine; 0 takes any free port.
+    /// The local port to listen on. Use 0 for any free port.
     #[arg(long, default_value_t = 10_000)]
     pub port: u16,
-    /// Speak HTTPS like an Adyen terminal, and write the key for the lane's --terminal-key to this new file.
+    /// Use HTTPS like an Adyen terminal, and write the key for the lane's --terminal-key to this new file.
     #[arg(long, value_name = "FILE")]
     pub adyen: Option<std::path::PathBuf>,
 }
 
-fn start(args: &TerminalArgs, script: Script) -> anyhow::Result<Simulator> {
-    let taken = || format!("port {} of this machine cannot be listened on", args.port);
+fn start(args: &TerminalArgs, script: PaymentScript) -> anyhow::Result<Simulator> {
+    let listen_error = || format!("cannot listen on port {}", args.port);
     let Some(file) = &args.adyen else {
-        return Simulator::start(args.port, script).with_context(taken);
+        return Simulator::start(args.port, script).with_context(listen_error);
     };
-    let (simulator, config) = adyen::simulate(args.port, "POI-1", script).with_context(taken)?;
-    // A file that is there may hold a real key.
+    let (simulator, config) =
+        adyen::simulate(args.port, "POI-1", script).with_context(listen_error)?;
+    // Never overwrite an existing file, which may contain a real key.
     std::fs::File::create_new(file)
-        .with_context(|| format!("{} cannot be created: name a new file", file.display()))?
+        .with_context(|| format!("cannot create {}: specify a new file", file.display()))?
         .write_all(toml::to_string(&config)?.as_bytes())?;
     Ok(simulator)
 }
 
 pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
-    let behaviour = Arc::new(Mutex::new(Behaviour::Approve));
-    let script = behaviour.clone();
+    let behavior = Arc::new(Mutex::new(PaymentBehavior::Approve));
+    let script = behavior.clone();
     let script = move |_| *script.lock().unwrap_or_else(PoisonError::into_inner);
     let simulator = start(args, Box::new(script))?;
     let simulator = Arc::new(simulator);
-    let tell = Tell { json };
-    tell.listens(&simulator);
-    let heard = simulator.clone();
-    // A thread of its own: a read that waits for ever would keep this process from ending.
+    let printer = EventPrinter { json };
+    printer.announce(&simulator);
+    let controlled = simulator.clone();
+    // Use a dedicated thread, because a blocked read would prevent this process from exiting.
     std::thread::spawn(move || {
         for line in std::io::stdin().lock().lines().map_while(Result::ok) {
             if line.trim().is_empty() {
                 continue;
             }
             match line.parse() {
-                Ok(told) => {
-                    heard.set_offline(told == Told::Deaf);
-                    heard.set_unreachable(told == Told::Unreachable);
-                    if let Told::Payments(told) = told {
-                        *behaviour.lock().unwrap_or_else(PoisonError::into_inner) = told;
+                Ok(mode) => {
+                    controlled.set_offline(mode == TerminalMode::Unresponsive);
+                    controlled.set_unreachable(mode == TerminalMode::Unreachable);
+                    if let TerminalMode::Payments(mode) = mode {
+                        *behavior.lock().unwrap_or_else(PoisonError::into_inner) = mode;
                     }
-                    tell.line(
-                        json!({ "told": line.trim() }),
+                    printer.line(
+                        json!({ "mode": line.trim() }),
                         &format!("From now on: {}", line.trim()),
                     );
                 }
-                Err(why) => tell.line(json!({ "not_understood": line.trim() }), &why),
+                Err(why) => printer.line(json!({ "unknown_command": line.trim() }), &why),
             }
         }
     });
     super::runtime()?.block_on(async {
-        let mut watched = Watched::default();
-        let stop = super::asked_to_stop();
+        let mut cursor = EventCursor::default();
+        let stop = super::shutdown_requested();
         tokio::pin!(stop);
         loop {
             tokio::select! {
                 () = &mut stop => break,
-                () = tokio::time::sleep(LOOK_EVERY) => watched.look(&simulator, tell),
+                () = tokio::time::sleep(POLL_INTERVAL) => cursor.poll(&simulator, printer),
             }
         }
-        watched.look(&simulator, tell);
+        cursor.poll(&simulator, printer);
     });
     let charges = simulator.charges();
     let text = format!("{} charges. Closed.", charges.len());
@@ -139,63 +135,60 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
     ))
 }
 
-/// How much of what happened at the terminal was told.
+/// Tracks which of the simulator's events have already been printed.
 #[derive(Default)]
-struct Watched {
+struct EventCursor {
     shown: usize,
     charges: usize,
     reversed: Vec<String>,
 }
 
-impl Watched {
-    fn look(&mut self, simulator: &Simulator, tell: Tell) {
-        let shown = simulator.shown();
+impl EventCursor {
+    fn poll(&mut self, simulator: &Simulator, printer: EventPrinter) {
+        let shown = simulator.displayed_texts();
         for text in shown.iter().skip(self.shown) {
-            tell.line(
-                json!({ "shown": text }),
-                &format!("Its display says: {text}"),
-            );
+            printer.line(json!({ "display": text }), &format!("Display: {text}"));
         }
         self.shown = shown.len();
         let charges = simulator.charges();
-        for (place, charge) in charges.iter().enumerate() {
+        for (index, charge) in charges.iter().enumerate() {
             let (number, amount) = (&charge.service_id, &charge.amount);
-            if place >= self.charges {
+            if index >= self.charges {
                 let (name, words) = match charge.refund {
-                    true => ("refunded", "given back"),
+                    true => ("refunded", "refunded"),
                     false => ("charged", "charged"),
                 };
                 let value = json!({ name: amount, "payment": number });
-                tell.line(value, &format!("Payment {number}: {amount} {words}"));
+                printer.line(value, &format!("Payment {number}: {amount} {words}"));
             }
             if charge.reversed && !self.reversed.contains(number) {
                 self.reversed.push(number.clone());
                 let value = json!({ "reversed": amount, "payment": number });
-                tell.line(value, &format!("Payment {number}: {amount} taken back"));
+                printer.line(value, &format!("Payment {number}: {amount} reversed"));
             }
         }
         self.charges = charges.len();
     }
 }
 
-/// Says what happens, a line each: as JSON on standard error, or for a person.
+/// Prints one line per event: JSON on stderr, or human-readable text on stdout.
 #[derive(Clone, Copy)]
-struct Tell {
+struct EventPrinter {
     json: bool,
 }
 
-impl Tell {
-    fn listens(self, simulator: &Simulator) {
+impl EventPrinter {
+    fn announce(self, simulator: &Simulator) {
         let address = simulator.address();
         let text = format!(
-            "A terminal that charges no card listens. Start a lane with --terminal POI-1@{address}\n{WORDS}\n\
-             Ctrl-C closes it."
+            "The simulated terminal is listening. Start a lane with --terminal \
+             POI-1@{address}\n{USAGE}\nPress Ctrl-C to stop."
         );
         self.line(json!({ "listening": address }), &text);
     }
 
     fn line(self, value: Value, text: &str) {
-        // Whoever closed our output does not want the rest.
+        // Ignore write errors, which mean that the reader has closed our output.
         let _ = match self.json {
             true => writeln!(std::io::stderr(), "{value}"),
             false => writeln!(std::io::stdout(), "{text}"),
@@ -208,28 +201,40 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_are_understood_or_said_to_be_none() {
-        let check = |line: &str, expected: Option<Told>| {
-            assert_eq!(line.parse::<Told>().ok(), expected, "{line}");
+    fn parses_commands_and_rejects_unknown_ones() {
+        let check = |line: &str, expected: Option<TerminalMode>| {
+            assert_eq!(line.parse::<TerminalMode>().ok(), expected, "{line}");
         };
-        check("approve", Some(Told::Payments(Behaviour::Approve)));
-        check("sign", Some(Told::Payments(Behaviour::Sign)));
-        check(" decline ", Some(Told::Payments(Behaviour::Decline)));
-        let slow = Behaviour::Delay(Duration::from_secs(20));
-        check("delay 20", Some(Told::Payments(slow)));
-        check("unreachable", Some(Told::Unreachable));
-        check("deaf", Some(Told::Deaf));
-        check("tip 150", Some(Told::Payments(Behaviour::Tip(150))));
+        check(
+            "approve",
+            Some(TerminalMode::Payments(PaymentBehavior::Approve)),
+        );
+        check(
+            "sign",
+            Some(TerminalMode::Payments(PaymentBehavior::RequireSignature)),
+        );
+        check(
+            " decline ",
+            Some(TerminalMode::Payments(PaymentBehavior::Decline)),
+        );
+        let slow = PaymentBehavior::Delay(Duration::from_secs(20));
+        check("delay 20", Some(TerminalMode::Payments(slow)));
+        check("unreachable", Some(TerminalMode::Unreachable));
+        check("unresponsive", Some(TerminalMode::Unresponsive));
+        check(
+            "tip 150",
+            Some(TerminalMode::Payments(PaymentBehavior::Tip(150))),
+        );
         check("tip -1", None);
         check("delay", None);
         check("delay 601", None);
         check("delay x", None);
         check("approve all", None);
         check("", None);
-        let told = "pay".parse::<Told>().unwrap_err();
+        let mode = "pay".parse::<TerminalMode>().unwrap_err();
         assert!(
-            told.contains("'pay'") && told.contains("drop-after"),
-            "{told}"
+            mode.contains("'pay'") && mode.contains("drop-after"),
+            "{mode}"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! `lanemesh verify`.
+//! `lanemesh verify`: checks the integrity of a store's data.
 
 use audit::VerifyArgs;
 
@@ -7,5 +7,5 @@ use crate::report::Report;
 pub fn run(args: &VerifyArgs) -> anyhow::Result<Report> {
     let findings = audit::verify(args)?;
     let (text, json) = (findings.text(), findings.json());
-    Ok(Report::checked(findings.is_sound(), text, json))
+    Ok(Report::from_check(findings.is_ok(), text, json))
 }

@@ -1,7 +1,7 @@
-//! `lanemesh window`: the checkout window, in a process of its own.
+//! `lanemesh window`: runs the checkout window in its own process.
 //!
-//! The window keeps every request until it is answered, and sends it again to a lane that has restarted. Commands
-//! carry ids, so the lane carries each out once.
+//! The window keeps every request until it gets a response, and resends it if the lane restarts. Commands
+//! carry ids, so the lane executes each one only once.
 
 pub mod link;
 
@@ -11,7 +11,7 @@ use std::path::PathBuf;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use api::{CommandRequest, LanePort, Query, Ticket, Update};
+use api::{CommandRequest, LanePort, Query, RequestId, Update};
 use clap::Args;
 use providers::Random;
 use sale::Command;
@@ -25,17 +25,17 @@ use crate::report::Report;
 use link::WindowRequest;
 
 const RECONNECT_EVERY: Duration = Duration::from_millis(20);
-/// How long the first frame waits for the lane, so that it shows the sale and not "Starting".
+/// The time that the first frame waits for the lane, so that it can show the sale instead of "Starting".
 const FIRST_UPDATE_LIMIT: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct WindowArgs {
-    /// The lane's folder. The window waits until the lane runs.
+    /// The lane's data directory. The window waits until the lane is running.
     pub dir: PathBuf,
-    /// Fill the screen, without a frame.
+    /// Show the window in full screen, without a frame.
     #[arg(long)]
     pub fullscreen: bool,
-    /// Close when standard input ends.
+    /// Exit when stdin is closed.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
 }
@@ -51,7 +51,7 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
     let announce = move |_: &Context, _| {
         tracing::info!("the window is on the screen");
         if json {
-            // One write: the lane may be printing to the same file.
+            // Use a single write, because the lane may be printing to the same file.
             let line = format!("{}\n", json!({ "window": true, "pid": std::process::id() }));
             eprint!("{line}");
         }
@@ -61,45 +61,45 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
     Ok(Report::done("", json!({ "ok": true })))
 }
 
-/// Shows the window on this thread until it is closed. For `shown`, see [`ui::run`].
+/// Shows the window on this thread until it is closed. See [`ui::run`] for the `on_frame` callback.
 pub fn show(
     runtime: &Runtime,
     args: &WindowArgs,
-    shown: impl FnMut(&Context, usize) -> Option<Vec<ui::Event>> + 'static,
+    on_frame: impl FnMut(&Context, usize) -> Option<Vec<ui::Event>> + 'static,
 ) -> Result<(), WindowError> {
     let options = WindowOptions {
         fullscreen: args.fullscreen,
-        folder: Some(args.dir.clone()),
+        dir: Some(args.dir.clone()),
         ..WindowOptions::default()
     };
     let connect = |context: Context| -> Box<dyn LanePort> {
         let (requests, queue) = unbounded_channel();
         let (sender, updates) = mpsc::channel();
-        let courier = Courier {
-            folder: args.dir.clone(),
+        let relay = Relay {
+            dir: args.dir.clone(),
             queue,
             unanswered: BTreeMap::new(),
             updates: sender,
             context: context.clone(),
         };
-        runtime.spawn(courier.run());
+        runtime.spawn(relay.run());
         runtime.spawn(async move {
             super::stdin_ended().await;
             ui::close(&context);
         });
-        let letters = SystemRandom.id().map(|byte| char::from(b'a' + byte % 26));
+        let characters = SystemRandom.id().map(|byte| char::from(b'a' + byte % 26));
         Box::new(RemoteLane {
-            id_prefix: letters.iter().collect(),
+            id_prefix: characters.iter().collect(),
             requests,
             first: updates.recv_timeout(FIRST_UPDATE_LIMIT).ok(),
             updates,
         })
     };
-    ui::run(options, connect, shown)
+    ui::run(options, connect, on_frame)
 }
 
 struct RemoteLane {
-    /// Tells this window's commands from those of every other one.
+    /// Distinguishes this window's command ids from those of every other window.
     id_prefix: String,
     requests: UnboundedSender<WindowRequest>,
     first: Option<Update>,
@@ -107,16 +107,16 @@ struct RemoteLane {
 }
 
 impl LanePort for RemoteLane {
-    fn submit(&mut self, ticket: Ticket, command: Command) {
+    fn submit(&mut self, ticket: RequestId, command: Command) {
         let id = Some(format!("{}{ticket}", self.id_prefix));
-        // The courier outlives this.
+        // Sending cannot fail, because the relay task outlives this port.
         let _ = self.requests.send(WindowRequest::Command(
             ticket,
             CommandRequest { id, command },
         ));
     }
 
-    fn ask(&mut self, ticket: Ticket, query: Query) {
+    fn query(&mut self, ticket: RequestId, query: Query) {
         let _ = self.requests.send(WindowRequest::Query(ticket, query));
     }
 
@@ -129,25 +129,26 @@ impl LanePort for RemoteLane {
     }
 }
 
-/// Carries requests to the lane and updates back, across restarts of the lane.
-struct Courier {
-    folder: PathBuf,
+/// Relays requests to the lane and updates to the window, reconnecting when the lane restarts.
+struct Relay {
+    dir: PathBuf,
     queue: UnboundedReceiver<WindowRequest>,
-    unanswered: BTreeMap<Ticket, WindowRequest>,
+    unanswered: BTreeMap<RequestId, WindowRequest>,
     updates: mpsc::Sender<Update>,
     context: Context,
 }
 
-impl Courier {
+impl Relay {
     async fn run(mut self) {
-        while self.converse().await.is_err() && !self.queue.is_closed() {
+        while self.run_connection().await.is_err() && !self.queue.is_closed() {
             tokio::time::sleep(RECONNECT_EVERY).await;
         }
     }
 
-    /// Returns when the window is gone; fails when the lane is.
-    async fn converse(&mut self) -> io::Result<()> {
-        let (mut reader, mut writer) = link::connect(&self.folder).await?;
+    /// Relays over one connection. Returns `Ok` when the window closes, and an error when the connection to
+    /// the lane is lost.
+    async fn run_connection(&mut self) -> io::Result<()> {
+        let (mut reader, mut writer) = link::connect(&self.dir).await?;
         for request in self.unanswered.values() {
             writer.send(request).await?;
         }
@@ -164,8 +165,9 @@ impl Courier {
     }
 
     fn deliver(&mut self, update: Update) {
-        if let Update::Answer { ticket, .. } | Update::Reply { ticket, .. } = &update {
-            self.unanswered.remove(ticket);
+        if let Update::CommandResult { request_id, .. } | Update::Reply { request_id, .. } = &update
+        {
+            self.unanswered.remove(request_id);
         }
         if self.updates.send(update).is_ok() {
             self.context.request_repaint();

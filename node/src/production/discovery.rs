@@ -1,23 +1,23 @@
-//! mDNS and a list of known addresses, as one discovery.
+//! Combines mDNS and a list of known addresses into one discovery source.
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use mesh::{MdnsDiscovery, StaticDiscovery};
-use providers::{Announcement, Discovery, Found, PeerId};
+use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 
-pub struct Discoveries {
+pub struct CombinedDiscovery {
     mdns: Option<Arc<MdnsDiscovery>>,
     known: StaticDiscovery,
 }
 
-impl Discoveries {
+impl CombinedDiscovery {
     pub fn start(
         local: &PeerId,
         known: Vec<(PeerId, Vec<String>)>,
         multicast: bool,
-    ) -> Discoveries {
-        Discoveries {
+    ) -> CombinedDiscovery {
+        CombinedDiscovery {
             mdns: multicast.then(|| Arc::new(MdnsDiscovery::start(local.clone()))),
             known: StaticDiscovery::new(local, known),
         }
@@ -25,14 +25,14 @@ impl Discoveries {
 }
 
 #[async_trait]
-impl Discovery for Discoveries {
+impl Discovery for CombinedDiscovery {
     fn announce(&self, announcement: Announcement) {
         if let Some(mdns) = &self.mdns {
             mdns.announce(announcement);
         }
     }
 
-    async fn next(&self) -> Option<Found> {
+    async fn next(&self) -> Option<DiscoveredLane> {
         let Some(mdns) = &self.mdns else {
             return self.known.next().await;
         };
@@ -40,17 +40,17 @@ impl Discovery for Discoveries {
             found = self.known.next() => found,
             found = mdns.next() => match found {
                 Some(found) => Some(found),
-                // Without multicast the list goes on alone.
+                // If mDNS has stopped, continue with the known addresses only.
                 None => self.known.next().await,
             },
         }
     }
 
-    fn unavailable(&self) -> Option<String> {
+    fn unavailable_reason(&self) -> Option<String> {
         match &self.mdns {
-            Some(mdns) => mdns.unavailable(),
+            Some(mdns) => mdns.unavailable_reason(),
             None => Some(
-                "Multicast is switched off: lanes find each other by the addresses they know."
+                "Multicast is turned off: lanes find each other only by their known addresses."
                     .to_owned(),
             ),
         }

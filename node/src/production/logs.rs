@@ -1,4 +1,4 @@
-//! Logs: to files in the lane's folder, rotated by day; the terminal stays readable.
+//! Writes logs to daily files in the lane's data directory, which keeps the terminal readable.
 
 use std::path::Path;
 
@@ -6,29 +6,29 @@ use tracing_appender::non_blocking::WorkerGuard;
 use tracing_appender::rolling::{Builder, Rotation};
 use tracing_subscriber::EnvFilter;
 
-/// Days of logs kept.
+/// The number of daily log files to keep.
 const FILES_KEPT: usize = 14;
-/// Our own at `info`, the libraries' at `warn`; `LANEMESH_LOG` overrides. A name stands for every crate that
-/// begins with it: `lane` also for `lane_http` and `lanemesh`.
+/// Logs our crates at `info` and libraries at `warn`, unless `LANEMESH_LOG` is set. Names match by prefix, so
+/// `lane` also covers `lane_http` and `lanemesh`.
 const DEFAULT_FILTER: &str =
     "warn,lane=info,consensus=info,storage=info,mesh=info,sync=info,hq=info";
 
-/// Sends this process's log to `<folder>/logs/<name>.<date>.log`. The guard flushes when dropped.
-/// A folder that cannot be written leaves the process without a log, and says so once.
-pub fn to_files(folder: &Path, name: &str) -> Option<WorkerGuard> {
-    // The appender would make it, too, after complaining that it is not there.
-    let made = std::fs::create_dir_all(folder.join("logs"));
+/// Sends this process's log to `<dir>/logs/<name>.<date>.log`. The guard flushes the log when dropped. If the
+/// directory is not writable, prints one warning and runs without a log.
+pub fn to_files(dir: &Path, name: &str) -> Option<WorkerGuard> {
+    // The appender would also create the directory, but only after complaining that it is missing.
+    let made = std::fs::create_dir_all(dir.join("logs"));
     let appender = Builder::new()
         .rotation(Rotation::DAILY)
         .filename_prefix(name)
         .filename_suffix("log")
         .max_log_files(FILES_KEPT)
-        .build(folder.join("logs"))
+        .build(dir.join("logs"))
         .map_err(|error| error.to_string());
     let appender = match made.map_err(|error| error.to_string()).and(appender) {
         Ok(appender) => appender,
         Err(error) => {
-            eprintln!("no log is written: {error}");
+            eprintln!("logging is disabled: {error}");
             return None;
         }
     };
@@ -41,7 +41,7 @@ pub fn to_files(folder: &Path, name: &str) -> Option<WorkerGuard> {
         .with_writer(writer)
         .finish();
     if tracing::subscriber::set_global_default(subscriber).is_err() {
-        eprintln!("a log is being written already");
+        eprintln!("logging is already initialized");
     }
     Some(guard)
 }

@@ -1,4 +1,4 @@
-//! E-mail over SMTP.
+//! Sends email over SMTP.
 
 use std::time::Duration;
 
@@ -12,9 +12,9 @@ use providers::SharedDisk;
 use tokio::sync::oneshot;
 
 const PASSWORD_FILE: &str = "mail-password";
-const ANSWER_LIMIT: Duration = Duration::from_secs(30);
+const SMTP_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Sends with the password in this lane's folder.
+/// An SMTP mailer that reads its password from the lane's data directory.
 pub struct SmtpMailer(pub SharedDisk);
 
 impl SmtpMailer {
@@ -30,7 +30,8 @@ impl SmtpMailer {
         if !server.user.is_empty() {
             let Some(password) = self.0.read(PASSWORD_FILE)? else {
                 anyhow::bail!(
-                    "put the password into the file {PASSWORD_FILE} in the lane's folder"
+                    "put the password into the file {PASSWORD_FILE} in the lane's data \
+                     directory"
                 );
             };
             let password = String::from_utf8_lossy(&password)
@@ -38,7 +39,7 @@ impl SmtpMailer {
                 .to_owned();
             builder = builder.credentials(Credentials::new(server.user.clone(), password));
         }
-        Ok(builder.timeout(Some(ANSWER_LIMIT)).build())
+        Ok(builder.timeout(Some(SMTP_TIMEOUT)).build())
     }
 }
 
@@ -61,14 +62,15 @@ impl Mailer for SmtpMailer {
         let message =
             message(&server, email).map_err(|error| MailError::Rejected(error.to_string()))?;
         let (done, sent) = oneshot::channel();
-        // Not a blocking task of the runtime: a server that hangs must not keep the lane from closing.
+        // Use a plain thread instead of `spawn_blocking`, so that a hung server cannot keep the lane from
+        // shutting down.
         std::thread::spawn(move || drop(done.send(transport.send(&message))));
         let sent = sent
             .await
             .map_err(|error| MailError::Unreachable(error.to_string()))?;
         sent.map(drop)
             .map_err(|error| match error.status().map(u16::from) {
-                // The replies that concern one message (RFC 5321, 4.2.3).
+                // These replies reject only this message (RFC 5321, 4.2.3).
                 Some(450..=452 | 501 | 550..=556) => MailError::Rejected(error.to_string()),
                 _ => MailError::Unreachable(error.to_string()),
             })

@@ -1,12 +1,12 @@
-//! The production set of providers, and a lane wired to them.
+//! The production providers, and the code that starts a lane with them.
 //!
-//! The one place of this crate that names tokio's clock, the system's randomness, libp2p, SQLite
-//! files and mDNS.
+//! This is the only module in the crate that refers to tokio's clock, the system RNG, libp2p, SQLite files
+//! and mDNS.
 
+mod dir_binding;
 mod discovery;
 mod logs;
 mod mail;
-mod place;
 mod printer;
 mod scale;
 mod signer;
@@ -19,12 +19,12 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use api::{API_FILE, ApiAddress, TOKEN_FILE};
 use clap::Args;
-use devices::printer::PrinterAt;
-use devices::scale::ScaleAt;
+use devices::printer::PrinterAddress;
+use devices::scale::ScaleAddress;
 use futures::future::BoxFuture;
 use hq_http::HttpHqLink;
 use lane::{
-    CardTerminal, Identity, Lane, LaneError, LaneParts, LogLimits, ReceiptPrinter, Scale, Signer,
+    CardTerminal, Identity, Lane, LaneDeps, LaneError, LogLimits, ReceiptPrinter, Scale, Signer,
 };
 use lane_http::pins;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError};
@@ -37,31 +37,31 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 
-pub use discovery::Discoveries;
+pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
+pub use discovery::CombinedDiscovery;
 pub use logs::to_files as log_to_files;
-pub use place::{FolderCheck, MovedArg, PLACE_FILE, PlaceError};
 pub use printer::EscposPrinter;
 pub use scale::ToledoScale;
-pub use signer::KeyInFolder;
-pub use terminal::{NexoTerminal, TerminalAt};
+pub use signer::KeyFileSigner;
+pub use terminal::{NexoTerminal, TerminalAddress};
 
-/// This software's version.
+/// The version of this software.
 pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
 const KEY_FILE: &str = "lane.key";
 const HQ_TOKEN_FILE: &str = "hq-token";
-/// The port of the last start, so that a lane keeps its address.
+/// The file that stores the last port used, so that a lane keeps its address across restarts.
 const PORT_FILE: &str = "port";
 
-/// The machine's clock.
+/// The system clock.
 pub struct SystemClock {
     started: Instant,
-    /// Whose timer wakes a sleeper: workers sleep on threads of their own.
+    /// The runtime whose timer is used for sleeping. It is stored because workers sleep on their own threads.
     runtime: Handle,
 }
 
 impl SystemClock {
-    /// A clock that sleeps by the timer of the runtime that this is called in.
+    /// Creates a clock that uses the current runtime's timer.
     pub fn new() -> SystemClock {
         SystemClock {
             started: Instant::now(),
@@ -86,7 +86,7 @@ impl Clock for SystemClock {
     }
 }
 
-/// The system's generator.
+/// The operating system's random number generator.
 pub struct SystemRandom;
 
 impl Random for SystemRandom {
@@ -95,19 +95,19 @@ impl Random for SystemRandom {
     }
 }
 
-/// How a lane takes part in the network.
+/// A lane's network options.
 #[derive(Clone, Debug, Default, Args)]
 pub struct NetworkOptions {
-    /// Port for lanes to talk on, UDP and TCP [default: the last one used, or any].
+    /// The UDP and TCP port for communication between lanes [default: the last port used, or any free port].
     #[arg(long)]
     pub port: Option<u16>,
-    /// Address of this machine to listen on; may be repeated [default: every IPv4 address].
+    /// A local address to listen on. Can be repeated [default: all IPv4 addresses].
     #[arg(long)]
     pub listen: Vec<IpAddr>,
-    /// Address of another lane, as `lanemesh invite` prints it, for networks without multicast.
+    /// The address of another lane, as printed by `lanemesh invite`. Use this on networks without multicast.
     #[arg(long = "peer", value_name = "PEER")]
     pub peers: Vec<String>,
-    /// Neither announce nor look for lanes over multicast.
+    /// Do not use multicast to announce this lane or to discover others.
     #[arg(long)]
     pub no_mdns: bool,
 }
@@ -117,7 +117,7 @@ pub enum StartError {
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
-    Place(#[from] PlaceError),
+    DirBinding(#[from] DirBindingError),
     #[error(transparent)]
     Mesh(#[from] MeshError),
     #[error(transparent)]
@@ -127,28 +127,28 @@ pub enum StartError {
     #[error("'{0}' is not a lane's address: write it as `lanemesh invite` prints it")]
     NotAnAddress(String),
     #[error(
-        "port {port} for the local API cannot be used ({reason}): choose another with --api-port, \
-         or stop what uses it"
+        "cannot use port {port} for the local API ({reason}): choose another with \
+         --api-port, or stop the program that uses it"
     )]
     ApiPort { port: u16, reason: String },
 }
 
-/// A lane's folder with its key and network, running or about to join.
-pub struct Site {
+/// An open data directory, with its key and network, for a lane that is about to run or join.
+pub struct LaneEnvironment {
     pub providers: Providers,
     pub mesh: Arc<Mesh>,
-    pub discovery: Arc<Discoveries>,
+    pub discovery: Arc<CombinedDiscovery>,
 }
 
-impl Site {
-    /// Opens a folder (made where there is none), its key (likewise) and the network. A copy of a
-    /// lane's folder is refused before anything of it is used.
+impl LaneEnvironment {
+    /// Opens a data directory and its key, creating them if necessary, and starts the network. A copy of a
+    /// lane's directory is rejected before any of its data is used.
     pub async fn open(
-        folder: &Path,
-        place: FolderCheck,
+        dir: &Path,
+        dir_check: DirCheck,
         options: &NetworkOptions,
-    ) -> Result<Site, StartError> {
-        let disk: SharedDisk = Arc::new(FileDisk::new(folder)?);
+    ) -> Result<LaneEnvironment, StartError> {
+        let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
         let random = Arc::new(SystemRandom);
         let key = match disk.read(KEY_FILE)? {
             Some(bytes) => LaneKey::from_bytes(&bytes)?,
@@ -158,7 +158,7 @@ impl Site {
                 key
             }
         };
-        place::check(folder, &disk, place)?;
+        dir_binding::check(dir, &disk, dir_check)?;
         let peer = key.peer_id();
         let mesh = start_mesh(&key, &disk, options).await?;
         let known = options
@@ -166,9 +166,9 @@ impl Site {
             .iter()
             .map(|text| parse_peer(text))
             .collect::<Result<Vec<_>, _>>()?;
-        let discovery = Arc::new(Discoveries::start(&peer, known, !options.no_mdns));
+        let discovery = Arc::new(CombinedDiscovery::start(&peer, known, !options.no_mdns));
         let network: SharedNetwork = mesh.clone();
-        Ok(Site {
+        Ok(LaneEnvironment {
             providers: Providers {
                 clock: Arc::new(SystemClock::new()),
                 random,
@@ -181,7 +181,7 @@ impl Site {
     }
 }
 
-/// Listens on the port asked for; without one, on that of the last start or else any.
+/// Listens on the requested port. By default, uses the last port if it is free, or else any port.
 async fn start_mesh(
     key: &LaneKey,
     disk: &SharedDisk,
@@ -201,10 +201,7 @@ async fn start_mesh(
     let last = last.and_then(|bytes| String::from_utf8(bytes).ok()?.trim().parse().ok());
     let mesh = match Mesh::start(key.clone(), config(last.unwrap_or(0))).await {
         Err(MeshError::PortInUse { .. } | MeshError::Listen { .. }) if last.is_some() => {
-            tracing::warn!(
-                port = last,
-                "the port of the last start is taken; another is used"
-            );
+            tracing::warn!(port = last, "the previous port is in use; choosing another");
             Mesh::start(key.clone(), config(0)).await?
         }
         started => started?,
@@ -213,7 +210,7 @@ async fn start_mesh(
     Ok(mesh)
 }
 
-/// Reads `<multiaddr>/p2p/<peer>`.
+/// Parses `<multiaddr>/p2p/<peer>`.
 pub fn parse_peer(text: &str) -> Result<(PeerId, Vec<String>), StartError> {
     match text.rsplit_once("/p2p/") {
         Some((address, peer)) if address.starts_with('/') && !peer.is_empty() => {
@@ -223,30 +220,29 @@ pub fn parse_peer(text: &str) -> Result<(PeerId, Vec<String>), StartError> {
     }
 }
 
-/// How a lane is run.
+/// The options for running a lane.
 #[derive(Clone, Debug, Default, Args)]
 pub struct LaneOptions {
-    /// Port of the local API [default: any].
+    /// The port of the local API [default: any free port].
     #[arg(long)]
     pub api_port: Option<u16>,
-    /// The card terminal at the lane, which speaks nexo: its own name and where it listens, such as
-    /// POI-1@192.168.1.20:10000.
+    /// The name and address of the lane's nexo card terminal, such as POI-1@192.168.1.20:10000.
     #[arg(long, value_name = "NAME@ADDRESS:PORT")]
-    pub terminal: Option<TerminalAt>,
-    /// For an Adyen terminal, which speaks HTTPS: a TOML file with key_identifier, key_version, passphrase and
-    /// root_certificate.
+    pub terminal: Option<TerminalAddress>,
+    /// The credentials for an Adyen terminal, which uses HTTPS: a TOML file with key_identifier, key_version,
+    /// passphrase and root_certificate.
     #[arg(long, value_name = "FILE", requires = "terminal", value_parser = terminal::read_key)]
     pub terminal_key: Option<Arc<dyn devices::nexo::TerminalTransport>>,
-    /// The receipt printer at the lane, which understands ESC/POS: 192.168.1.50 on the network,
-    /// /dev/usb/lp0 on USB, serial:/dev/ttyS0:9600 on a serial line; or a file such as ./papers.txt.
-    #[arg(long, value_name = "WHERE")]
-    pub printer: Option<PrinterAt>,
-    /// The scale at the lane, which speaks Toledo 8217: serial:/dev/ttyS0:9600 on a serial line,
-    /// 192.168.1.60:4001 on the network. With ,lb behind it where it shows pounds.
-    #[arg(long, value_name = "WHERE")]
-    pub scale: Option<ScaleAt>,
-    /// Sign every receipt and every sale that is voided, as fiscal law in some countries wants it, with a key in
-    /// the lane's folder. Receipts show the signature.
+    /// The lane's ESC/POS receipt printer: a network address (192.168.1.50), a USB device (/dev/usb/lp0), a
+    /// serial port (serial:/dev/ttyS0:9600), or a file (./printouts.txt).
+    #[arg(long, value_name = "DEVICE")]
+    pub printer: Option<PrinterAddress>,
+    /// The lane's Toledo 8217 scale: a serial port (serial:/dev/ttyS0:9600) or a network address
+    /// (192.168.1.60:4001). Append ",lb" if it weighs in pounds.
+    #[arg(long, value_name = "DEVICE")]
+    pub scale: Option<ScaleAddress>,
+    /// Sign every receipt and voided sale, as fiscal law requires in some countries. The key is stored in the
+    /// lane's data directory, and the signature is printed on receipts.
     #[arg(long)]
     pub fiscal: bool,
     #[command(flatten)]
@@ -255,39 +251,39 @@ pub struct LaneOptions {
     pub network: NetworkOptions,
 }
 
-/// A lane wired to this machine, with its local API.
+/// A lane that runs with the production providers, and its local API.
 pub struct RunningLane {
     pub lane: Lane,
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     pub api_url: String,
     mesh: Arc<Mesh>,
     api: AbortHandle,
 }
 
-fn scale_at(at: ScaleAt) -> Arc<dyn Scale> {
+fn scale_at(at: ScaleAddress) -> Arc<dyn Scale> {
     Arc::new(ToledoScale(at))
 }
 
-/// Starts the lane of a folder.
-pub async fn start_lane(folder: &Path, options: &LaneOptions) -> Result<RunningLane, StartError> {
-    let site = Site::open(folder, options.moved.into(), &options.network).await?;
-    let Providers { disk, random, .. } = &site.providers;
+/// Starts the lane in a data directory.
+pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane, StartError> {
+    let env = LaneEnvironment::open(dir, options.moved.into(), &options.network).await?;
+    let Providers { disk, random, .. } = &env.providers;
     let signer = options
         .fiscal
-        .then(|| KeyInFolder::open(disk, random.as_ref()));
+        .then(|| KeyFileSigner::open(disk, random.as_ref()));
     let signer = signer.transpose()?;
     let signer = signer.map(|signer| Arc::new(signer) as Arc<dyn Signer>);
-    start_on(site, folder, options, signer).await
+    start_on(env, dir, options, signer).await
 }
 
-/// Starts the lane of a folder that is open, with this signing device.
+/// Starts the lane in an open data directory, with the given signing device.
 async fn start_on(
-    site: Site,
-    folder: &Path,
+    env: LaneEnvironment,
+    dir: &Path,
     options: &LaneOptions,
     signer: Option<Arc<dyn Signer>>,
 ) -> Result<RunningLane, StartError> {
-    let disk = site.providers.disk.clone();
+    let disk = env.providers.disk.clone();
     let hq_token = read_hq_token(&disk)?;
     let identity = Identity::read(&disk).map_err(LaneError::from)?;
     let hq: Option<Arc<dyn HqLink>> = match (&identity.hq_url, &hq_token) {
@@ -307,9 +303,9 @@ async fn start_on(
     let terminal = terminal.map(|it| Arc::new(it) as Arc<dyn CardTerminal>);
     let printer = options.printer.as_ref();
     let printer = printer.map(|at| Arc::new(EscposPrinter::new(at)) as Arc<dyn ReceiptPrinter>);
-    let lane = Lane::start(LaneParts {
-        providers: site.providers,
-        discovery: site.discovery as Arc<dyn Discovery>,
+    let lane = Lane::start(LaneDeps {
+        providers: env.providers,
+        discovery: env.discovery as Arc<dyn Discovery>,
         hq,
         hq_token,
         pin_check: Arc::new(pins::matches),
@@ -329,43 +325,42 @@ async fn start_on(
     let serving = lane_http::serve(listener, lane.clone(), token);
     let api = tokio::spawn(async move {
         if let Err(error) = serving.await {
-            tracing::error!(%error, "the local API ended");
+            tracing::error!(%error, "the local API stopped");
         }
     })
     .abort_handle();
-    let said = ApiAddress {
+    let api_address = ApiAddress {
         url: api_url.clone(),
         pid: std::process::id(),
     };
-    let said = serde_json::to_vec(&said).expect("plain data always encodes");
-    disk.write(API_FILE, &said)?;
+    let api_address = serde_json::to_vec(&api_address).expect("plain data always encodes");
+    disk.write(API_FILE, &api_address)?;
     Ok(RunningLane {
         lane,
-        folder: folder.to_owned(),
+        dir: dir.to_owned(),
         api_url,
-        mesh: site.mesh,
+        mesh: env.mesh,
         api,
     })
 }
 
 impl RunningLane {
-    /// Closes the lane in good order.
+    /// Shuts the lane down cleanly.
     pub async fn close(self) {
         self.lane.close().await;
         self.api.abort();
         if let Err(error) = self.lane.providers().disk.remove(API_FILE) {
-            tracing::warn!(%error, "the API's address was left behind");
+            tracing::warn!(%error, "cannot remove the API address file");
         }
         self.mesh.shutdown().await;
     }
 }
 
-/// Returns once no lane works in `folder`; a lane that was closed gives it back when the last of its
-/// tasks is gone.
-pub async fn released(folder: &Path) {
-    const LOOK_EVERY: Duration = Duration::from_millis(10);
-    while FileDisk::new(folder).is_err() {
-        tokio::time::sleep(LOOK_EVERY).await;
+/// Waits until no lane holds the lock on `dir`. A closed lane releases the lock when its last task ends.
+pub async fn wait_until_released(dir: &Path) {
+    const POLL_INTERVAL: Duration = Duration::from_millis(10);
+    while FileDisk::new(dir).is_err() {
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -389,7 +384,7 @@ fn read_hq_token(disk: &SharedDisk) -> Result<Option<String>, DiskError> {
     Ok(bytes.and_then(|bytes| Some(String::from_utf8(bytes).ok()?.trim().to_owned())))
 }
 
-/// Keeps the key to head office in a lane's folder.
-pub fn keep_hq_token(disk: &SharedDisk, token: &str) -> Result<(), DiskError> {
+/// Saves head office's token in a lane's data directory.
+pub fn save_hq_token(disk: &SharedDisk, token: &str) -> Result<(), DiskError> {
     disk.write(HQ_TOKEN_FILE, token.as_bytes())
 }

@@ -1,20 +1,20 @@
-//! The lane's receipt printer: a thread of its own talks to it.
+//! The lane's receipt printer, driven by a dedicated thread.
 
 use std::sync::mpsc;
 
 use catalog::Language;
 use devices::Document;
-use devices::printer::{PrintTrouble, Printer, PrinterAt, PrinterLimits};
+use devices::printer::{PrintError, Printer, PrinterAddress, PrinterTimeouts};
 use futures::future::BoxFuture;
 use i18n::printer;
-use lane::{CameOut, NotPrinted, ReceiptPrinter};
+use lane::{PrintFailure, PrintProgress, ReceiptPrinter};
 use tokio::sync::oneshot;
 
 enum Job {
     Print {
         number: u64,
         document: Document,
-        done: oneshot::Sender<Result<Option<String>, NotPrinted>>,
+        done: oneshot::Sender<Result<Option<String>, PrintFailure>>,
     },
     OpenDrawer {
         language: Language,
@@ -22,16 +22,16 @@ enum Job {
     },
 }
 
-/// A printer that understands ESC/POS, or a file in its place.
+/// An ESC/POS printer, or a file that stands in for one.
 pub struct EscposPrinter {
     name: String,
     jobs: mpsc::Sender<Job>,
 }
 
 impl EscposPrinter {
-    pub fn new(at: &PrinterAt) -> EscposPrinter {
+    pub fn new(at: &PrinterAddress) -> EscposPrinter {
         let (jobs, queue) = mpsc::channel();
-        let printer = Printer::new(at.clone(), PrinterLimits::default());
+        let printer = Printer::new(at.clone(), PrinterTimeouts::default());
         std::thread::spawn(move || work(printer, &queue));
         EscposPrinter {
             name: at.to_string(),
@@ -40,9 +40,9 @@ impl EscposPrinter {
     }
 }
 
-/// Until the lane has closed.
+/// Processes print jobs until the lane closes.
 fn work(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
-    // Nobody may wait for an answer any more: then the lane closes.
+    // Failures to send a result are ignored, because they only occur while the lane is closing.
     while let Ok(job) = queue.recv() {
         match job {
             Job::Print {
@@ -51,32 +51,32 @@ fn work(mut printer: Printer, queue: &mpsc::Receiver<Job>) {
                 done,
             } => {
                 let printed = printer.print(number, &document);
-                let printed = printed.map(|()| unshown(&printer, &document));
-                let printed = printed.map_err(|trouble| NotPrinted {
-                    came_out: came_out(&trouble, printer.has_begun(number)),
-                    why: trouble.said(document.language()),
+                let printed = printed.map(|()| missing_characters_warning(&printer, &document));
+                let printed = printed.map_err(|fault| PrintFailure {
+                    progress: print_progress(&fault, printer.is_in_progress(number)),
+                    why: fault.localize(document.language()),
                 });
                 drop(done.send(printed));
             }
             Job::OpenDrawer { language, done } => {
                 let opened = printer.open_drawer();
-                drop(done.send(opened.map_err(|trouble| trouble.said(language))));
+                drop(done.send(opened.map_err(|fault| fault.localize(language))));
             }
         }
     }
 }
 
-/// What is to be done about letters that did not come out.
-fn unshown(printer: &Printer, document: &Document) -> Option<String> {
-    let letters = printer.missing_letters(document);
-    (!letters.is_empty()).then(|| printer::Letters { letters }.said(document.language()))
+/// Returns a warning if the document has characters that the printer could not render.
+fn missing_characters_warning(printer: &Printer, document: &Document) -> Option<String> {
+    let letters = printer.missing_characters(document);
+    (!letters.is_empty()).then(|| printer::MissingGlyphs { letters }.localize(document.language()))
 }
 
-fn came_out(trouble: &PrintTrouble, has_begun: bool) -> CameOut {
-    match (trouble, has_begun) {
-        (PrintTrouble::Lost { .. }, _) => CameOut::Unknown,
-        (_, true) => CameOut::Part,
-        (_, false) => CameOut::Nothing,
+fn print_progress(fault: &PrintError, has_begun: bool) -> PrintProgress {
+    match (fault, has_begun) {
+        (PrintError::ConnectionLost { .. }, _) => PrintProgress::Unknown,
+        (_, true) => PrintProgress::Partial,
+        (_, false) => PrintProgress::Nothing,
     }
 }
 
@@ -89,7 +89,7 @@ impl ReceiptPrinter for EscposPrinter {
         &self,
         number: u64,
         document: Document,
-    ) -> BoxFuture<'static, Result<Option<String>, NotPrinted>> {
+    ) -> BoxFuture<'static, Result<Option<String>, PrintFailure>> {
         let language = document.language();
         let (done, printed) = oneshot::channel();
         let job = Job::Print {
@@ -97,13 +97,13 @@ impl ReceiptPrinter for EscposPrinter {
             document,
             done,
         };
-        // What cannot be handed over is never answered.
+        // If the worker has exited, the job is dropped and the future below reports the failure.
         drop(self.jobs.send(job));
         Box::pin(async move {
             printed.await.unwrap_or_else(|_| {
-                Err(NotPrinted {
-                    why: printer::ENDED.said(language).to_owned(),
-                    came_out: CameOut::Nothing,
+                Err(PrintFailure {
+                    why: printer::ENDED.localize(language).to_owned(),
+                    progress: PrintProgress::Nothing,
                 })
             })
         })
@@ -112,7 +112,7 @@ impl ReceiptPrinter for EscposPrinter {
     fn open_drawer(&self, language: Language) -> BoxFuture<'static, Result<(), String>> {
         let (done, opened) = oneshot::channel();
         drop(self.jobs.send(Job::OpenDrawer { language, done }));
-        let ended = printer::ENDED.said(language).to_owned();
+        let ended = printer::ENDED.localize(language).to_owned();
         Box::pin(async move { opened.await.unwrap_or(Err(ended)) })
     }
 }

@@ -1,17 +1,17 @@
-//! The lane's scale: a thread asks it, so that nobody else waits for its line.
+//! The lane's scale. It is read on a blocking thread, so that nothing else waits for its connection.
 
 use std::time::Duration;
 
-use devices::scale::{ScaleAt, weigh};
+use devices::scale::{ScaleAddress, weigh};
 use futures::future::BoxFuture;
 use lane::Scale;
 use money::Quantity;
 
-/// How long goods may take to come to rest, and the scale to answer.
+/// The maximum time for the load to stabilize and the scale to respond.
 const WEIGH_LIMIT: Duration = Duration::from_secs(2);
 
-/// A scale that speaks Toledo 8217.
-pub struct ToledoScale(pub ScaleAt);
+/// A scale that uses the Toledo 8217 protocol.
+pub struct ToledoScale(pub ScaleAddress);
 
 impl Scale for ToledoScale {
     fn weigh(&self) -> BoxFuture<'static, Result<Quantity, String>> {
@@ -19,8 +19,8 @@ impl Scale for ToledoScale {
         Box::pin(async move {
             let weighed = tokio::task::spawn_blocking(move || weigh(&at, WEIGH_LIMIT));
             match weighed.await {
-                Ok(weighed) => weighed.map_err(|trouble| trouble.to_string()),
-                Err(error) => Err(format!("weighing was given up: {error}")),
+                Ok(weighed) => weighed.map_err(|fault| fault.to_string()),
+                Err(error) => Err(format!("weighing was aborted: {error}")),
             }
         })
     }

@@ -1,37 +1,40 @@
-//! The signing device that ships: a key in the lane's folder.
+//! The built-in signing device, which uses a key in the lane's data directory.
 
 use devices::SoftwareSigner;
 use futures::future::BoxFuture;
-use lane::{Signer, ToSign};
+use lane::{SignRequest, Signer};
 use providers::{DiskError, Random, SharedDisk};
 
-/// Readable by the lane alone, as all files of its folder.
+/// Like all files in the data directory, it is readable only by the lane.
 const KEY_FILE: &str = "signing.key";
 
-/// Signs what it is asked to, at once.
-pub struct KeyInFolder(SoftwareSigner);
+/// A signer that signs immediately, using a key stored in a file.
+pub struct KeyFileSigner(SoftwareSigner);
 
-impl KeyInFolder {
-    /// Reads the key, or makes one where there is none. A file that is no key is set aside: what was signed with it
-    /// is proved by the public key in the journal.
-    pub fn open(disk: &SharedDisk, random: &dyn Random) -> Result<KeyInFolder, DiskError> {
-        let kept = disk.read(KEY_FILE)?;
-        let is_kept = kept.is_some();
-        if let Some(secret) = kept.and_then(|bytes| bytes.try_into().ok()) {
-            return Ok(KeyInFolder(SoftwareSigner::new(&secret)));
+impl KeyFileSigner {
+    /// Reads the key, or generates one if there is none. An invalid key file is quarantined. Earlier
+    /// signatures remain verifiable with the public key in the journal.
+    pub fn open(disk: &SharedDisk, random: &dyn Random) -> Result<KeyFileSigner, DiskError> {
+        let stored = disk.read(KEY_FILE)?;
+        let exists = stored.is_some();
+        if let Some(secret) = stored.and_then(|bytes| bytes.try_into().ok()) {
+            return Ok(KeyFileSigner(SoftwareSigner::new(&secret)));
         }
-        if is_kept {
-            let aside = disk.set_aside(KEY_FILE)?;
-            tracing::warn!(aside, "the signing key cannot be read: a new one is made");
+        if exists {
+            let quarantined = disk.quarantine(KEY_FILE)?;
+            tracing::warn!(
+                quarantined,
+                "cannot read the signing key; generating a new one"
+            );
         }
         let mut secret = [0; SoftwareSigner::SECRET_BYTES];
         random.fill(&mut secret);
         disk.write(KEY_FILE, &secret)?;
-        Ok(KeyInFolder(SoftwareSigner::new(&secret)))
+        Ok(KeyFileSigner(SoftwareSigner::new(&secret)))
     }
 }
 
-impl Signer for KeyInFolder {
+impl Signer for KeyFileSigner {
     fn name(&self) -> &str {
         "Lanemesh software signer, Ed25519"
     }
@@ -40,8 +43,8 @@ impl Signer for KeyInFolder {
         self.0.public_key()
     }
 
-    fn sign(&self, asked: ToSign) -> BoxFuture<'static, Result<String, String>> {
-        Box::pin(std::future::ready(Ok(self.0.sign(&asked.text))))
+    fn sign(&self, request: SignRequest) -> BoxFuture<'static, Result<String, String>> {
+        Box::pin(std::future::ready(Ok(self.0.sign(&request.text))))
     }
 }
 

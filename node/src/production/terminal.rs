@@ -1,35 +1,35 @@
-//! The lane's card terminal on the network.
+//! The lane's networked card terminal.
 
 use std::net::SocketAddr;
 use std::str::FromStr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use devices::nexo::{Terminal, TerminalSettings, TerminalStyle, TerminalTransport};
+use devices::nexo::{Terminal, TerminalPreferences, TerminalSettings, TerminalTransport};
 use futures::future::BoxFuture;
-use lane::{CardTerminal, Identity, TerminalReach};
-use sale::{CardAnswer, CardAsk, CardStored, LocalTime};
+use lane::{CardTerminal, DeliveryState, Identity};
+use sale::{CardRequest, CardResponse, LocalTime, OfflineCardPayment};
 use tokio::sync::oneshot;
 
 use super::RELEASE;
 
-/// Which terminal a lane has: `NAME@ADDRESS:PORT`.
+/// The name and address of a lane's terminal, written as `NAME@ADDRESS:PORT`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TerminalAt {
-    /// The terminal's own name.
+pub struct TerminalAddress {
+    /// The name configured on the terminal.
     pub name: String,
     pub address: SocketAddr,
 }
 
-impl FromStr for TerminalAt {
+impl FromStr for TerminalAddress {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<TerminalAt, String> {
+    fn from_str(text: &str) -> Result<TerminalAddress, String> {
         let wrong = || "write it as POI-1@192.168.1.20:10000".to_owned();
         let (name, address) = text.rsplit_once('@').ok_or_else(wrong)?;
         let name_fits = !name.is_empty() && name.chars().count() <= 40;
         match address.parse() {
-            Ok(address) if name_fits => Ok(TerminalAt {
+            Ok(address) if name_fits => Ok(TerminalAddress {
                 name: name.to_owned(),
                 address,
             }),
@@ -38,7 +38,7 @@ impl FromStr for TerminalAt {
     }
 }
 
-/// Reads the file of `--terminal-key`. An error does not quote its lines, which hold the passphrase.
+/// Reads the `--terminal-key` file. Errors never quote the file, because it contains the passphrase.
 pub fn read_key(file: &str) -> Result<Arc<dyn TerminalTransport>, String> {
     let text = std::fs::read_to_string(file).map_err(|error| error.to_string())?;
     let config = toml::from_str(&text).map_err(|error| error.message().to_owned())?;
@@ -46,66 +46,66 @@ pub fn read_key(file: &str) -> Result<Arc<dyn TerminalTransport>, String> {
     Ok(Arc::new(transport))
 }
 
-/// A terminal that speaks nexo. Each question has a thread of its own, which ends with the process.
+/// A nexo card terminal. Each request runs on a detached thread.
 pub struct NexoTerminal {
     name: String,
     terminal: Terminal,
-    /// The same where no customer looks for a card.
+    /// The same terminal with a shorter timeout, for requests that do not wait for a customer.
     quick: Terminal,
-    /// The same as a display, which nobody waits for.
+    /// The same terminal with very short timeouts, for display updates that nobody waits for.
     display: Terminal,
 }
 
 impl NexoTerminal {
     pub fn new(
-        at: &TerminalAt,
+        at: &TerminalAddress,
         transport: Option<Arc<dyn TerminalTransport>>,
         lane: &Identity,
     ) -> NexoTerminal {
         let settings = TerminalSettings {
             address: at.address,
-            // A lane that joins anew counts its questions from 1 again.
+            // Include the lane id, because a lane that rejoins numbers its requests from 1 again.
             sale_id: format!("{}-{}", lane.number, lane.lane.short()),
             poi_id: at.name.clone(),
-            connect_limit: Duration::from_secs(3),
-            answer_limit: Duration::from_secs(150),
-            doubt_limit: Duration::from_secs(15),
-            ask_again_every: Duration::from_secs(2),
+            connect_timeout: Duration::from_secs(3),
+            response_timeout: Duration::from_secs(150),
+            recovery_timeout: Duration::from_secs(15),
+            poll_interval: Duration::from_secs(2),
         };
         let quick = TerminalSettings {
-            answer_limit: Duration::from_secs(20),
+            response_timeout: Duration::from_secs(20),
             ..settings.clone()
         };
         let display = TerminalSettings {
-            connect_limit: Duration::from_millis(300),
-            answer_limit: Duration::from_millis(500),
+            connect_timeout: Duration::from_millis(300),
+            response_timeout: Duration::from_millis(500),
             ..settings.clone()
         };
         NexoTerminal {
             name: at.name.clone(),
-            terminal: Terminal::new(settings).over(transport.clone()),
-            quick: Terminal::new(quick).over(transport.clone()),
-            display: Terminal::new(display).over(transport),
+            terminal: Terminal::new(settings).with_transport(transport.clone()),
+            quick: Terminal::new(quick).with_transport(transport.clone()),
+            display: Terminal::new(display).with_transport(transport),
         }
     }
 }
 
-/// Has a terminal do something on a thread of its own; `lost` is the answer where that thread ends.
-fn on_a_thread<T: Send + 'static>(
-    lost: T,
+/// Runs a terminal request on its own thread. Returns `fallback` if the thread ends without a result.
+fn spawn_request<T: Send + 'static>(
+    fallback: T,
     ask: impl FnOnce() -> T + Send + 'static,
 ) -> BoxFuture<'static, T> {
-    let (said, answer) = oneshot::channel();
+    let (sender, response) = oneshot::channel();
     std::thread::spawn(move || {
-        // Nobody waits for it any more where the lane closes: it is asked for at the next start.
-        let _ = said.send(ask());
+        // The receiver is gone if the lane is closing. The lane then queries the outcome at its next start.
+        let _ = sender.send(ask());
     });
-    Box::pin(async move { answer.await.unwrap_or(lost) })
+    Box::pin(async move { response.await.unwrap_or(fallback) })
 }
 
-fn thread_ended() -> CardAnswer {
-    CardAnswer::Doubtful {
-        reason: "the question's thread ended".to_owned(),
+fn thread_ended() -> CardResponse {
+    CardResponse::Unknown {
+        reason: "the request's thread ended".to_owned(),
     }
 }
 
@@ -115,19 +115,19 @@ impl CardTerminal for NexoTerminal {
     }
 
     fn route(&self) -> String {
-        self.terminal.place()
+        self.terminal.route()
     }
 
-    fn ask(
+    fn send_request(
         &self,
-        ask: &CardAsk,
-        heard: TerminalReach,
-        style: TerminalStyle,
-    ) -> BoxFuture<'static, CardAnswer> {
-        let (terminal, ask) = (self.terminal.in_style(style), ask.clone());
-        on_a_thread(thread_ended(), move || match heard {
-            TerminalReach::Never => terminal.carry_out(&ask, &iso_8601(ask.at), RELEASE),
-            TerminalReach::Perhaps => terminal.what_became_of(&ask),
+        ask: &CardRequest,
+        reach: DeliveryState,
+        style: TerminalPreferences,
+    ) -> BoxFuture<'static, CardResponse> {
+        let (terminal, ask) = (self.terminal.with_preferences(style), ask.clone());
+        spawn_request(thread_ended(), move || match reach {
+            DeliveryState::NotSent => terminal.execute(&ask, &iso_8601(ask.at), RELEASE),
+            DeliveryState::MaybeSent => terminal.recover_outcome(&ask),
         })
     }
 
@@ -137,21 +137,21 @@ impl CardTerminal for NexoTerminal {
 
     fn show(&self, rows: Vec<String>) -> BoxFuture<'static, bool> {
         let terminal = self.display.clone();
-        on_a_thread(false, move || terminal.show(&rows).is_ok())
+        spawn_request(false, move || terminal.show(&rows).is_ok())
     }
 
-    fn charge(&self, stored: &CardStored) -> BoxFuture<'static, CardAnswer> {
+    fn charge(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
         let (terminal, stored) = (self.quick.clone(), stored.clone());
-        on_a_thread(thread_ended(), move || {
-            terminal.charge_later(&stored, &iso_8601(stored.at), RELEASE)
+        spawn_request(thread_ended(), move || {
+            terminal.charge_stored_card(&stored, &iso_8601(stored.at), RELEASE)
         })
     }
 
-    fn give_up(&self, number: u64) {
+    fn abort(&self, number: u64) {
         let terminal = self.terminal.clone();
         std::thread::spawn(move || {
-            if let Err(error) = terminal.give_up(number) {
-                tracing::warn!(%error, "the card terminal was not asked to give up");
+            if let Err(error) = terminal.cancel(number) {
+                tracing::warn!(%error, "cannot send the abort request to the card terminal");
             }
         });
     }

@@ -1,59 +1,60 @@
-//! What card terminals charged, and gave back to cards, against the receipts that say so.
+//! Reconciles the charges and refunds made by card terminals with the receipts that record them.
 
 use std::collections::BTreeMap;
 
-/// Money that went from a card to the store, or back to it.
+/// A card charge or refund.
 #[derive(Debug, Default)]
 struct Charge {
     minor: i64,
-    /// The terminal, and when; nothing where no terminal did it.
-    by: Option<(String, u64)>,
-    is_taken_back: bool,
-    /// Receipts that are paid with it, or give it back.
+    /// The terminal that made the charge and the time in milliseconds, or `None` if no terminal made it.
+    origin: Option<(String, u64)>,
+    is_reversed: bool,
+    /// The receipts that record this charge or refund, with their amounts.
     receipts: Vec<(String, i64)>,
 }
 
-/// By the terminals' names of the transactions.
+/// Card charges, keyed by the terminal's transaction id.
 #[derive(Debug, Default)]
 pub struct Charges(BTreeMap<String, Charge>);
 
 impl Charges {
-    pub fn made(&mut self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
+    pub fn record_charge(&mut self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
         let charge = self.0.entry(transaction.to_owned()).or_default();
         charge.minor += minor;
-        charge.by = Some((terminal.to_owned(), at_ms));
+        charge.origin = Some((terminal.to_owned(), at_ms));
     }
 
-    pub fn taken_back(&mut self, transaction: &str) {
+    pub fn record_reversal(&mut self, transaction: &str) {
         let charge = self.0.entry(transaction.to_owned()).or_default();
-        charge.is_taken_back = true;
+        charge.is_reversed = true;
     }
 
-    pub fn on_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
+    pub fn record_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
         let charge = self.0.entry(transaction.to_owned()).or_default();
         charge.receipts.push((receipt.to_owned(), minor.abs()));
     }
 
-    /// Charges that do not stand on one receipt with their amount, in words.
-    pub fn wrong(&self) -> Vec<String> {
+    /// Describes each charge that was neither reversed nor recorded on exactly one receipt with the right
+    /// amount.
+    pub fn mismatches(&self) -> Vec<String> {
         let wrong = self.0.iter().filter_map(|(transaction, charge)| {
             let is_right = match &charge.receipts[..] {
-                [] => charge.is_taken_back,
+                [] => charge.is_reversed,
                 [(_, minor)] => {
-                    !charge.is_taken_back && charge.by.is_some() && *minor == charge.minor
+                    !charge.is_reversed && charge.origin.is_some() && *minor == charge.minor
                 }
                 _ => false,
             };
             (!is_right).then(|| {
                 let Charge {
                     minor,
-                    by,
-                    is_taken_back,
+                    origin,
+                    is_reversed,
                     receipts,
                 } = charge;
                 format!(
-                    "{transaction} moved {minor} cents ({by:?}), taken back: {is_taken_back}, and \
-                     stands on the receipts {receipts:?}"
+                    "{transaction} moved {minor} cents ({origin:?}), reversed: \
+                     {is_reversed}, and appears on receipts {receipts:?}"
                 )
             })
         });
@@ -66,20 +67,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_charge_stands_on_one_receipt_or_is_taken_back() {
+    fn a_charge_must_be_on_one_receipt_or_reversed() {
         let check = |made: bool, taken_back: bool, receipts: &[i64], is_right: bool| {
             let mut charges = Charges::default();
             if made {
-                charges.made("T", 500, "terminal", 1);
+                charges.record_charge("T", 500, "terminal", 1);
             }
             if taken_back {
-                charges.taken_back("T");
+                charges.record_reversal("T");
             }
             for minor in receipts {
-                charges.on_receipt("T", *minor, "R");
+                charges.record_receipt("T", *minor, "R");
             }
             let case = format!("{made} {taken_back} {receipts:?}");
-            assert_eq!(charges.wrong().is_empty(), is_right, "{case}");
+            assert_eq!(charges.mismatches().is_empty(), is_right, "{case}");
         };
         check(true, false, &[500], true);
         check(true, false, &[-500], true);

@@ -1,14 +1,14 @@
-//! One account for each scarce thing that customers have a claim to: a gift card, a credit note, points,
-//! the refund of a receipt's line, a limited offer, a voucher, a basket that was put aside.
+//! Keeps one account for each limited resource that customers can claim: a gift card, store credit, points,
+//! the refund of a receipt line, a limited offer, a voucher or a suspended cart.
 //!
-//! The accounts judge the store from outside. They are fed what customers handed over and were given, as
-//! they saw it at the moment at which a lane answered, and never a journal, the order in which the store
-//! agreed on its entries, or the product's rules about who may spend what. A thing gives what it holds
-//! and no more: what was given beyond that was overpaid, and only of such a thing may the store's
-//! exceptions say that it was.
+//! The accounts check the store from the outside. They record only what customers handed over and received,
+//! at the moment a lane responded. They never use a journal, the order in which the store committed its
+//! entries, or the product's own reservation rules. Any amount paid out beyond a resource's balance is an
+//! overpayment, and the store may raise an overspending exception only for a resource that really was
+//! overspent.
 //!
-//! A lane does what it is asked at some moment between the question and the answer. Whoever is accused
-//! has the benefit of that doubt, see [`Doubt`].
+//! A lane executes a command at some unknown moment between the request and the response. That uncertainty is
+//! resolved in favor of the party being checked; see [`Favor`].
 
 mod charges;
 mod receipts;
@@ -23,78 +23,80 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::customers::ReturnSource;
-use crate::goods::{LIMITS, OWED_MAX_MINOR};
+use crate::fixtures::{CREDIT_LIMIT_MINOR, LIMITS};
 use crate::scenario::{Cents, Scenario};
 use charges::Charges;
-use receipts::Kept;
-pub use receipts::{things_given, things_touched};
+use receipts::ReceiptHistory;
+pub use receipts::{resources_spent, resources_touched};
 
-/// Something that can be given once, or only so much of it.
+/// A resource that can be spent only once, or only up to its balance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Thing {
-    /// Holds cents.
+pub enum TrackedResource {
+    /// The balance is in cents.
     GiftCard(String),
-    /// Holds cents.
-    CreditNote(String),
-    /// Holds points.
+    /// The balance is in cents.
+    StoreCredit(String),
+    /// The balance is in points.
     Points(CustomerId),
-    /// Holds thousandths of what was sold.
+    /// A receipt line that can be refunded. The balance is in thousandths of a unit.
     Line(ReturnSource),
-    /// A promotion that is given only so often, in the store or to a customer.
+    /// A promotion with a redemption limit, either store-wide or per customer.
     Offer(&'static str, Option<CustomerId>),
     Voucher(String),
-    /// A coupon that can be used once, with its own number.
+    /// A single-use coupon, identified by its serial number.
     Coupon(String),
-    /// Holds the cents that a customer may still owe.
+    /// The balance is the customer's remaining credit limit, in cents.
     OnAccount(CustomerId),
-    /// A basket that was put aside, by the number of its slip: it can be taken up once.
-    Basket(String),
+    /// A suspended cart, identified by its ticket number. It can be resumed once.
+    SuspendedCart(String),
 }
 
-impl Thing {
-    /// What it holds before anybody adds to it.
-    fn first(&self) -> i64 {
+impl TrackedResource {
+    /// The balance before anything is added or spent.
+    fn initial_balance(&self) -> i64 {
         match self {
-            Thing::Offer(promotion, _) => {
+            TrackedResource::Offer(promotion, _) => {
                 let limit = LIMITS.iter().find(|limit| limit.promotion == *promotion);
                 limit.map_or(0, |limit| i64::from(limit.times))
             }
-            Thing::Voucher(_) | Thing::Coupon(_) => 1,
-            Thing::OnAccount(_) => OWED_MAX_MINOR,
+            TrackedResource::Voucher(_) | TrackedResource::Coupon(_) => 1,
+            TrackedResource::OnAccount(_) => CREDIT_LIMIT_MINOR,
             _ => 0,
         }
     }
 
-    /// The words by which an exception must name it.
+    /// The identifiers that an exception message must contain to refer to this resource.
     fn names(&self) -> Vec<String> {
         match self {
-            Thing::CreditNote(number) => vec![sale::credit_note_label(number)],
-            Thing::GiftCard(number)
-            | Thing::Voucher(number)
-            | Thing::Coupon(number)
-            | Thing::Basket(number) => {
+            TrackedResource::StoreCredit(number) => vec![sale::store_credit_label(number)],
+            TrackedResource::GiftCard(number)
+            | TrackedResource::Voucher(number)
+            | TrackedResource::Coupon(number)
+            | TrackedResource::SuspendedCart(number) => {
                 vec![number.clone()]
             }
-            Thing::Points(customer) | Thing::OnAccount(customer) => vec![customer.to_string()],
-            Thing::Line((receipt, line)) => vec![receipt.clone(), line.to_string()],
-            Thing::Offer(promotion, _) => vec![(*promotion).to_owned()],
+            TrackedResource::Points(customer) | TrackedResource::OnAccount(customer) => {
+                vec![customer.to_string()]
+            }
+            TrackedResource::Line((receipt, line)) => vec![receipt.clone(), line.to_string()],
+            TrackedResource::Offer(promotion, _) => vec![(*promotion).to_owned()],
         }
     }
 
-    /// Whether a text for people names it.
+    /// Returns whether a human-readable message mentions this resource.
     pub fn is_named_in(&self, text: &str) -> bool {
         let words: Vec<&str> = text
             .split_whitespace()
             .map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()))
             .collect();
-        // A lane's number does not pass for that of a line.
+        // Don't mistake a lane number for a line number.
         let is_named = |name: &String| {
             words
                 .windows(2)
-                .any(|pair| pair[0] != "lane" && pair[1] == name.as_str())
+                .any(|pair| pair[0] != "register" && pair[1] == name.as_str())
         };
         let is_masked = match self {
-            Thing::GiftCard(number) => {
+            TrackedResource::GiftCard(number) => {
                 text.contains(&format!("…{} ", &number[number.len().saturating_sub(4)..]))
             }
             _ => false,
@@ -103,43 +105,47 @@ impl Thing {
     }
 }
 
-impl fmt::Display for Thing {
+impl fmt::Display for TrackedResource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Thing::GiftCard(number) => write!(f, "gift card {number}"),
-            Thing::CreditNote(number) => write!(f, "credit note {number}"),
-            Thing::Points(customer) => write!(f, "points of customer {customer}"),
-            Thing::Line((receipt, line)) => write!(f, "line {line} of receipt {receipt}"),
-            Thing::Offer(promotion, None) => write!(f, "offer {promotion}"),
-            Thing::Offer(promotion, Some(customer)) => {
+            TrackedResource::GiftCard(number) => write!(f, "gift card {number}"),
+            TrackedResource::StoreCredit(number) => write!(f, "store credit {number}"),
+            TrackedResource::Points(customer) => write!(f, "points of customer {customer}"),
+            TrackedResource::Line((receipt, line)) => write!(f, "line {line} of receipt {receipt}"),
+            TrackedResource::Offer(promotion, None) => write!(f, "offer {promotion}"),
+            TrackedResource::Offer(promotion, Some(customer)) => {
                 write!(f, "offer {promotion} to customer {customer}")
             }
-            Thing::Voucher(number) => write!(f, "voucher {number}"),
-            Thing::Coupon(number) => write!(f, "coupon {number}"),
-            Thing::OnAccount(customer) => write!(f, "what customer {customer} may owe"),
-            Thing::Basket(slip) => write!(f, "what was paid on the basket of slip {slip}"),
+            TrackedResource::Voucher(number) => write!(f, "voucher {number}"),
+            TrackedResource::Coupon(number) => write!(f, "coupon {number}"),
+            TrackedResource::OnAccount(customer) => {
+                write!(f, "credit limit of customer {customer}")
+            }
+            TrackedResource::SuspendedCart(ticket) => {
+                write!(f, "payments on the cart with ticket {ticket}")
+            }
         }
     }
 }
 
-/// An answer as a customer got it.
+/// The timing of a lane's response, as the customer observed it.
 #[derive(Clone, Debug)]
-pub struct CustomerAnswer {
+pub struct ObservedResponse {
     pub lane: String,
-    pub asked: Instant,
-    pub heard: Instant,
+    pub requested_at: Instant,
+    pub responded_at: Instant,
     /// Virtual milliseconds since the simulation began.
     pub at_ms: u64,
 }
 
-/// What happened to an account, in the units of its thing.
+/// A change to an account, in the units of its resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
     Added(i64),
-    /// The thing holds less, and nobody was given that.
+    /// The balance decreased without anything being paid out.
     Forfeited(i64),
-    /// A customer was given so much of it, which was worth `minor`.
-    Given {
+    /// A customer received `units` of the resource, worth `minor` cents.
+    PaidOut {
         units: i64,
         minor: i64,
     },
@@ -148,24 +154,24 @@ enum Change {
 #[derive(Clone, Debug)]
 struct Entry {
     change: Change,
-    /// The receipt or the slip that says so.
-    paper: String,
-    /// `None` where no customer got an answer: the lane may have done it or not.
-    answer: Option<CustomerAnswer>,
+    /// The id of the receipt or suspend ticket that records the change.
+    document: String,
+    /// `None` if the customer got no response, in which case the change may or may not have happened.
+    response: Option<ObservedResponse>,
 }
 
-/// Whom the time between a question and its answer excuses.
+/// The party that gets the benefit of the doubt when the order of events is uncertain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Doubt {
-    /// The store, which is said to have given too much.
-    ForStore,
-    /// The customer, of whom the store says so.
-    ForCustomer,
+enum Favor {
+    /// Used to check whether the store paid out too much.
+    Store,
+    /// Used to check an exception that claims a customer overspent.
+    Customer,
 }
 
-/// What was given beyond what was held.
+/// The amount paid out beyond the available balance.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Beyond {
+struct Excess {
     units: i64,
     minor: i64,
 }
@@ -174,81 +180,90 @@ struct Beyond {
 struct Account(Vec<Entry>);
 
 impl Account {
-    /// What was given beyond what the thing held at that moment. `first` is what it held before.
-    fn beyond(&self, first: i64, doubt: Doubt) -> Beyond {
-        let mut entries: Vec<_> = self.0.iter().filter_map(|entry| entry.at(doubt)).collect();
+    /// Sums the payouts that exceeded the balance at the time. `first` is the initial balance.
+    fn excess(&self, first: i64, favor: Favor) -> Excess {
+        let mut entries: Vec<_> = self
+            .0
+            .iter()
+            .filter_map(|entry| entry.position(favor))
+            .collect();
         entries.sort_by_key(|(at, _)| *at);
-        let (mut held, mut beyond) = (first, Beyond::default());
+        let (mut held, mut excess) = (first, Excess::default());
         for (_, change) in entries {
             match change {
                 Change::Added(units) => held += units,
                 Change::Forfeited(units) => held -= units,
-                Change::Given { units, minor } => {
+                Change::PaidOut { units, minor } => {
                     let covered = held.clamp(0, units);
                     held -= covered;
-                    beyond.units += units - covered;
-                    beyond.minor += minor * (units - covered) / units.max(1);
+                    excess.units += units - covered;
+                    excess.minor += minor * (units - covered) / units.max(1);
                 }
             }
         }
-        beyond
+        excess
     }
 }
 
-/// Where an entry stands among the others of its account.
+/// An entry's position in the order of its account.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Place {
+enum Position {
     First,
-    /// Of two at one moment the one that helps the accused comes first.
+    /// Of two entries at the same instant, the one that helps the favored party comes first.
     At(Instant, bool),
     Last,
 }
 
 impl Entry {
-    /// Where it counts so that it helps the accused most; `None` where it helps most by not counting.
-    fn at(&self, doubt: Doubt) -> Option<(Place, Change)> {
-        let helps = matches!(self.change, Change::Added(_)) == (doubt == Doubt::ForStore);
-        let place = match (&self.answer, helps) {
-            (Some(answer), true) => Place::At(answer.asked, false),
-            (Some(answer), false) => Place::At(answer.heard, true),
-            (None, true) if matches!(self.change, Change::Given { .. }) => Place::Last,
-            (None, true) => Place::First,
+    /// Returns the position that helps the favored party most, or `None` if ignoring the entry helps most.
+    fn position(&self, favor: Favor) -> Option<(Position, Change)> {
+        let helps = matches!(self.change, Change::Added(_)) == (favor == Favor::Store);
+        let place = match (&self.response, helps) {
+            (Some(response), true) => Position::At(response.requested_at, false),
+            (Some(response), false) => Position::At(response.responded_at, true),
+            (None, true) if matches!(self.change, Change::PaidOut { .. }) => Position::Last,
+            (None, true) => Position::First,
             (None, false) => return None,
         };
         Some((place, self.change))
     }
 }
 
-/// A thing of which more was given than it held.
+/// A resource that paid out more than its balance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Overpaid {
-    pub thing: String,
-    /// What was given too much, in cents.
+pub struct Overpayment {
+    pub resource: String,
+    /// The excess, in cents.
     pub minor: i64,
-    /// All that was given of it.
-    pub given: Vec<Giving>,
+    /// Every payout from the resource.
+    pub payouts: Vec<ResourcePayout>,
 }
 
-/// What a customer was given of a thing.
+/// An amount that a customer received from a resource.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Giving {
+pub struct ResourcePayout {
     pub at_ms: u64,
     pub lane: String,
-    /// The receipt or the slip that says so.
-    pub paper: String,
+    /// The id of the receipt or suspend ticket that records the payout.
+    pub document: String,
     pub minor: i64,
 }
 
-impl fmt::Display for Overpaid {
+impl fmt::Display for Overpayment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} too much: {}, given", Cents(self.minor), self.thing)?;
-        for (number, given) in self.given.iter().enumerate() {
+        write!(
+            f,
+            "{} overpaid on {}, paid out",
+            Cents(self.minor),
+            self.resource
+        )?;
+        for (number, given) in self.payouts.iter().enumerate() {
             let comma = if number == 0 { "" } else { "," };
             let at = given.at_ms as f64 / 1000.0;
-            let (lane, paper) = (&given.lane, &given.paper);
+            let (lane, document) = (&given.lane, &given.document);
             write!(
                 f,
-                "{comma} {} at {lane} at {at:.3} s ({paper})",
+                "{comma} {} at {lane} at {at:.3} s ({document})",
                 Cents(given.minor)
             )?;
         }
@@ -258,13 +273,13 @@ impl fmt::Display for Overpaid {
 
 #[derive(Default)]
 struct Inner {
-    accounts: BTreeMap<Thing, Account>,
-    kept: Kept,
+    accounts: BTreeMap<TrackedResource, Account>,
+    history: ReceiptHistory,
     charges: Charges,
-    /// When a sale was paid with points that the store had granted.
-    points_handed: BTreeMap<sale::CartId, CustomerAnswer>,
-    /// Whether customers may owe only so much.
-    limits_debts: bool,
+    /// The time at which each cart was paid with points that the store had reserved.
+    points_tendered: BTreeMap<sale::CartId, ObservedResponse>,
+    /// Whether customer accounts have a credit limit.
+    has_credit_limits: bool,
 }
 
 #[derive(Default)]
@@ -275,155 +290,168 @@ impl Accounts {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn of(scenario: &Scenario) -> Accounts {
+    pub fn new(scenario: &Scenario) -> Accounts {
         Accounts(Mutex::new(Inner {
-            limits_debts: scenario.every_tender,
+            has_credit_limits: scenario.all_tenders,
             ..Inner::default()
         }))
     }
 
-    /// A terminal charged a card, or gave money back to one.
-    pub fn charged(&self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
+    /// Records that a terminal charged or refunded a card.
+    pub fn record_charge(&self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
         let charges = &mut self.lock().charges;
-        charges.made(transaction, minor, terminal, at_ms);
+        charges.record_charge(transaction, minor, terminal, at_ms);
     }
 
-    /// A terminal took a charge back.
-    pub fn charge_taken_back(&self, transaction: &str) {
-        self.lock().charges.taken_back(transaction);
+    /// Records that a terminal reversed a charge.
+    pub fn record_reversal(&self, transaction: &str) {
+        self.lock().charges.record_reversal(transaction);
     }
 
-    /// Charges that do not stand on one receipt, in words.
-    pub fn wrong_charges(&self) -> Vec<String> {
-        self.lock().charges.wrong()
+    /// Describes each charge that does not match exactly one receipt.
+    pub fn charge_mismatches(&self) -> Vec<String> {
+        self.lock().charges.mismatches()
     }
 
-    pub fn points_handed(&self, cart: sale::CartId, answer: CustomerAnswer) {
-        self.lock().points_handed.insert(cart, answer);
+    pub fn record_points_tendered(&self, cart: sale::CartId, response: ObservedResponse) {
+        self.lock().points_tendered.insert(cart, response);
     }
 
-    /// The things of which more was given than they ever held, in whatever order.
-    pub fn overdrawn(&self) -> Vec<Thing> {
-        let all = self.left().into_iter();
-        all.filter_map(|(thing, left)| (left < 0).then_some(thing))
+    /// Returns the resources whose total payouts exceed their total funding, regardless of order.
+    pub fn overdrawn(&self) -> Vec<TrackedResource> {
+        let all = self.balances().into_iter();
+        all.filter_map(|(resource, left)| (left < 0).then_some(resource))
             .collect()
     }
 
-    /// What is left of each thing that was ever touched.
-    pub fn left(&self) -> BTreeMap<Thing, i64> {
+    /// Returns the remaining balance of every resource that was used.
+    pub fn balances(&self) -> BTreeMap<TrackedResource, i64> {
         let left = |account: &Account| -> i64 {
             account
                 .0
                 .iter()
                 .map(|entry| match entry.change {
                     Change::Added(units) => units,
-                    Change::Given { units, .. } if entry.answer.is_some() => -units,
-                    Change::Given { .. } | Change::Forfeited(_) => 0,
+                    Change::PaidOut { units, .. } if entry.response.is_some() => -units,
+                    Change::PaidOut { .. } | Change::Forfeited(_) => 0,
                 })
                 .sum()
         };
         self.lock()
             .accounts
             .iter()
-            .map(|(thing, account)| (thing.clone(), thing.first() + left(account)))
+            .map(|(resource, account)| {
+                (resource.clone(), resource.initial_balance() + left(account))
+            })
             .collect()
     }
 
-    /// A customer was given a finished receipt.
-    pub fn receipt(&self, receipt: &Receipt, answer: CustomerAnswer) {
-        self.lock().receipt(receipt, Some(&answer));
+    /// Records a receipt that a customer received.
+    pub fn record_receipt(&self, receipt: &Receipt, response: ObservedResponse) {
+        self.lock().record_receipt(receipt, Some(&response));
     }
 
-    /// Receipts that are in the store's books. Those that nobody was given their lanes printed all the same,
-    /// before they could answer.
-    pub fn unheard(&self, receipts: &[Receipt]) {
+    /// Records the receipts in the store's ledger that no customer received, because the lane completed them
+    /// but crashed before responding.
+    pub fn record_unacknowledged(&self, receipts: &[Receipt]) {
         let mut inner = self.lock();
         for receipt in receipts {
-            if !inner.kept.knows(&receipt.id) {
-                inner.receipt(receipt, None);
+            if !inner.history.contains(&receipt.id) {
+                inner.record_receipt(receipt, None);
             }
         }
     }
 
-    /// A customer was given a slip for a basket.
-    pub fn put_aside(&self, slip: &str, answer: CustomerAnswer) {
-        let basket = Thing::Basket(slip.to_owned());
+    /// Records that a customer received a ticket for a suspended cart.
+    pub fn record_suspend(&self, ticket: &str, response: ObservedResponse) {
+        let basket = TrackedResource::SuspendedCart(ticket.to_owned());
         self.lock()
-            .add(basket, Change::Added(1), slip, Some(&answer));
+            .add(basket, Change::Added(1), ticket, Some(&response));
     }
 
-    /// A lane is asked to take a basket up.
-    pub fn begins_to_take_up(&self, slip: &str) {
-        let change = Change::Given { units: 1, minor: 0 };
-        let basket = Thing::Basket(slip.to_owned());
-        self.lock().add(basket, change, slip, None);
+    /// Records that a lane was asked to resume a cart.
+    pub fn begin_resume(&self, ticket: &str) {
+        let change = Change::PaidOut { units: 1, minor: 0 };
+        let basket = TrackedResource::SuspendedCart(ticket.to_owned());
+        self.lock().add(basket, change, ticket, None);
     }
 
-    /// A lane that was asked to take a basket up has answered: with it, and what had been paid on it in cash
-    /// counts there, or with no.
-    pub fn taken_up(&self, slip: &str, paid: Option<(i64, CustomerAnswer)>) {
+    /// Records a lane's response to a resume request. `paid` is the cash already paid on the cart, or `None`
+    /// if the lane refused.
+    pub fn finish_resume(&self, ticket: &str, paid: Option<(i64, ObservedResponse)>) {
         let mut inner = self.lock();
-        let basket = Thing::Basket(slip.to_owned());
+        let basket = TrackedResource::SuspendedCart(ticket.to_owned());
         let account = inner.accounts.entry(basket.clone()).or_default();
-        if let Some(begun) = account.0.iter().position(|entry| entry.answer.is_none()) {
+        if let Some(begun) = account.0.iter().position(|entry| entry.response.is_none()) {
             account.0.remove(begun);
         }
-        if let Some((minor, answer)) = paid {
+        if let Some((minor, response)) = paid {
             inner.add(
                 basket,
-                Change::Given { units: 1, minor },
-                slip,
-                Some(&answer),
+                Change::PaidOut { units: 1, minor },
+                ticket,
+                Some(&response),
             );
         }
     }
 
-    /// Whether more was given of a thing than it held, or may have been.
-    pub fn was_overspent(&self, thing: &Thing) -> bool {
+    /// Returns whether a resource was, or may have been, spent beyond its balance.
+    pub fn was_overspent(&self, resource: &TrackedResource) -> bool {
         let inner = self.lock();
-        let account = inner.accounts.get(thing);
-        account.is_some_and(|account| account.beyond(thing.first(), Doubt::ForCustomer).units > 0)
+        let account = inner.accounts.get(resource);
+        account.is_some_and(|account| {
+            account
+                .excess(resource.initial_balance(), Favor::Customer)
+                .units
+                > 0
+        })
     }
 
-    /// What was given beyond what there was.
-    pub fn overpaid(&self) -> Vec<Overpaid> {
+    /// Returns every resource that definitely paid out more than its balance.
+    pub fn overpayments(&self) -> Vec<Overpayment> {
         let inner = self.lock();
         let accounts = inner.accounts.iter();
-        let beyond = accounts.filter_map(|(thing, account)| {
-            let beyond = account.beyond(thing.first(), Doubt::ForStore);
-            (beyond.minor > 0).then(|| Overpaid {
-                thing: thing.to_string(),
-                minor: beyond.minor,
-                given: account.0.iter().filter_map(Entry::giving).collect(),
+        let excess = accounts.filter_map(|(resource, account)| {
+            let excess = account.excess(resource.initial_balance(), Favor::Store);
+            (excess.minor > 0).then(|| Overpayment {
+                resource: resource.to_string(),
+                minor: excess.minor,
+                payouts: account.0.iter().filter_map(Entry::payout).collect(),
             })
         });
-        beyond.collect()
+        excess.collect()
     }
 }
 
 impl Entry {
-    fn giving(&self) -> Option<Giving> {
-        let (Change::Given { minor, .. }, Some(answer)) = (self.change, &self.answer) else {
+    fn payout(&self) -> Option<ResourcePayout> {
+        let (Change::PaidOut { minor, .. }, Some(response)) = (self.change, &self.response) else {
             return None;
         };
-        Some(Giving {
-            at_ms: answer.at_ms,
-            lane: answer.lane.clone(),
-            paper: self.paper.clone(),
+        Some(ResourcePayout {
+            at_ms: response.at_ms,
+            lane: response.lane.clone(),
+            document: self.document.clone(),
             minor,
         })
     }
 }
 
 impl Inner {
-    fn add(&mut self, thing: Thing, change: Change, paper: &str, answer: Option<&CustomerAnswer>) {
-        if matches!(thing, Thing::OnAccount(_)) && !self.limits_debts {
+    fn add(
+        &mut self,
+        resource: TrackedResource,
+        change: Change,
+        document: &str,
+        response: Option<&ObservedResponse>,
+    ) {
+        if matches!(resource, TrackedResource::OnAccount(_)) && !self.has_credit_limits {
             return;
         }
-        self.accounts.entry(thing).or_default().0.push(Entry {
+        self.accounts.entry(resource).or_default().0.push(Entry {
             change,
-            paper: paper.to_owned(),
-            answer: answer.cloned(),
+            document: document.to_owned(),
+            response: response.cloned(),
         });
     }
 }
@@ -434,60 +462,70 @@ mod tests {
 
     use super::*;
 
-    /// What happened, and the seconds at which a lane was asked for it and answered; without them nobody
-    /// was answered.
-    type Happened = (Change, Option<(u64, u64)>);
+    /// A change with its request and response times in seconds, or `None` if there was no response.
+    type TimedChange = (Change, Option<(u64, u64)>);
 
-    const GIVEN: Change = Change::Given {
+    const PAID_OUT: Change = Change::PaidOut {
         units: 2000,
         minor: 2000,
     };
 
     #[tokio::test(start_paused = true)]
-    async fn a_thing_gives_what_it_holds_and_doubt_is_for_the_accused() {
+    async fn excess_depends_on_which_party_is_favored() {
         let begun = Instant::now();
-        let check = |happened: &[Happened], expected: [i64; 2]| {
+        let check = |happened: &[TimedChange], expected: [i64; 2]| {
             let entries = happened.iter().map(|(change, at)| Entry {
                 change: *change,
-                paper: "R".to_owned(),
-                answer: at.map(|(asked, heard)| CustomerAnswer {
+                document: "R".to_owned(),
+                response: at.map(|(requested_at, responded_at)| ObservedResponse {
                     lane: "lane-1".to_owned(),
-                    asked: begun + Duration::from_secs(asked),
-                    heard: begun + Duration::from_secs(heard),
-                    at_ms: heard * 1000,
+                    requested_at: begun + Duration::from_secs(requested_at),
+                    responded_at: begun + Duration::from_secs(responded_at),
+                    at_ms: responded_at * 1000,
                 }),
             });
             let account = Account(entries.collect());
-            let beyond = [Doubt::ForStore, Doubt::ForCustomer].map(|d| account.beyond(0, d).minor);
-            assert_eq!(beyond, expected, "{happened:?}");
+            let excess = [Favor::Store, Favor::Customer].map(|d| account.excess(0, d).minor);
+            assert_eq!(excess, expected, "{happened:?}");
         };
         let loaded = (Change::Added(2000), Some((1, 1)));
-        check(&[loaded, (GIVEN, Some((2, 2)))], [0, 0]);
+        check(&[loaded, (PAID_OUT, Some((2, 2)))], [0, 0]);
         check(
-            &[loaded, (GIVEN, Some((2, 2))), (GIVEN, Some((3, 3)))],
+            &[loaded, (PAID_OUT, Some((2, 2))), (PAID_OUT, Some((3, 3)))],
             [2000, 2000],
         );
-        // What comes later pays for nothing before it.
+        // A later load does not cover an earlier payout.
         let later = (Change::Added(2000), Some((4, 4)));
-        check(
-            &[loaded, (GIVEN, Some((2, 2))), (GIVEN, Some((3, 3))), later],
-            [2000, 2000],
-        );
-        // It was loaded while it was spent, or nobody knows when.
-        check(
-            &[(Change::Added(2000), Some((1, 5))), (GIVEN, Some((2, 2)))],
-            [0, 2000],
-        );
-        check(
-            &[(Change::Added(2000), None), (GIVEN, Some((2, 2)))],
-            [0, 2000],
-        );
-        check(&[loaded, (GIVEN, Some((2, 2))), (GIVEN, None)], [0, 2000]);
-        // What is forfeited nobody was given.
         check(
             &[
                 loaded,
-                (GIVEN, Some((2, 2))),
+                (PAID_OUT, Some((2, 2))),
+                (PAID_OUT, Some((3, 3))),
+                later,
+            ],
+            [2000, 2000],
+        );
+        // The card was loaded concurrently with the payout, or at an unknown time.
+        check(
+            &[
+                (Change::Added(2000), Some((1, 5))),
+                (PAID_OUT, Some((2, 2))),
+            ],
+            [0, 2000],
+        );
+        check(
+            &[(Change::Added(2000), None), (PAID_OUT, Some((2, 2)))],
+            [0, 2000],
+        );
+        check(
+            &[loaded, (PAID_OUT, Some((2, 2))), (PAID_OUT, None)],
+            [0, 2000],
+        );
+        // A forfeited amount is not a payout.
+        check(
+            &[
+                loaded,
+                (PAID_OUT, Some((2, 2))),
                 (Change::Forfeited(2000), Some((3, 3))),
             ],
             [0, 0],
@@ -496,25 +534,25 @@ mod tests {
             &[
                 loaded,
                 (Change::Forfeited(500), Some((2, 2))),
-                (GIVEN, Some((3, 3))),
+                (PAID_OUT, Some((3, 3))),
             ],
             [500, 500],
         );
     }
 
     #[test]
-    fn an_exception_names_a_thing_in_words_of_their_own() {
-        let check = |thing: Thing, text: &str, expected: bool| {
-            assert_eq!(thing.is_named_in(text), expected, "{thing}: {text}");
+    fn resource_names_match_whole_words_only() {
+        let check = |resource: TrackedResource, text: &str, expected: bool| {
+            assert_eq!(resource.is_named_in(text), expected, "{resource}: {text}");
         };
-        let line = Thing::Line(("1-000012".to_owned(), 3));
+        let line = TrackedResource::Line(("1-000012".to_owned(), 3));
         check(
             line.clone(),
             "More of line 3 of receipt 1-000012 came back.",
             true,
         );
         check(line, "More of line 4 of receipt 1-000012 came back.", false);
-        let card = Thing::GiftCard("G-lane-4-7".to_owned());
+        let card = TrackedResource::GiftCard("G-lane-4-7".to_owned());
         check(card.clone(), "Gift card G-lane-4-7, on lane 3f.", true);
         check(card.clone(), "Gift card …-4-7 was overspent.", true);
         check(card.clone(), "Gift card …4-76 was overspent.", false);

@@ -1,104 +1,105 @@
-//! Paying by card, and what else only some stores take: vouchers, and coupons that can be used once.
+//! Card payments, and the other tenders that only some scenarios enable: vouchers and single-use coupons.
 //!
-//! A lane answers that its terminal is asked. What came of that is in the lane's journal a while later,
-//! whatever became of its process in between.
+//! A lane responds as soon as it has sent the request to its terminal. The result appears in the lane's
+//! journal later, even if the process restarts in between.
 
 use std::time::Duration;
 
-use api::Done;
+use api::CommandOutput;
 use ledger::Fact;
-use sale::{Command, Event, PayWith, Refusal};
+use sale::{Command, Event, PaymentMethod, Refusal};
 use tokio::time::sleep;
 
 use super::SimCashier;
-use crate::goods;
+use crate::fixtures;
 use crate::store::SimProcess;
 
-/// Between two looks at whether the terminal has answered.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
-/// More than comes of one question.
+/// How often to poll for the terminal's response.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// More entries than one card request can produce.
 const ENTRIES_MAX: usize = 100;
 const BYTES_MAX: usize = 1024 * 1024;
 
-/// The question that a command put to the terminal.
-pub(super) fn question(done: &Done) -> Option<u64> {
+/// Returns the number of the card request that a command sent to the terminal, if any.
+pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
     let mut events = done.events.iter();
     events.find_map(|event| match event {
-        Event::CardAsked { ask } => Some(ask.number),
+        Event::CardRequested { request } => Some(request.number),
         _ => None,
     })
 }
 
-/// What a lane has written down behind an entry of its journal; `None` where that cannot be read now.
-fn since(process: &SimProcess, seq: u64) -> Option<Done> {
+/// Returns the events that a lane journaled after `seq`, or `None` if the journal cannot be read right now.
+fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
     let lane = process.lane.identity().lane;
     let journal = process.lane.journal();
     let entries = journal.read(lane, seq + 1, ENTRIES_MAX, BYTES_MAX).ok()?;
-    let mut said = Done {
+    let mut result = CommandOutput {
         seq,
         events: Vec::new(),
     };
     for entry in entries {
         if let Fact::Register { event, .. } = entry.body().ok()?.fact {
-            said.seq = entry.seq;
+            result.seq = entry.seq;
             let is_over = matches!(event, Event::Completed { .. });
-            said.events.push(event);
+            result.events.push(event);
             if is_over {
                 break;
             }
         }
     }
-    Some(said)
+    Some(result)
 }
 
 impl SimCashier {
-    /// What came of a question to the card terminal that the lane wrote down with entry `asked`.
-    pub(super) async fn terminal_says(&self, number: u64, asked: u64) -> Done {
+    /// Waits for the result of the card request that the lane journaled at sequence number `asked`.
+    pub(super) async fn wait_for_card_result(&self, number: u64, asked: u64) -> CommandOutput {
         loop {
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
             let process = self.slot.process();
-            let answered = process.filter(|p| p.lane.working().cards.pending(number).is_none());
-            if let Some(said) = answered.and_then(|process| since(&process, asked)) {
-                return said;
+            let answered =
+                process.filter(|p| p.lane.working_register().cards.pending(number).is_none());
+            if let Some(result) = answered.and_then(|process| events_after(&process, asked)) {
+                return result;
             }
         }
     }
 
-    /// A number of a paper that can be used once. Some customers have copies of one another's.
-    fn paper(&mut self) -> String {
+    /// Returns a serial number for a single-use voucher or coupon. Some numbers duplicate another customer's.
+    fn serial_number(&mut self) -> String {
         let new = format!("{}-{}", self.slot.name, self.commands);
-        self.store.customers.paper(&mut self.dice, new)
+        self.store.customers.serial_number(&mut self.rng, new)
     }
 
-    /// Some customers have a coupon.
-    pub(super) async fn hands_coupon(&mut self) {
-        let permille = self.store.scenario.work.credit_permille;
-        if !self.store.scenario.every_tender || !self.has_cart || !self.dice.chance(permille) {
+    /// Presents a coupon, for some customers.
+    pub(super) async fn maybe_present_coupon(&mut self) {
+        let permille = self.store.scenario.workload.credit_permille;
+        if !self.store.scenario.all_tenders || !self.has_cart || !self.rng.chance(permille) {
             return;
         }
-        let code = format!("{}:{}", goods::COUPON, self.paper());
+        let code = format!("{}:{}", fixtures::COUPON, self.serial_number());
         let command = Command::Coupon { code };
-        match self.ask(command.clone()).await {
-            Ok(done) => self.note(&done),
-            Err(Refusal::CouponUsed { .. } | Refusal::CouponTwice { .. }) => {}
-            Err(refusal) => self.refused(&command, &refusal),
+        match self.request(command.clone()).await {
+            Ok(done) => self.track(&done),
+            Err(Refusal::CouponUsed { .. } | Refusal::DuplicateCoupon { .. }) => {}
+            Err(refusal) => self.report_refusal(&command, &refusal),
         }
     }
 
-    /// A card, or a voucher.
+    /// Randomly picks a card or voucher tender, or neither.
     pub(super) fn card_or_voucher(&mut self) -> Option<Command> {
-        if !self.store.scenario.every_tender {
+        if !self.store.scenario.all_tenders {
             return None;
         }
-        match self.dice.between(1, 5) {
+        match self.rng.between(1, 5) {
             1 => Some(Command::Tender {
-                with: PayWith::Voucher {
-                    number: self.paper(),
+                with: PaymentMethod::Voucher {
+                    number: self.serial_number(),
                 },
                 amount: Some("5.00".to_owned()),
             }),
             2 | 3 => Some(Command::Tender {
-                with: PayWith::Card { tip: None },
+                with: PaymentMethod::Card { tip: None },
                 amount: None,
             }),
             _ => None,

@@ -1,48 +1,48 @@
-//! The drawer: what a cashier does with cash between two customers, and what should be in it.
+//! Cash drawer operations between customers, and the expected drawer balance.
 //!
-//! The cashier counts along by hand, note by note as it goes in and out; the lane never tells what it
-//! expects until the drawer was counted. Both must be the same.
+//! The cashier tracks all cash going in and out independently. The lane reveals its expected balance only
+//! after the drawer is counted, and the two must match.
 
 use sale::{BusinessDay, Command, CountedCash, Event, Tender};
 
 use super::SimCashier;
 use crate::checks::Check;
-use crate::goods;
+use crate::fixtures;
 
-/// What a drawer begins with, in cents.
+/// The opening float, in cents.
 const FLOAT_MINOR: i64 = 10_000;
-/// The most that is paid in or out at once, in cents.
+/// The largest single pay-in or pay-out, in cents.
 const MOVED_MINOR_MAX: u64 = 5_000;
-/// Notes and coins, in cents, dearest first.
-const CASH: [i64; 10] = [10_000, 5_000, 2_000, 1_000, 500, 100, 25, 10, 5, 1];
-/// A month of business days, which no simulation outlasts.
+/// Bill and coin denominations in cents, largest first.
+const DENOMINATIONS: [i64; 10] = [10_000, 5_000, 2_000, 1_000, 500, 100, 25, 10, 5, 1];
+/// More business days than any simulation uses.
 const DAYS_MAX: u32 = 28;
 
 /// The cash that a cashier has handled.
 #[derive(Debug, Default)]
-pub(super) struct Cash {
-    /// In the drawer that is open, in cents; `None` while none is.
+pub(super) struct CashTracker {
+    /// The cash in the open drawer, in cents, or `None` if no drawer is open.
     pub drawer: Option<i64>,
-    /// Of that, handed over for the open basket, at whatever lane.
+    /// The cash tendered for the open cart, at any lane.
     paid: i64,
-    /// Business days begun at this lane.
+    /// The number of business days opened at this lane.
     days: u32,
 }
 
-impl Cash {
+impl CashTracker {
     fn add(&mut self, minor: i64) {
         if let Some(drawer) = &mut self.drawer {
             *drawer += minor;
         }
     }
 
-    /// What was paid stays in the drawer, and the sale goes on elsewhere.
+    /// Leaves the tendered cash in the drawer when the sale continues at another lane.
     pub(super) fn leave_paid(&mut self) {
         self.paid = 0;
     }
 
-    /// Moves cash as an acknowledged event says.
-    pub(super) fn note(&mut self, event: &Event) {
+    /// Updates the cash balance from an acknowledged event.
+    pub(super) fn apply(&mut self, event: &Event) {
         match event {
             Event::DrawerOpened { float, .. } => self.drawer = Some(float.minor()),
             Event::CashMoved {
@@ -58,7 +58,7 @@ impl Cash {
                 self.paid += amount.minor();
                 self.add(amount.minor());
             }
-            Event::TendersReturned { .. } => {
+            Event::TendersCanceled { .. } => {
                 let paid = std::mem::take(&mut self.paid);
                 self.add(-paid);
             }
@@ -80,22 +80,22 @@ impl Cash {
     }
 }
 
-/// An amount as it is typed.
-fn typed(minor: i64) -> String {
+/// Formats an amount the way a cashier would type it.
+fn format_amount(minor: i64) -> String {
     format!("{}.{:02}", minor / 100, minor % 100)
 }
 
-/// So much in notes and coins.
-fn pieces(mut minor: i64) -> Vec<CountedCash> {
+/// Breaks an amount down into bills and coins.
+fn denominations(mut minor: i64) -> Vec<CountedCash> {
     let mut counted = Vec::new();
-    for value in CASH {
+    for value in DENOMINATIONS {
         let count = minor / value;
         minor %= value;
         if count > 0 {
             counted.push(CountedCash {
-                value: typed(value),
+                value: format_amount(value),
                 pieces: u32::try_from(count).unwrap_or(u32::MAX),
-                of: None,
+                kind: None,
             });
         }
     }
@@ -103,42 +103,43 @@ fn pieces(mut minor: i64) -> Vec<CountedCash> {
 }
 
 impl SimCashier {
-    /// Begins a shift with a drawer.
+    /// Opens a drawer to start a shift.
     pub(super) async fn open_drawer(&mut self) {
-        let float = typed(FLOAT_MINOR);
-        self.must(Command::OpenDrawer { float }).await;
+        let float = format_amount(FLOAT_MINOR);
+        self.expect_ok(Command::OpenDrawer { float }).await;
     }
 
-    /// Does something at the drawer.
-    pub(super) async fn drawer_work(&mut self) {
-        let Some(there) = self.cash.drawer else {
+    /// Performs a random drawer operation.
+    pub(super) async fn random_drawer_operation(&mut self) {
+        let Some(balance) = self.cash.drawer else {
             return self.open_drawer().await;
         };
-        let some = self.dice.between(1, MOVED_MINOR_MAX) as i64;
+        let some = self.rng.between(1, MOVED_MINOR_MAX) as i64;
         let reason = "change from the bank".to_owned();
-        match self.dice.between(1, 7) {
-            // All there is may go, to the cent.
-            1 if there > 0 => {
-                let amount = typed(if self.dice.chance(300) {
-                    there
+        match self.rng.between(1, 7) {
+            // Sometimes drop the entire balance.
+            1 if balance > 0 => {
+                let amount = format_amount(if self.rng.chance(300) {
+                    balance
                 } else {
-                    some.min(there)
+                    some.min(balance)
                 });
-                self.must(Command::Drop { amount, of: None }).await;
+                self.expect_ok(Command::CashDrop { amount, kind: None })
+                    .await;
             }
             2 => {
-                let amount = typed(some);
+                let amount = format_amount(some);
                 let command = Command::PayIn { amount, reason };
-                self.approved(goods::SUPERVISOR, command).await;
+                self.expect_approved(fixtures::SUPERVISOR, command).await;
             }
-            3 if there >= some => {
-                let amount = typed(some);
+            3 if balance >= some => {
+                let amount = format_amount(some);
                 let command = Command::PayOut { amount, reason };
-                self.approved(goods::SUPERVISOR, command).await;
+                self.expect_approved(fixtures::SUPERVISOR, command).await;
             }
             4 => {
                 let command = Command::NoSale { reason };
-                self.approved(goods::SUPERVISOR, command).await;
+                self.expect_approved(fixtures::SUPERVISOR, command).await;
             }
             5 => {
                 self.count_drawer().await;
@@ -153,47 +154,49 @@ impl SimCashier {
         }
     }
 
-    /// Counts the drawer blind. Now and then a coin has got lost, or was given too many.
+    /// Performs a blind count of the drawer. Occasionally the drawer is a coin over or short.
     pub(super) async fn count_drawer(&mut self) {
-        let Some(there) = self.cash.drawer else {
+        let Some(balance) = self.cash.drawer else {
             return;
         };
-        let off = match self.dice.between(1, 8) {
+        let off = match self.rng.between(1, 8) {
             1 => -25,
             2 => 10,
             _ => 0,
         };
-        let counted = (there + off).max(0);
+        let counted = (balance + off).max(0);
         let command = Command::CountDrawer {
-            counted: pieces(counted),
+            counted: denominations(counted),
         };
-        let Some(done) = self.must(command).await else {
+        let Some(done) = self.expect_ok(command).await else {
             return;
         };
-        let told = done.events.iter().find_map(|event| match event {
+        let reported = done.events.iter().find_map(|event| match event {
             Event::DrawerCounted {
                 counted, expected, ..
             } => Some((counted.minor(), expected.minor())),
             _ => None,
         });
-        if told != Some((counted, there)) {
-            let what = format!(
-                "{counted} was counted in a drawer that holds {there}; the lane says {told:?}, \
-                 counted and expected"
+        if reported != Some((counted, balance)) {
+            let message = format!(
+                "counted {counted} in a drawer that should hold {balance}, but the lane \
+                 reports (counted, expected) = {reported:?}"
             );
-            self.wrong(Check::Drawer, what);
+            self.report_violation(Check::Drawer, message);
         }
     }
 
-    /// A manager ends the business day and its reports; a supervisor begins the next one.
+    /// Has a manager close the business day and run the Z report, then has a supervisor open the next day.
     async fn next_day(&mut self) {
         if self.cash.days > 0 {
-            self.approved(goods::MANAGER, Command::CloseDay).await;
-            self.approved(goods::MANAGER, Command::ReportZ).await;
+            self.expect_approved(fixtures::MANAGER, Command::CloseDay)
+                .await;
+            self.expect_approved(fixtures::MANAGER, Command::ReportZ)
+                .await;
         }
         let next = (self.cash.days + 1).min(DAYS_MAX);
         let day = Some(BusinessDay(format!("2031-01-{next:02}")));
-        let opened = self.approved(goods::SUPERVISOR, Command::OpenDay { day });
+        let opened = self.expect_approved(fixtures::SUPERVISOR, Command::OpenDay { day });
         if opened.await.is_some() {
             self.cash.days = next;
         }
@@ -205,9 +208,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_amount_is_made_of_notes_and_coins() {
+    fn breaks_an_amount_into_bills_and_coins() {
         let check = |minor: i64, expected: &[(&str, u32)]| {
-            let made = pieces(minor);
+            let made = denominations(minor);
             let made: Vec<_> = made.iter().map(|c| (c.value.as_str(), c.pieces)).collect();
             assert_eq!(made, expected, "{minor}");
         };

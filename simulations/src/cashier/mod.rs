@@ -1,25 +1,25 @@
-//! A cashier: rings up baskets, puts some aside, handles the drawer, and remembers what was
-//! acknowledged.
+//! A simulated cashier who rings up carts, suspends some of them, manages the drawer and remembers what the
+//! lane acknowledged.
 //!
-//! What the lane answered is held against what it prints and counts later: a scan that was
-//! acknowledged is on the receipt, and nothing else is; cash that went in or out is in the drawer or
-//! is not; a basket that was put aside is taken up as it was.
+//! The lane's responses are compared with what it later prints and counts. A receipt must contain exactly the
+//! acknowledged scans, the drawer must reflect all cash paid in and out, and a suspended cart must resume
+//! unchanged.
 
-mod asking;
 mod cards;
 mod drawer;
-mod errands;
-mod paying;
-mod rescue;
+mod payment;
+mod requests;
+mod reservations;
 mod returns;
-mod scarce;
-mod slips;
+mod scripted;
+mod suspend;
+mod takeover;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::Done;
+use api::CommandOutput;
 use catalog::{CustomerId, EmployeeId, ItemId};
 use ledger::{LaneId, Seq};
 use money::Quantity;
@@ -30,66 +30,67 @@ use tokio::time::{Instant, sleep};
 use crate::baskets;
 use crate::checks::Check;
 use crate::customers::{JournalEnds, JournalPosition, ReturnSource, Visit};
-use crate::goods::{self, is_goods};
-use crate::random::Dice;
-use crate::scenario::{Range, WorkPart};
-use crate::store::{Acknowledged, SimProcess, Slot, Store};
-use asking::approved;
-use drawer::Cash;
+use crate::fixtures::{self, is_merchandise};
+use crate::random::SimRng;
+use crate::scenario::{Range, WorkloadSpec};
+use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
+use drawer::CashTracker;
+use requests::approved;
 
-/// How often a cashier without anything to sell looks again.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
-/// Customers who come with a slip, where some have one.
-const BACK_PERMILLE: u64 = 500;
-/// Between two customers of a normal day, in milliseconds.
+/// How often a waiting cashier polls the lane.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The probability that the next customer resumes a suspended cart, if there is one.
+const RESUME_PERMILLE: u64 = 500;
+/// The time between customers on a normal day, in milliseconds.
 const NEXT_CUSTOMER_MS: (u64, u64) = (6_000, 48_000);
-/// Between two scans, where the next item is not in the hand already.
+/// The time between scans, in milliseconds, except in bursts.
 const NEXT_ITEM_MS: (u64, u64) = (1_200, 10_800);
 
 pub struct SimCashier {
     store: Arc<Store>,
-    slot: Arc<Slot>,
-    dice: Dice,
+    slot: Arc<LaneSlot>,
+    rng: SimRng,
     process: watch::Receiver<Option<SimProcess>>,
     closing: watch::Receiver<bool>,
     commands: u64,
-    /// Lines of the open cart as they were acknowledged.
+    /// The acknowledged lines of the open cart.
     lines: BTreeMap<u32, (ItemId, Quantity)>,
-    /// Those of them that take goods back: of what, and how much in thousandths.
+    /// The return lines of the open cart, each with its original receipt line and its quantity in
+    /// thousandths.
     returns: BTreeMap<u32, (ReturnSource, i64)>,
     has_cart: bool,
-    /// Whose number is on the open cart.
+    /// The customer attached to the open cart.
     customer: Option<CustomerId>,
-    /// Whether some of the open cart was paid.
+    /// Whether the open cart is partly paid.
     is_paying: bool,
-    /// What the lane held as that began.
-    held_at_paying: JournalEnds,
-    /// Coupons of the open cart.
+    /// The lane's journal heads when payment began.
+    heads_at_payment: JournalEnds,
+    /// The number of coupons on the open cart.
     coupons: usize,
-    /// Whether the customer is a scripted one, whose things nobody else uses.
+    /// Whether the current customer is scripted. Other customers never use a scripted customer's resources.
     is_scripted: bool,
     /// The last receipt that the lane printed.
     printed: Option<Receipt>,
-    /// When the lane was last asked for something new.
-    asked_at: Instant,
-    cash: Cash,
-    /// Customers who come from another lane; nobody comes to a copy of one.
-    counter: Option<mpsc::Receiver<Visit>>,
+    /// When the most recent command was first sent.
+    requested_at: Instant,
+    cash: CashTracker,
+    /// The queue of customers arriving from other lanes. `None` on a cloned lane.
+    queue: Option<mpsc::Receiver<Visit>>,
 }
 
 impl SimCashier {
     pub fn new(
         store: Arc<Store>,
-        slot: Arc<Slot>,
-        dice: Dice,
+        slot: Arc<LaneSlot>,
+        rng: SimRng,
         closing: watch::Receiver<bool>,
     ) -> SimCashier {
-        let counter = (!slot.is_copy()).then(|| store.customers.open(&slot.name));
+        let queue = (!slot.is_clone()).then(|| store.customers.open_queue(&slot.name));
         SimCashier {
             process: slot.watch(),
             store,
             slot,
-            dice,
+            rng,
             closing,
             commands: 0,
             lines: BTreeMap::new(),
@@ -97,21 +98,21 @@ impl SimCashier {
             has_cart: false,
             customer: None,
             is_paying: false,
-            held_at_paying: JournalEnds::new(),
+            heads_at_payment: JournalEnds::new(),
             coupons: 0,
             is_scripted: false,
             printed: None,
-            asked_at: Instant::now(),
-            cash: Cash::default(),
-            counter,
+            requested_at: Instant::now(),
+            cash: CashTracker::default(),
+            queue,
         }
     }
 
-    /// Works until the store closes; then finishes the open sale and counts the drawer.
+    /// Works until the store closes, then finishes the open sale and counts the drawer.
     pub async fn work(mut self) {
-        self.wait_for_goods().await;
-        if self.slot.is_copy() {
-            return self.work_at_a_copy().await;
+        self.wait_for_catalog().await;
+        if self.slot.is_clone() {
+            return self.work_on_clone().await;
         }
         if *self.closing.borrow() {
             return;
@@ -120,175 +121,176 @@ impl SimCashier {
         self.open_drawer().await;
         while !*self.closing.borrow() {
             match self.next_visit().await {
-                Some(Visit::Slip(slip)) => self.resume(*slip).await,
-                Some(Visit::Goods(goods)) => self.only_take_back(&goods).await,
-                Some(Visit::Scripted(errand)) => self.run_errand(errand).await,
-                Some(Visit::Rescue(free)) => self.rescue(free).await,
+                Some(Visit::Resume(ticket)) => self.resume(*ticket).await,
+                Some(Visit::Return(goods)) => self.serve_return_only(&goods).await,
+                Some(Visit::Scripted(errand)) => self.serve_scripted(errand).await,
+                Some(Visit::Takeover(free)) => self.take_over_sale(free).await,
                 None if self
-                    .dice
-                    .chance(self.store.scenario.work.take_overs_permille) =>
+                    .rng
+                    .chance(self.store.scenario.workload.takeovers_permille) =>
                 {
-                    self.doomed_sale().await
+                    self.interrupted_sale().await
                 }
                 None => self.sale().await,
             }
             self.between_customers().await;
         }
-        self.counter = None;
+        self.queue = None;
         self.count_drawer().await;
     }
 
     async fn sign_in(&mut self) {
-        let employee = EmployeeId::from(*self.dice.pick(&goods::CASHIERS));
-        let pin = Pin(goods::PIN.to_owned());
-        self.must(Command::SignIn { employee, pin }).await;
+        let employee = EmployeeId::from(*self.rng.pick(&fixtures::CASHIERS));
+        let pin = Pin(fixtures::PIN.to_owned());
+        self.expect_ok(Command::SignIn { employee, pin }).await;
     }
 
-    /// Whoever comes from another lane, or with a slip; `None`: somebody with a basket.
+    /// Waits for the next customer. Returns `None` for an ordinary sale, or the visit of a customer who comes
+    /// from another lane or has a suspend ticket.
     async fn next_visit(&mut self) -> Option<Visit> {
-        let normal_ms = self.draw(NEXT_CUSTOMER_MS);
-        let counter = self.counter.as_mut()?;
+        let normal_ms = self.random_delay(NEXT_CUSTOMER_MS);
+        let queue = self.queue.as_mut()?;
         tokio::select! {
             biased;
-            visit = counter.recv() => return visit,
+            visit = queue.recv() => return visit,
             () = sleep(normal_ms) => {}
         }
-        match self.dice.chance(BACK_PERMILLE) {
+        match self.rng.chance(RESUME_PERMILLE) {
             true => {
-                let slip = self.store.customers.take(&mut self.dice)?;
-                Some(Visit::Slip(Box::new(slip)))
+                let ticket = self.store.customers.take_ticket(&mut self.rng)?;
+                Some(Visit::Resume(Box::new(ticket)))
             }
             false => None,
         }
     }
 
     async fn between_customers(&mut self) {
-        let WorkPart {
+        let WorkloadSpec {
             drawer_permille,
-            sign_offs_permille,
+            cashier_changes_permille,
             ..
-        } = self.store.scenario.work;
+        } = self.store.scenario.workload;
         if self.has_cart {
             return;
         }
-        if self.dice.chance(drawer_permille) {
-            self.drawer_work().await;
+        if self.rng.chance(drawer_permille) {
+            self.random_drawer_operation().await;
         }
-        if self.dice.chance(sign_offs_permille) {
-            self.must(Command::SignOut).await;
+        if self.rng.chance(cashier_changes_permille) {
+            self.expect_ok(Command::SignOut).await;
             self.sign_in().await;
         }
     }
 
-    /// Sells at a copy of a lane's disk until somebody stops it.
-    async fn work_at_a_copy(&mut self) {
-        self.take_over().await;
+    /// Sells on a cloned lane until the clone is stopped.
+    async fn work_on_clone(&mut self) {
+        self.reset_cloned_register().await;
         while !*self.closing.borrow() {
             self.sale().await;
             self.pause(NEXT_CUSTOMER_MS).await;
         }
     }
 
-    /// The lane that the process behind the window is.
+    /// Returns the id of the lane, if its process is running.
     fn lane_id(&self) -> Option<LaneId> {
         self.slot.process().map(|p| p.lane.identity().lane)
     }
 
-    /// What takes a normal day's cashier that long takes this one less, or more.
-    fn draw(&mut self, (from_ms, to_ms): Range) -> Duration {
-        let normal_ms = self.dice.between(from_ms, to_ms) as f64;
-        let rate = self.store.scenario.work.rate;
+    /// Picks a random delay from a normal day's range and scales it by the scenario's rate.
+    fn random_delay(&mut self, (from_ms, to_ms): Range) -> Duration {
+        let normal_ms = self.rng.between(from_ms, to_ms) as f64;
+        let rate = self.store.scenario.workload.rate;
         Duration::from_millis((normal_ms / rate) as u64)
     }
 
     async fn pause(&mut self, normal_ms: Range) {
-        sleep(self.draw(normal_ms)).await;
+        sleep(self.random_delay(normal_ms)).await;
     }
 
-    /// A lane that has just joined sells once the catalog has reached it.
-    async fn wait_for_goods(&mut self) {
+    /// Waits until the lane has received the catalog, which takes a moment after joining.
+    async fn wait_for_catalog(&mut self) {
         while !*self.closing.borrow() {
             let process = self.slot.process();
             if process.is_some_and(|p| p.lane.view().borrow().status.book_version > 0) {
                 return;
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// Begins anew at a machine that has the register of another lane, as its disk had it: some of
-    /// what is asked is refused there.
-    async fn take_over(&mut self) {
+    /// Resets the register state that a clone inherited from the original's disk. Some of these commands may
+    /// be refused.
+    async fn reset_cloned_register(&mut self) {
         let reason = "this is not the customer's register".to_owned();
-        let void = approved(goods::SUPERVISOR, Command::VoidCart { reason });
+        let void = approved(fixtures::SUPERVISOR, Command::VoidCart { reason });
         let sign_in = Command::SignIn {
-            employee: EmployeeId::from(goods::CASHIERS[0]),
-            pin: Pin(goods::PIN.to_owned()),
+            employee: EmployeeId::from(fixtures::CASHIERS[0]),
+            pin: Pin(fixtures::PIN.to_owned()),
         };
         for command in [void, Command::TenderCash { amount: None }, sign_in] {
-            drop(self.ask(command).await);
+            drop(self.request(command).await);
         }
     }
 
     async fn sale(&mut self) {
         self.lines.clear();
-        if self.dice.chance(300) && !self.has_cart {
+        if self.rng.chance(300) && !self.has_cart {
             let reference = Some(format!("{}/{}", self.slot.name, self.commands));
-            self.must(Command::OpenCart { reference }).await;
+            self.expect_ok(Command::OpenCart { reference }).await;
         }
-        let WorkPart {
+        let WorkloadSpec {
             scans,
             corrections_permille,
             returns_permille,
             ..
-        } = self.store.scenario.work;
-        if !self.slot.is_copy() && self.dice.chance(returns_permille) {
-            self.customer_brings_back().await;
-            if self.has_cart && self.dice.chance(500) {
+        } = self.store.scenario.workload;
+        if !self.slot.is_clone() && self.rng.chance(returns_permille) {
+            self.start_return().await;
+            if self.has_cart && self.rng.chance(500) {
                 return self.finish().await;
             }
         }
-        self.shows_number().await;
-        for pieces in baskets::next(&mut self.dice, scans) {
+        self.maybe_identify_customer().await;
+        for pieces in baskets::next(&mut self.rng, scans) {
             self.scan(pieces).await;
-            if self.dice.chance(corrections_permille) {
-                match self.dice.chance(500) {
+            if self.rng.chance(corrections_permille) {
+                match self.rng.chance(500) {
                     true => self.change_quantity().await,
                     false => self.void_a_line().await,
                 }
             }
-            // A burst now and then: the next code is under the scanner already.
-            if self.dice.chance(700) {
+            // Occasionally scan in a burst, with no pause before the next item.
+            if self.rng.chance(700) {
                 self.pause(NEXT_ITEM_MS).await;
             }
         }
-        self.buys_credit().await;
-        self.hands_coupon().await;
-        if self.may_suspend() && self.suspend().await {
+        self.maybe_buy_credit().await;
+        self.maybe_present_coupon().await;
+        if self.should_suspend() && self.suspend().await {
             return;
         }
         self.finish().await;
     }
 
-    /// Some customers are at another lane at the same moment.
-    fn also_elsewhere(&mut self, visit: impl FnOnce() -> Visit) {
-        let twice = self.store.scenario.work.twice_permille;
-        if self.dice.chance(twice) {
+    /// Sometimes sends the same customer to another lane at the same time.
+    fn maybe_send_to_another_lane(&mut self, visit: impl FnOnce() -> Visit) {
+        let twice = self.store.scenario.workload.duplicates_permille;
+        if self.rng.chance(twice) {
             let customers = &self.store.customers;
-            customers.send_elsewhere(&self.slot.name, &mut self.dice, visit());
+            customers.send_to_another_lane(&self.slot.name, &mut self.rng, visit());
         }
     }
 
-    /// Whether the open basket is put aside now.
-    fn may_suspend(&mut self) -> bool {
-        let permille = self.store.scenario.work.suspends_permille;
-        self.has_cart && !self.slot.is_copy() && self.dice.chance(permille)
+    /// Randomly decides whether to suspend the open cart.
+    fn should_suspend(&mut self) -> bool {
+        let permille = self.store.scenario.workload.suspends_permille;
+        self.has_cart && !self.slot.is_clone() && self.rng.chance(permille)
     }
 
-    /// The customer pays, or has left.
+    /// Finishes the sale: the customer either pays or abandons the cart.
     async fn finish(&mut self) {
-        let walks_away = self.store.scenario.work.walk_aways_permille;
-        if self.dice.chance(walks_away) || self.lines.is_empty() {
+        let walks_away = self.store.scenario.workload.abandoned_carts_permille;
+        if self.rng.chance(walks_away) || self.lines.is_empty() {
             self.void_sale().await;
         }
         if self.has_cart && !self.lines.is_empty() {
@@ -296,42 +298,42 @@ impl SimCashier {
         }
     }
 
-    /// The customer has left: what was paid is given back, and a supervisor voids the sale.
+    /// Refunds any tenders and has a supervisor void the abandoned sale.
     async fn void_sale(&mut self) {
         if self.is_paying {
-            self.must(Command::CancelTender).await;
+            self.expect_ok(Command::CancelTender).await;
         }
         if self.has_cart {
             let reason = "the customer left".to_owned();
-            self.approved(goods::SUPERVISOR, Command::VoidCart { reason })
+            self.expect_approved(fixtures::SUPERVISOR, Command::VoidCart { reason })
                 .await;
         }
     }
 
-    /// Scans something, as many pieces as a real basket says.
+    /// Scans a random item, using the quantity from a real basket if there is one.
     async fn scan(&mut self, pieces: Option<u32>) {
-        let (code, quantity) = goods::pick(&mut self.dice, pieces);
+        let (code, quantity) = fixtures::pick(&mut self.rng, pieces);
         let scan = Command::Scan {
             code: code.clone(),
             quantity,
         };
-        match self.ask(scan.clone()).await {
-            Ok(done) => self.note(&done),
+        match self.request(scan.clone()).await {
+            Ok(done) => self.track(&done),
             Err(Refusal::AgeCheck { .. }) => {
-                let years = goods::AGE_MIN;
-                self.must(Command::ConfirmAge { years }).await;
-                self.must(scan).await;
+                let years = fixtures::AGE_MIN;
+                self.expect_ok(Command::ConfirmAge { years }).await;
+                self.expect_ok(scan).await;
             }
-            Err(Refusal::UnknownCode { .. }) if code == goods::UNKNOWN_CODE => {}
-            Err(refusal) => self.refused(&scan, &refusal),
+            Err(Refusal::UnknownCode { .. }) if code == fixtures::UNKNOWN_CODE => {}
+            Err(refusal) => self.report_refusal(&scan, &refusal),
         }
     }
 
     async fn change_quantity(&mut self) {
         if let Some(line) = self.any_line() {
-            let quantity = self.dice.between(1, 9).to_string();
+            let quantity = self.rng.between(1, 9).to_string();
             let reason = None;
-            self.must(Command::SetQuantity {
+            self.expect_ok(Command::SetQuantity {
                 line,
                 quantity,
                 reason,
@@ -342,67 +344,74 @@ impl SimCashier {
 
     async fn void_a_line(&mut self) {
         if let Some(line) = self.any_line() {
-            self.must(Command::VoidLine { line }).await;
+            self.expect_ok(Command::VoidLine { line }).await;
         }
     }
 
     fn any_line(&mut self) -> Option<u32> {
-        let goods = self.lines.iter().filter(|(_, (item, _))| is_goods(&item.0));
+        let goods = self
+            .lines
+            .iter()
+            .filter(|(_, (item, _))| is_merchandise(&item.0));
         let sold = goods.map(|(number, _)| *number);
         let sold = sold.filter(|number| !self.returns.contains_key(number));
         let lines: Vec<u32> = sold.collect();
-        (!lines.is_empty()).then(|| *self.dice.pick(&lines))
+        (!lines.is_empty()).then(|| *self.rng.pick(&lines))
     }
 
-    fn wrong_if(&self, check: Check, wrong: Option<String>) {
-        if let Some(what) = wrong {
-            self.wrong(check, what);
+    fn report_if_some(&self, check: Check, wrong: Option<String>) {
+        if let Some(message) = wrong {
+            self.report_violation(check, message);
         }
     }
 
-    fn received(&mut self, receipt: Receipt, seq: Seq, held: &JournalEnds) {
+    fn record_receipt(&mut self, receipt: Receipt, seq: Seq, held: &JournalEnds) {
         let printed: BTreeMap<u32, (ItemId, Quantity)> = receipt
             .lines
             .iter()
             .map(|line| (line.number, (line.item.clone(), line.quantity)))
             .collect();
         if printed != self.lines {
-            let what = format!(
-                "receipt {} has {printed:?}, and acknowledged was {:?}",
+            let message = format!(
+                "receipt {} has lines {printed:?}, but the acknowledged lines were {:?}",
                 receipt.id, self.lines
             );
-            self.wrong(Check::ReceiptIsCart, what);
+            self.report_violation(Check::ReceiptMatchesCart, message);
         }
         let Some(lane) = self.lane_id() else {
-            let what = "a receipt came from a lane that does not run".to_owned();
-            return self.wrong(Check::NothingInvented, what);
+            let message = "a receipt came from a lane that is not running".to_owned();
+            return self.report_violation(Check::NoPhantomReceipts, message);
         };
         let place = JournalPosition { lane, seq };
-        self.store.accounts.receipt(&receipt, self.answer());
-        self.took_back(&receipt, place, held);
-        self.was_given(&receipt, place);
-        self.carries_away(&receipt, place);
+        self.store
+            .accounts
+            .record_receipt(&receipt, self.observed_response());
+        self.record_returns(&receipt, place, held);
+        self.record_redemptions(&receipt, place);
+        self.record_issued_credit(&receipt, place);
         self.printed = Some(receipt.clone());
-        self.store.timeline.holds(&self.slot.name, held);
-        let sale = Acknowledged { lane, seq, receipt };
+        self.store.timeline.record_replicas(&self.slot.name, held);
+        let sale = AcknowledgedSale { lane, seq, receipt };
         self.store.acknowledge(&self.slot.name, sale);
     }
 
-    /// Remembers the cart as it was acknowledged.
-    fn note(&mut self, done: &Done) {
+    /// Updates the cashier's copy of the cart from an acknowledged response.
+    fn track(&mut self, done: &CommandOutput) {
         for event in &done.events {
-            self.cash.note(event);
-            self.note_returns(event);
+            self.cash.apply(event);
+            self.track_returns(event);
 
             match event {
-                Event::CouponTaken { .. } => self.coupons += 1,
-                Event::CouponReturned { .. } => self.coupons -= 1,
+                Event::CouponAdded { .. } => self.coupons += 1,
+                Event::CouponRemoved { .. } => self.coupons -= 1,
                 Event::Tendered {
                     cart,
                     tender: sale::Tender::Points { .. },
-                } if !self.store.scenario.takes_risks => {
+                } if !self.store.scenario.allows_offline_risk => {
                     self.is_paying = true;
-                    self.store.accounts.points_handed(*cart, self.answer());
+                    self.store
+                        .accounts
+                        .record_points_tendered(*cart, self.observed_response());
                 }
                 Event::CartOpened { .. } => {
                     self.coupons = 0;
@@ -425,8 +434,8 @@ impl SimCashier {
                         .map(|line| (line.number, (line.item.clone(), line.quantity)))
                         .collect();
                 }
-                Event::Tendered { .. } | Event::CardAsked { .. } => self.is_paying = true,
-                Event::TendersReturned { .. } => self.is_paying = false,
+                Event::Tendered { .. } | Event::CardRequested { .. } => self.is_paying = true,
+                Event::TendersCanceled { .. } => self.is_paying = false,
                 Event::LineAdded { line, .. } => {
                     self.lines
                         .insert(line.number, (line.item.clone(), line.quantity));

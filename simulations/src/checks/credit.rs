@@ -1,25 +1,24 @@
-//! What gift cards and credit notes hold, what points customers have, and what they owe on account: added
-//! up here once more from receipts, in the order in which the store applied them and by this file's own
-//! arithmetic.
+//! Recomputes the balances of gift cards, store credit, points and customer accounts from receipts, in the
+//! order the store applied them, independently of the code under test.
 
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
 use sale::{Receipt, Tender, account_key, gift_card_key, points_key};
 
-/// The points that a receipt gave.
+/// The points earned on a receipt.
 #[derive(Debug)]
-pub struct Earned {
+pub struct EarnedPoints {
     pub customer: CustomerId,
     pub points: i64,
-    /// Of each line that was sold: thousandths, and what it cost after promotions.
+    /// For each sold line, its quantity in thousandths and its cost after promotions.
     lines: BTreeMap<u32, (i64, i64)>,
-    /// Of the points, taken back by now.
-    taken: i64,
+    /// The points reversed so far.
+    reversed: i64,
 }
 
-impl Earned {
-    pub fn of(receipt: &Receipt) -> Option<Earned> {
+impl EarnedPoints {
+    pub fn of(receipt: &Receipt) -> Option<EarnedPoints> {
         let customer = receipt.customer.clone()?;
         let lines = receipt.lines.iter().zip(&receipt.totals.lines);
         let sold = lines.filter(|(line, _)| line.detail.returned.is_none());
@@ -27,22 +26,24 @@ impl Earned {
             let net = total.extended.minor() - total.discount.minor();
             (line.number, (line.quantity.milli(), net))
         });
-        Some(Earned {
+        Some(EarnedPoints {
             customer,
             points: receipt.totals.points.iter().map(|part| part.points).sum(),
             lines: lines.collect(),
-            taken: 0,
+            reversed: 0,
         })
     }
 
-    /// The points that go back now that so much came back, in thousandths of its lines.
-    pub fn take_back(&mut self, returned: &BTreeMap<u32, i64>) -> i64 {
-        let back = self.back(returned);
-        back - std::mem::replace(&mut self.taken, back)
+    /// Returns the additional points to reverse, given the total returned quantity of each line in
+    /// thousandths.
+    pub fn reverse(&mut self, returned: &BTreeMap<u32, i64>) -> i64 {
+        let back = self.points_to_reverse(returned);
+        back - std::mem::replace(&mut self.reversed, back)
     }
 
-    /// The points that go back with what came back: their share of what was paid, rounded down.
-    fn back(&self, returned: &BTreeMap<u32, i64>) -> i64 {
+    /// Returns the total points to reverse for the returned items, in proportion to their cost and rounded
+    /// down.
+    fn points_to_reverse(&self, returned: &BTreeMap<u32, i64>) -> i64 {
         let (mut cost, mut back) = (0_i64, 0_i64);
         for (number, (sold, net)) in &self.lines {
             let returned = returned.get(number).copied().unwrap_or(0);
@@ -56,75 +57,78 @@ impl Earned {
     }
 }
 
-/// What is kept for customers.
+/// The expected customer balances.
 #[derive(Debug, Default)]
 pub struct Credits {
-    /// By the keys under which the store's books have it; nothing is not kept.
-    held: BTreeMap<String, i64>,
-    earned: BTreeMap<String, Earned>,
-    /// Thousandths of lines that came back, by receipt.
+    /// Balances by ledger key. A missing key means zero.
+    balances: BTreeMap<String, i64>,
+    earned: BTreeMap<String, EarnedPoints>,
+    /// The returned quantity of each line in thousandths, keyed by receipt.
     returned: BTreeMap<String, BTreeMap<u32, i64>>,
 }
 
 impl Credits {
-    /// Counts a receipt.
-    pub fn count(&mut self, receipt: &Receipt) {
+    /// Applies a receipt to the balances.
+    pub fn apply(&mut self, receipt: &Receipt) {
         for line in &receipt.lines {
             if let Some(of) = &line.detail.returned {
                 let returned = self.returned.entry(of.receipt.clone()).or_default();
                 *returned.entry(of.line).or_default() += line.quantity.milli();
-                self.take_points_back(&of.receipt);
+                self.reverse_points(&of.receipt);
             }
         }
-        for (key, added) in moves(receipt).into_iter().chain(owed(receipt)) {
-            *self.held.entry(key).or_default() += added;
+        for (key, added) in balance_changes(receipt).into_iter().chain(owed(receipt)) {
+            *self.balances.entry(key).or_default() += added;
         }
-        if let Some(earned) = Earned::of(receipt) {
+        if let Some(earned) = EarnedPoints::of(receipt) {
             self.earned.insert(receipt.id.clone(), earned);
-            // Its goods may have come back before it did.
-            self.take_points_back(&receipt.id);
+            // The returns may have been applied before the sale.
+            self.reverse_points(&receipt.id);
         }
     }
 
-    fn take_points_back(&mut self, receipt: &str) {
+    fn reverse_points(&mut self, receipt: &str) {
         let returned = self.returned.get(receipt);
         if let (Some(earned), Some(returned)) = (self.earned.get_mut(receipt), returned) {
-            let back = earned.take_back(returned);
+            let back = earned.reverse(returned);
             let key = points_key(&earned.customer);
-            *self.held.entry(key).or_default() -= back;
+            *self.balances.entry(key).or_default() -= back;
         }
     }
 
-    /// What the books say that the receipts do not.
-    pub fn against(&self, books: &BTreeMap<String, i64>) -> Option<String> {
+    /// Compares the ledger's balances with the expected ones and describes any mismatch.
+    pub fn compare(&self, books: &BTreeMap<String, i64>) -> Option<String> {
         let some = |(_, held): &(&String, &i64)| **held != 0;
-        let same = books.iter().filter(some).eq(self.held.iter().filter(some));
+        let same = books
+            .iter()
+            .filter(some)
+            .eq(self.balances.iter().filter(some));
         (!same).then(|| {
-            let held = &self.held;
-            format!("it keeps {books:?} for customers, and receipts add up to {held:?}")
+            let held = &self.balances;
+            format!("its customer balances are {books:?}, but the receipts add up to {held:?}")
         })
     }
 }
 
-/// What a receipt adds to gift cards, credit notes and points, in that order; below zero what it spends.
-fn moves(receipt: &Receipt) -> Vec<(String, i64)> {
-    let mut moves = Vec::new();
+/// Returns a receipt's changes to gift cards, store credit and points, in that order. Spending is negative.
+fn balance_changes(receipt: &Receipt) -> Vec<(String, i64)> {
+    let mut balance_changes = Vec::new();
     let mut points: BTreeMap<String, i64> = BTreeMap::new();
-    if let Some(earned) = Earned::of(receipt) {
+    if let Some(earned) = EarnedPoints::of(receipt) {
         points.insert(points_key(&earned.customer), earned.points);
     }
     for line in &receipt.lines {
         if let Some(number) = &line.detail.gift_card {
-            moves.push((gift_card_key(number), line.unit_price.minor()));
+            balance_changes.push((gift_card_key(number), line.unit_price.minor()));
         }
     }
     for tender in &receipt.tenders {
         match tender {
             Tender::GiftCard { number, amount, .. } => {
-                moves.push((gift_card_key(number), -amount.minor()));
+                balance_changes.push((gift_card_key(number), -amount.minor()));
             }
             Tender::StoreCredit { number, amount } => {
-                moves.push((number.clone(), -amount.minor()));
+                balance_changes.push((number.clone(), -amount.minor()));
             }
             Tender::Points {
                 customer,
@@ -134,11 +138,11 @@ fn moves(receipt: &Receipt) -> Vec<(String, i64)> {
             _ => {}
         }
     }
-    moves.extend(points);
-    moves
+    balance_changes.extend(points);
+    balance_changes
 }
 
-/// What a receipt adds to what customers owe on account.
+/// Returns a receipt's changes to the amounts that customers owe on account.
 fn owed(receipt: &Receipt) -> Vec<(String, i64)> {
     let bought = receipt.tenders.iter().filter_map(|tender| match tender {
         Tender::Account { customer, amount } => Some((account_key(customer), amount.minor())),
@@ -156,36 +160,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_there_is_compared() {
+    fn compares_only_nonzero_balances() {
         let mut credits = Credits::default();
-        credits.held.insert("G-1".to_owned(), -50);
+        credits.balances.insert("G-1".to_owned(), -50);
         let books = |held| BTreeMap::from([("G-1".to_owned(), held), ("G-2".to_owned(), 0)]);
-        assert_eq!(credits.against(&books(-50)), None);
-        assert!(credits.against(&books(0)).is_some());
+        assert_eq!(credits.compare(&books(-50)), None);
+        assert!(credits.compare(&books(0)).is_some());
     }
 
     #[test]
-    fn points_go_back_with_the_goods_that_earned_them() {
+    fn returns_reverse_the_points_they_earned() {
         let mut credits = Credits::default();
         let lines = BTreeMap::from([(1, (3000, 900)), (2, (1000, 100))]);
-        let earned = Earned {
+        let earned = EarnedPoints {
             customer: "701".into(),
             points: 10,
             lines,
-            taken: 0,
+            reversed: 0,
         };
         let key = points_key(&earned.customer);
-        credits.held.insert(key.clone(), 10);
+        credits.balances.insert(key.clone(), 10);
         credits.earned.insert("R-1".to_owned(), earned);
         let mut left_after = |line, milli| {
             let returned = credits.returned.entry("R-1".to_owned()).or_default();
             *returned.entry(line).or_default() += milli;
-            credits.take_points_back("R-1");
-            credits.held[&key]
+            credits.reverse_points("R-1");
+            credits.balances[&key]
         };
         assert_eq!(left_after(1, 1000), 7);
         assert_eq!(left_after(2, 1000), 6);
-        // Two lanes took it back.
+        // Two lanes refunded the same line.
         assert_eq!(left_after(2, 1000), 6);
         assert_eq!(left_after(1, 2000), 0);
     }

@@ -1,5 +1,5 @@
-//! What managers changed and read, and who was let in, when they asked and when they were answered:
-//! held against one order of all changes, and against the prices that customers were asked.
+//! Records price changes, price reads and lane admissions with their request and response times. Checks that
+//! they are linearizable and consistent with the prices that customers were charged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,66 +7,65 @@ use catalog::ItemId;
 use ledger::{Epoch, LaneId};
 use sale::{Line, Receipt};
 
-use super::linear::{Act, Operation, linearizable};
-use crate::goods;
+use super::linearizability::{Operation, RegisterOp, linearizable};
+use crate::fixtures;
 
-/// Changes of one simulation, so that the histories stay within what can be searched; managers do
-/// nothing more after that.
+/// The maximum number of changes per simulation, which keeps the linearizability search tractable.
 const CHANGES_MAX: usize = 30;
-/// How often an unlucky proposal may have been committed besides the time that was answered: each
-/// attempt whose answer was lost may have been.
-const COMMITTED_AGAIN_MAX: usize = 2;
-/// The book's version once the store has been given its goods.
+/// How many extra times a proposal may have been committed. Each attempt whose response was lost may have
+/// committed it.
+const EXTRA_COMMITS_MAX: usize = 2;
+/// The price book version after the store's initial catalog is loaded.
 const FIRST_VERSION: u64 = 1;
 
-/// What the store answered to a change.
+/// The store's response to a price change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ChangeAnswer {
+pub struct ChangeResponse {
     pub at_us: u64,
     pub version: u64,
 }
 
-/// New prices, proposed at one moment.
+/// A proposed price change.
 #[derive(Clone, Debug)]
 pub struct PriceProposal {
     /// Virtual microseconds.
-    pub asked_us: u64,
-    /// `None`: it may have been committed or not.
-    pub answer: Option<ChangeAnswer>,
+    pub requested_us: u64,
+    /// `None` if there was no response, in which case the change may or may not have been committed.
+    pub response: Option<ChangeResponse>,
     /// In minor units, by item.
     pub prices: BTreeMap<ItemId, i64>,
 }
 
-/// New prices that head office was to publish.
+/// An attempt by head office to publish new prices.
 #[derive(Clone, Debug)]
-pub struct Publishing {
-    /// Of the change, as [`History::begin`] gave it; the publication's author is called so.
+pub struct PublishAttempt {
+    /// The change number from [`History::begin`]. It is also used as the publication's author.
     pub number: usize,
     /// Virtual microseconds.
-    pub asked_us: u64,
-    /// The publication's number; `None`: it may be in head office's books or not.
-    pub answer: Option<u64>,
+    pub requested_us: u64,
+    /// The publication number, or `None` if the publication may or may not have been stored.
+    pub response: Option<u64>,
     pub prices: BTreeMap<ItemId, i64>,
-    /// Whether a record is among them that the store cannot use.
-    pub has_foreign: bool,
+    /// Whether the publication includes a record that the store cannot use.
+    pub has_unusable_record: bool,
 }
 
-/// A price that a manager read behind a change of its own.
+/// A price that a manager read after making a change.
 #[derive(Clone, Debug)]
 struct Read {
-    asked_us: u64,
-    answered_us: u64,
+    requested_us: u64,
+    responded_us: u64,
     item: ItemId,
     price: i64,
 }
 
-/// A lane that was let into the store.
+/// The admission of a lane to the store.
 #[derive(Clone, Copy, Debug)]
 pub struct Admission {
-    pub asked_us: u64,
-    pub answered_us: u64,
+    pub requested_us: u64,
+    pub responded_us: u64,
     pub epoch: Epoch,
-    /// What it was given: its number in the store, and its node id.
+    /// The lane number that the store assigned.
     pub number: u32,
     pub node: u64,
 }
@@ -77,40 +76,40 @@ pub struct History {
     admissions: Vec<Admission>,
     changes: Vec<PriceProposal>,
     reads: Vec<Read>,
-    publishing: Vec<Publishing>,
-    /// What of it the store has taken, since which version; known once the store is at rest.
-    taken: Vec<PriceProposal>,
+    publishing: Vec<PublishAttempt>,
+    /// The publications that the store applied, with their versions. Filled in once the store has settled.
+    applied: Vec<PriceProposal>,
 }
 
 impl History {
-    /// The number of a new change; `None` once there have been enough.
+    /// Returns the number for a new change, or `None` once the limit is reached.
     pub fn begin(&mut self) -> Option<usize> {
         let number = self.begun;
         self.begun += 1;
         (number < CHANGES_MAX).then_some(number)
     }
 
-    pub fn admitted(&mut self, admission: Admission) {
+    pub fn record_admission(&mut self, admission: Admission) {
         self.admissions.push(admission);
     }
 
-    pub fn changed(&mut self, change: PriceProposal) {
+    pub fn record_change(&mut self, change: PriceProposal) {
         self.changes.push(change);
     }
 
-    pub fn publishing(&mut self, publishing: Publishing) {
+    pub fn publishing(&mut self, publishing: PublishAttempt) {
         self.publishing.push(publishing);
     }
 
-    pub fn published(&self) -> &[Publishing] {
+    pub fn published(&self) -> &[PublishAttempt] {
         &self.publishing
     }
 
-    /// The store has taken what was to be published, once, since `version`. Nobody was told when.
-    pub fn taken(&mut self, publishing: &Publishing, version: u64) {
-        self.taken.push(PriceProposal {
-            asked_us: publishing.asked_us,
-            answer: Some(ChangeAnswer {
+    /// Records that the store applied a publication as `version`, at an unknown time.
+    pub fn applied(&mut self, publishing: &PublishAttempt, version: u64) {
+        self.applied.push(PriceProposal {
+            requested_us: publishing.requested_us,
+            response: Some(ChangeResponse {
                 at_us: u64::MAX,
                 version,
             }),
@@ -118,65 +117,68 @@ impl History {
         });
     }
 
-    /// A manager asked at `asked_us` and was shown `price` at `answered_us`.
-    pub fn read(&mut self, item: &ItemId, asked_us: u64, answered_us: u64, price: i64) {
+    /// Records a read that started at `requested_us` and returned `price` at `responded_us`.
+    pub fn record_read(&mut self, item: &ItemId, requested_us: u64, responded_us: u64, price: i64) {
         self.reads.push(Read {
-            asked_us,
-            answered_us,
+            requested_us,
+            responded_us,
             item: item.clone(),
             price,
         });
     }
 
-    /// What contradicts one order of all changes that fits the time.
+    /// Describes each way in which the price changes and reads are not linearizable.
     pub fn check_order(&self) -> Vec<String> {
         let mut wrong = Vec::new();
-        let mut answered: Vec<(&PriceProposal, ChangeAnswer)> = Vec::new();
-        for change in self.changes.iter().chain(&self.taken) {
-            answered.extend(change.answer.map(|answer| (change, answer)));
+        let mut answered: Vec<(&PriceProposal, ChangeResponse)> = Vec::new();
+        for change in self.changes.iter().chain(&self.applied) {
+            answered.extend(change.response.map(|response| (change, response)));
         }
         for (i, (one, first)) in answered.iter().enumerate() {
             for (other, second) in &answered[i + 1..] {
                 if first.version == second.version {
-                    wrong.push(format!("two changes made version {}", first.version));
+                    wrong.push(format!(
+                        "two changes both produced version {}",
+                        first.version
+                    ));
                 }
-                let is_before = first.at_us < other.asked_us && first.version > second.version;
-                let is_behind = second.at_us < one.asked_us && second.version > first.version;
+                let is_before = first.at_us < other.requested_us && first.version > second.version;
+                let is_behind = second.at_us < one.requested_us && second.version > first.version;
                 if is_before || is_behind {
                     wrong.push(format!(
-                        "versions {} and {} are the other way round than in time",
+                        "versions {} and {} contradict the real-time order",
                         first.version, second.version
                     ));
                 }
             }
         }
         for item in self.items() {
-            if !self.one_order(&item) {
+            if !self.is_linearizable(&item) {
                 wrong.push(format!(
-                    "no order explains the prices of {item} that managers read"
+                    "the prices of {item} that managers read are not linearizable"
                 ));
             }
         }
         wrong
     }
 
-    /// What contradicts one order of all admissions that fits the time: each gets the next number, and
-    /// a later node id. What each of two epochs agrees on binds itself alone.
+    /// Describes each pair of admissions that is not linearizable. A later admission must get a higher lane
+    /// number and node id. Admissions in different epochs are independent.
     pub fn check_admissions(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for (i, one) in self.admissions.iter().enumerate() {
             let others = self.admissions[i + 1..].iter();
             for other in others.filter(|other| other.epoch == one.epoch) {
-                let (first, second) = match one.asked_us > other.answered_us {
+                let (first, second) = match one.requested_us > other.responded_us {
                     true => (other, one),
                     false => (one, other),
                 };
-                let is_ordered = first.answered_us < second.asked_us;
+                let is_ordered = first.responded_us < second.requested_us;
                 let rises = first.number < second.number && first.node < second.node;
                 let differ = first.number != second.number && first.node != second.node;
                 if !(differ && (rises || !is_ordered)) {
                     wrong.push(format!(
-                        "{first:?} and {second:?} fit no order of admissions"
+                        "admissions {first:?} and {second:?} are not linearizable"
                     ));
                 }
             }
@@ -188,60 +190,61 @@ impl History {
         self.reads.iter().map(|read| read.item.clone()).collect()
     }
 
-    fn one_order(&self, item: &ItemId) -> bool {
+    fn is_linearizable(&self, item: &ItemId) -> bool {
         let mut operations = Vec::new();
         for change in &self.changes {
             let Some(price) = change.prices.get(item) else {
                 continue;
             };
             let write = Operation {
-                act: Act::Write(*price),
-                from: change.asked_us,
+                op: RegisterOp::Write(*price),
+                from: change.requested_us,
                 to: None,
                 required: false,
             };
-            operations.extend([write; COMMITTED_AGAIN_MAX]);
-            operations.extend(change.answer.map(|answer| Operation {
-                to: Some(answer.at_us),
+            operations.extend([write; EXTRA_COMMITS_MAX]);
+            operations.extend(change.response.map(|response| Operation {
+                to: Some(response.at_us),
                 required: true,
                 ..write
             }));
         }
-        let taken = self.taken.iter();
+        let taken = self.applied.iter();
         operations.extend(taken.filter_map(|change| {
             Some(Operation {
-                act: Act::Write(*change.prices.get(item)?),
-                from: change.asked_us,
+                op: RegisterOp::Write(*change.prices.get(item)?),
+                from: change.requested_us,
                 to: None,
                 required: true,
             })
         }));
         let reads = self.reads.iter().filter(|read| read.item == *item);
         operations.extend(reads.map(|read| Operation {
-            act: Act::Read(read.price),
-            from: read.asked_us,
-            to: Some(read.answered_us),
+            op: RegisterOp::Read(read.price),
+            from: read.requested_us,
+            to: Some(read.responded_us),
             required: true,
         }));
-        linearizable(goods::first_price_minor(&item.0), &operations)
+        linearizable(fixtures::initial_price_minor(&item.0), &operations)
     }
 
-    /// Lines of a receipt of `lane` that do not have the price of the book that the receipt's cart
-    /// pinned. Says nothing where a change that nobody was told about may have come before.
+    /// Describes each line of a receipt from `lane` whose price differs from the price book version that the
+    /// cart pinned. Skips the check if an unacknowledged change may precede that version.
     ///
-    /// A sale that was begun at another lane may pin prices that this one has not applied yet; it
-    /// asks the newest that it has, rather than to send the customer back.
+    /// A sale started at another lane may pin a version that this lane has not applied yet. The lane then
+    /// charges its newest prices rather than turn the customer away.
     pub fn check_prices(&self, lane: LaneId, receipt: &Receipt) -> Vec<String> {
         let pinned = receipt.book.0;
         let mut by_version: BTreeMap<u64, &PriceProposal> = BTreeMap::new();
-        for change in self.changes.iter().chain(&self.taken) {
-            by_version.extend(change.answer.map(|answer| (answer.version, change)));
+        for change in self.changes.iter().chain(&self.applied) {
+            by_version.extend(change.response.map(|response| (response.version, change)));
         }
-        let told = (FIRST_VERSION + 1..=pinned).all(|version| by_version.contains_key(&version));
-        if !told {
+        let is_known =
+            (FIRST_VERSION + 1..=pinned).all(|version| by_version.contains_key(&version));
+        if !is_known {
             return Vec::new();
         }
-        // What comes back has the price at which it was sold, and an account costs what is paid on it.
+        // Skip returns, which use the original sale price, and account payments, which have no list price.
         let sold = receipt.lines.iter();
         let sold = sold.filter(|line| {
             let detail = &line.detail;
@@ -251,18 +254,20 @@ impl History {
             let changes = by_version.range(..=version).rev();
             let mut changed =
                 changes.filter_map(|(_, change)| change.prices.get(&line.item).copied());
-            let first = || goods::first_price_minor(&line.item.0);
+            let first = || fixtures::initial_price_minor(&line.item.0);
             changed.next().unwrap_or_else(first)
         };
-        let was_taken_up = receipt.cart.lane != lane;
+        let was_resumed = receipt.cart.lane != lane;
         let lines = sold.filter_map(|line| {
             let price = price_at(line, pinned);
-            let asked = line.unit_price.minor();
+            let charged = line.unit_price.minor();
             let is_older =
-                was_taken_up && (FIRST_VERSION..pinned).any(|v| price_at(line, v) == asked);
-            (asked != price && !is_older).then(|| {
+                was_resumed && (FIRST_VERSION..pinned).any(|v| price_at(line, v) == charged);
+            (charged != price && !is_older).then(|| {
                 let (id, item) = (&receipt.id, &line.item);
-                format!("receipt {id} asks {asked} for {item}; version {pinned} says {price}")
+                format!(
+                    "receipt {id} charges {charged} for {item}, but version {pinned} has {price}"
+                )
             })
         });
         lines.collect()
@@ -273,22 +278,22 @@ impl History {
 mod tests {
     use super::*;
 
-    fn change(price: i64, asked_us: u64, answer: Option<(u64, u64)>) -> PriceProposal {
+    fn change(price: i64, requested_us: u64, response: Option<(u64, u64)>) -> PriceProposal {
         PriceProposal {
-            asked_us,
-            answer: answer.map(|(at_us, version)| ChangeAnswer { at_us, version }),
+            requested_us,
+            response: response.map(|(at_us, version)| ChangeResponse { at_us, version }),
             prices: BTreeMap::from([(ItemId::from("MILK"), price)]),
         }
     }
 
     #[test]
-    fn admissions_are_given_numbers_in_one_order_that_fits_the_time() {
+    fn admission_numbers_must_follow_real_time_order() {
         let check = |admissions: [(u64, u64, u32, u64); 2], is_right: bool| {
             let mut history = History::default();
-            for (asked_us, answered_us, number, node) in admissions {
-                history.admitted(Admission {
-                    asked_us,
-                    answered_us,
+            for (requested_us, responded_us, number, node) in admissions {
+                history.record_admission(Admission {
+                    requested_us,
+                    responded_us,
                     epoch: Epoch::FIRST,
                     number,
                     node,
@@ -301,26 +306,29 @@ mod tests {
         check([(3, 4, 3, 9), (1, 2, 2, 5)], true);
         check([(1, 2, 3, 9), (3, 4, 2, 5)], false);
         check([(1, 2, 2, 9), (3, 4, 3, 5)], false);
-        // They overlap: either order will do, one seat for both will not.
+        // Overlapping admissions may be in either order, but must not share a number or node id.
         check([(1, 4, 3, 9), (2, 3, 2, 5)], true);
         check([(1, 4, 2, 5), (2, 3, 2, 9)], false);
         check([(1, 4, 2, 5), (2, 3, 3, 5)], false);
     }
 
     #[test]
-    fn an_order_that_time_forbids_is_found() {
+    fn detects_changes_that_violate_real_time_order() {
         let check = |changes: &[PriceProposal], reads: &[(u64, u64, i64)], expected: usize| {
             let mut history = History::default();
-            changes.iter().cloned().for_each(|c| history.changed(c));
-            for (asked, answered, price) in reads {
-                history.read(&ItemId::from("MILK"), *asked, *answered, *price);
+            changes
+                .iter()
+                .cloned()
+                .for_each(|c| history.record_change(c));
+            for (charged, answered, price) in reads {
+                history.record_read(&ItemId::from("MILK"), *charged, *answered, *price);
             }
             assert_eq!(history.check_order().len(), expected, "{history:?}");
         };
         let two = [change(200, 1, Some((2, 2))), change(210, 3, Some((4, 3)))];
         check(&two, &[(5, 6, 210)], 0);
         check(&[two[1].clone(), two[0].clone()], &[], 0);
-        // A change that is not there any more, and one that came to be before it was asked for.
+        // A lost change, and versions that contradict the real-time order.
         check(&two, &[(5, 6, 189)], 1);
         check(
             &[change(200, 1, Some((2, 3))), change(210, 3, Some((4, 2)))],
@@ -332,7 +340,7 @@ mod tests {
             &[],
             1,
         );
-        // One that was not answered may be seen or not.
+        // An unacknowledged change may or may not be visible.
         check(&[change(200, 1, None)], &[(5, 6, 189), (7, 8, 200)], 0);
         check(&[change(200, 1, None)], &[(5, 6, 200), (7, 8, 189)], 1);
     }

@@ -1,6 +1,6 @@
-//! The store goes on while most of its voters work and hear each other, whatever happens to the rest.
+//! Checks that the store makes progress while a majority of its voters are healthy and connected.
 //!
-//! Who works is told by the faults that the simulator has struck, not by what the lanes say of themselves.
+//! A lane's health is determined from the faults that the simulator injected, not from the lane's own status.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,97 +9,106 @@ use api::{LaneStatus, Mode};
 use tokio::time::Instant;
 
 use super::Check;
-use crate::scenario::What;
+use crate::scenario::FaultKind;
 use crate::store::Store;
-use crate::timeline::Strike;
+use crate::timeline::InjectedFault;
 
-/// The longest that an entry of a working lane may wait for its commit.
+/// The longest that a healthy lane's entry may wait to be committed.
 const COMMIT_MAX: Duration = Duration::from_secs(2);
-/// The longest that head office may get nothing of a backlog.
+/// The longest that head office's backlog may go without shrinking.
 const BACKLOG_MAX: Duration = Duration::from_secs(10);
-/// After its fault a lane or a link needs this long to count as working: to start, dial and catch up.
-const MENDS_IN: Duration = Duration::from_secs(10);
-/// The same for the line to head office, which is tried ever less often while it is down.
-const WAN_MENDS_IN: Duration = Duration::from_secs(45);
+/// How long after a fault a lane or link needs to start, dial and catch up before it counts as healthy.
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
+/// The recovery time for the link to head office, which is longer because retries back off while it is down.
+const WAN_RECOVERY_TIME: Duration = Duration::from_secs(45);
 
-/// What a fault takes out of service.
+/// The part of the system that a fault takes out of service.
 #[derive(PartialEq)]
-enum Harm {
+enum Impact {
     None,
     HeadOffice,
-    /// The lanes and the links that it names.
+    /// The lanes and links that the fault names.
     Named,
-    /// It changes who votes, or slows the store down without stopping anything.
+    /// The fault changes the voters, or slows down the whole store without stopping anything.
     Everything,
 }
 
-fn harm(what: What) -> Harm {
-    use What::*;
-    match what {
-        ClockDrift | ClockJump | WrongDay | NewPrices | HqPublishes => Harm::None,
-        WanDown | HqCrash | HqLate => Harm::HeadOffice,
-        Split | AloneAll | OneWay | Cut | Crash | CrashMidway | PowerCut | PowerCutTorn
+fn impact(kind: FaultKind) -> Impact {
+    use FaultKind::*;
+    match kind {
+        ClockDrift | ClockJump | WrongDay | NewPrices | HqPublishes => Impact::None,
+        WanDown | HqCrash | HqSlow => Impact::HeadOffice,
+        Split | IsolateAll | OneWay | Isolate | Crash | CrashMidway | PowerCut | PowerCutTorn
         | PowerCutAll | Freeze | Restart | RollingRestart | DiskFull | Suspend | SlowStart => {
-            Harm::Named
+            Impact::Named
         }
-        SlowDisk | DiskErrors | BitRot | SlowLink | UnevenLink | NarrowLink | LossyLink | Join
-        | WipedDisk | DeadVoter | CrashChanging | MajorityLost | NightShutdown | CopiedDisk
-        | CopyJoins | CopyAlone | SpareMachine => Harm::Everything,
+        SlowDisk | DiskErrors | BitRot | SlowLink | JitteryLink | ThrottledLink | LossyLink
+        | Join | WipedDisk | DeadVoter | CrashDuringReconfig | MajorityLost | NightShutdown
+        | ClonedDisk | CloneJoins | CloneOffline | SpareMachine => Impact::Everything,
     }
 }
 
-fn harm_of(store: &Store, strike: &Strike) -> Harm {
+fn impact_of(store: &Store, fault: &InjectedFault) -> Impact {
     let part = store
         .scenario
         .faults
-        .get(strike.part)
-        .filter(|part| part.what.word() == strike.what);
-    part.map_or(Harm::Named, |part| harm(part.what))
+        .get(fault.spec_index)
+        .filter(|part| part.kind.name() == fault.kind);
+    part.map_or(Impact::Named, |part| impact(part.kind))
 }
 
-/// Whether two lanes hear each other in spite of these faults.
-fn hearing<'s>(strikes: impl Iterator<Item = &'s Strike>) -> impl Fn(usize, usize) -> bool {
-    let cuts = BTreeSet::from_iter(strikes.flat_map(|strike| strike.links.iter().copied()));
+/// Returns a predicate that tells whether two lanes can reach each other despite these faults.
+fn connectivity<'s>(
+    faults: impl Iterator<Item = &'s InjectedFault>,
+) -> impl Fn(usize, usize) -> bool {
+    let cuts = BTreeSet::from_iter(faults.flat_map(|fault| fault.links.iter().copied()));
     move |one, other| !cuts.contains(&(one, other)) && !cuts.contains(&(other, one))
 }
 
-/// Whether a lane cannot reach a leader whom some of the voters that it hears can. It is cut off then, whomever else it hears.
-fn is_led_apart(strikes: &[Strike], (lane, heard): (usize, &[usize]), leader: usize) -> bool {
-    // A lane can be elected before its links count as mended, so the links of this moment count as well.
+/// Returns whether a lane cannot reach the leader although some of its reachable voters can. Such a lane
+/// counts as partitioned.
+fn is_cut_off_from_leader(
+    faults: &[InjectedFault],
+    (lane, heard): (usize, &[usize]),
+    leader: usize,
+) -> bool {
+    // A lane can be elected before its links count as healthy, so also consider the current links.
     [false, true].into_iter().any(|only_now| {
-        let hear = hearing(
-            strikes
+        let can_reach = connectivity(
+            faults
                 .iter()
-                .filter(|strike| !only_now || strike.to_ms.is_none()),
+                .filter(|fault| !only_now || fault.to_ms.is_none()),
         );
-        !hear(lane, leader) && heard.iter().any(|voter| hear(*voter, leader))
+        !can_reach(lane, leader) && heard.iter().any(|voter| can_reach(*voter, leader))
     })
 }
 
-/// The lanes, by number, that have worked for at least `long` and could all that time commit with others that did.
-pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
-    let mut strikes = store.timeline.strikes_within(long + MENDS_IN);
-    strikes.retain(|strike| matches!(harm_of(store, strike), Harm::Named | Harm::Everything));
-    let is_plain =
-        store.gone().is_empty() && store.copies_met().is_empty() && store.missing().is_empty();
+/// Returns the lanes, by number, that have been healthy and connected to a healthy quorum for at least
+/// `long`.
+pub fn healthy_lanes(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
+    let mut faults = store.timeline.faults_within(long + RECOVERY_TIME);
+    faults.retain(|fault| matches!(impact_of(store, fault), Impact::Named | Impact::Everything));
+    let is_plain = store.lost_lanes().is_empty()
+        && store.clone_statuses().is_empty()
+        && store.missing().is_empty();
     if !is_plain
         || !store.timeline.is_open()
-        || strikes
+        || faults
             .iter()
-            .any(|strike| harm_of(store, strike) == Harm::Everything)
+            .any(|fault| impact_of(store, fault) == Impact::Everything)
     {
         return BTreeMap::new();
     }
     let mut lanes = BTreeMap::new();
     for (slot, process) in store.running() {
-        if !strikes
+        if !faults
             .iter()
-            .any(|strike| strike.lanes.contains(&slot.number()))
+            .any(|fault| fault.lanes.contains(&slot.number()))
         {
             lanes.insert(slot.number(), process.lane.view().borrow().status.clone());
         }
     }
-    let hear = hearing(strikes.iter());
+    let can_reach = connectivity(faults.iter());
     let number = |name: &str| name.trim_start_matches("lane-").parse().unwrap_or(0);
     let leader = store.leader().map(|(slot, _)| slot.number());
     let groups = lanes.iter().filter(|(lane, status)| {
@@ -114,49 +123,52 @@ pub fn working(store: &Store, long: Duration) -> BTreeMap<usize, LaneStatus> {
             voters
                 .iter()
                 .copied()
-                .filter(|voter| lanes.contains_key(voter) && hear(**lane, *voter)),
+                .filter(|voter| lanes.contains_key(voter) && can_reach(**lane, *voter)),
         );
         let is_group = heard
             .iter()
-            .all(|one| heard.iter().all(|other| hear(*one, *other)));
+            .all(|one| heard.iter().all(|other| can_reach(*one, *other)));
         is_group
             && 2 * heard.len() > voters.len()
-            && !leader.is_some_and(|leader| is_led_apart(&strikes, (**lane, &heard), leader))
-            && !matches!(status.mode, Mode::Stop { .. })
+            && !leader
+                .is_some_and(|leader| is_cut_off_from_leader(&faults, (**lane, &heard), leader))
+            && !matches!(status.mode, Mode::Stopped { .. })
     });
     groups
         .map(|(lane, status)| (*lane, status.clone()))
         .collect()
 }
 
-/// What waits, and since when.
+/// Tracks how long commits and the head office backlog have been stalled.
 #[derive(Default)]
-pub struct Stalls {
-    /// By lane: how far its journal is committed.
+pub struct StallDetector {
+    /// For each lane, its last committed sequence number and when that was first seen.
     entries: BTreeMap<usize, (u64, Instant)>,
-    /// How far head office has the store's entries.
+    /// Head office's cursor and when that was first seen.
     backlog: Option<(u64, Instant)>,
 }
 
-/// Keeps the time at which a count was first seen to stand where it does.
-fn standing(count: u64, before: Option<(u64, Instant)>) -> (u64, Instant) {
+/// Pairs a count with the time at which it first had its current value.
+fn unchanged_since(count: u64, before: Option<(u64, Instant)>) -> (u64, Instant) {
     before
         .filter(|(then, _)| *then == count)
         .unwrap_or((count, Instant::now()))
 }
 
-impl Stalls {
-    pub fn look(&mut self, store: &Store) {
+impl StallDetector {
+    pub fn poll(&mut self, store: &Store) {
         let (lanes, before) = (
-            working(store, Duration::ZERO),
+            healthy_lanes(store, Duration::ZERO),
             std::mem::take(&mut self.entries),
         );
         for (lane, status) in lanes
             .iter()
-            .filter(|(_, status)| status.unshared_entries > 0)
+            .filter(|(_, status)| status.unreplicated_entries > 0)
         {
-            let stands = standing(
-                status.journal_seq.saturating_sub(status.unshared_entries),
+            let stands = unchanged_since(
+                status
+                    .journal_seq
+                    .saturating_sub(status.unreplicated_entries),
                 before.get(lane).copied(),
             );
             let waited = stands.1.elapsed();
@@ -164,31 +176,32 @@ impl Stalls {
                 counts.stalled_ms_max = counts.stalled_ms_max.max(waited.as_millis() as u64)
             });
             if waited > COMMIT_MAX {
-                let what = format!(
-                    "most lanes work, and nothing of its journal was committed for {waited:?}"
+                let message = format!(
+                    "a majority is healthy, but none of this lane's entries were committed \
+                     for {waited:?}"
                 );
                 store
                     .timeline
-                    .violation(Check::GoesOn, &format!("lane-{lane}"), what);
+                    .violation(Check::MakesProgress, &format!("lane-{lane}"), message);
             } else {
                 self.entries.insert(*lane, stands);
             }
         }
         let wan = &store.scenario.wan;
-        let is_fed = wan.lost_questions_permille + wan.lost_answers_permille == 0
+        let is_fed = wan.lost_requests_permille + wan.lost_responses_permille == 0
             && !store
                 .timeline
-                .strikes_within(WAN_MENDS_IN)
+                .faults_within(WAN_RECOVERY_TIME)
                 .iter()
-                .any(|strike| harm_of(store, strike) == Harm::HeadOffice);
+                .any(|fault| impact_of(store, fault) == Impact::HeadOffice);
         let before = self.backlog.take();
         if is_fed && lanes.values().any(|status| status.hq.lag_entries > 0) {
-            let stands = standing(store.office.acknowledged(store.id), before);
+            let stands = unchanged_since(store.office.acknowledged(store.id), before);
             match stands.1.elapsed() > BACKLOG_MAX {
                 true => store.timeline.violation(
-                    Check::GoesOn,
+                    Check::MakesProgress,
                     "hq",
-                    "most lanes work, and its backlog does not shrink",
+                    "a majority is healthy, but the backlog is not shrinking",
                 ),
                 false => self.backlog = Some(stands),
             }
@@ -202,18 +215,18 @@ mod tests {
 
     #[test]
     fn a_lane_that_cannot_reach_a_newly_elected_leader_is_cut_off() {
-        let cut = |links: &[(usize, usize)], to_ms| Strike {
+        let cut = |links: &[(usize, usize)], to_ms| InjectedFault {
             links: links.to_vec(),
             to_ms,
-            ..Strike::default()
+            ..InjectedFault::default()
         };
         let (was_alone, is_alone) = (
             cut(&[(3, 1), (3, 2)], Some(5)),
             cut(&[(3, 1), (3, 2)], None),
         );
-        let is_apart = |strikes: &[Strike]| is_led_apart(strikes, (1, &[1, 2]), 3);
+        let is_apart = |faults: &[InjectedFault]| is_cut_off_from_leader(faults, (1, &[1, 2]), 3);
         assert!(is_apart(&[was_alone.clone(), cut(&[(3, 1)], None)]));
-        // Lanes 1 and 2 must go on, with that leader or with another.
+        // Lanes 1 and 2 must make progress, under that leader or a new one.
         assert!(!is_apart(&[was_alone]));
         assert!(!is_apart(&[is_alone]));
     }

@@ -1,25 +1,25 @@
-//! Log matching: where the logs of two lanes have an entry of one index and one leader, it is the same
-//! entry, and so is the one before it, and with that all before it.
+//! Checks Raft's log matching property: if two logs contain an entry with the same index and leader, then
+//! that entry and all earlier entries are identical.
 //!
-//! Looked at once the store is at rest, in copies of the lanes' disks: what lies there counts, and not
-//! what a process remembers. A log may begin anywhere, since what all lanes have applied is forgotten.
+//! The check runs after the store has settled and reads copies of the lanes' disks, so it verifies durable
+//! state rather than process memory. A log may start at any index because applied entries are compacted away.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
 
 use anyhow::Context as _;
 use serde::Deserialize;
-use storage::{RaftLogDb, Room};
+use storage::{RaftLogDb, WriteRetry};
 
 use super::Check;
 use crate::disk::{SimDevice, SimDisk, Workers};
-use crate::random::Dice;
-use crate::store::{Slot, Store};
+use crate::random::SimRng;
+use crate::store::{LaneSlot, Store};
 
-/// Entries read at a time, in bytes.
+/// The number of bytes of entries read at a time.
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// What an entry is known by, as consensus writes it.
+/// The id of a log entry, as serialized by `consensus`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 struct LogId {
     index: u64,
@@ -37,16 +37,16 @@ struct Head {
     log_id: LogId,
 }
 
-/// An entry as the first lane that was looked at has it.
-struct Logged {
+/// An entry as it appears in the first log that contained it.
+struct SeenEntry {
     lane: String,
     bytes: Vec<u8>,
-    /// The entry before it; none where the log begins with this one.
+    /// The id of the preceding entry, or `None` if the log starts with this one.
     before: Option<LogId>,
 }
 
 #[derive(Default)]
-struct Logs(BTreeMap<LogId, Logged>);
+struct Logs(BTreeMap<LogId, SeenEntry>);
 
 /// Compares the logs of all lanes.
 pub fn check(store: &Store) -> anyhow::Result<()> {
@@ -61,16 +61,16 @@ pub fn check(store: &Store) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A lane's log as it lies on its disk, in order.
-fn read(slot: &Slot) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
-    let copy = SimDevice::new(Dice::new(0));
-    copy.become_copy_of(&slot.device);
+/// Reads a lane's log from its disk, in order.
+fn read(slot: &LaneSlot) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
+    let copy = SimDevice::new(SimRng::new(0));
+    copy.clone_from_device(&slot.device);
     let workers = Arc::default();
     let name = format!("log-of-{}", slot.name);
-    let disk = SimDisk::new(&name, &copy, Workers::Kept(Arc::clone(&workers)), || {});
-    let (log, _) = RaftLogDb::open(Arc::new(disk), Room::never_waited_for())?;
+    let disk = SimDisk::new(&name, &copy, Workers::Manual(Arc::clone(&workers)), || {});
+    let (log, _) = RaftLogDb::open(Arc::new(disk), WriteRetry::disabled())?;
     let entries = entries(&log);
-    // They hold the disk, and the disk them.
+    // Break the reference cycle between the workers and the disk.
     workers
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
@@ -97,12 +97,12 @@ fn entries(log: &RaftLogDb) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
 }
 
 impl Logs {
-    /// Adds a lane's log; what of it is not as another lane has it.
+    /// Adds a lane's log and describes the first conflict with another lane's log, if any.
     fn add(&mut self, lane: &str, log: Vec<(LogId, Vec<u8>)>) -> Option<String> {
         let mut wrong = None;
         let mut before = None;
         for (id, bytes) in log {
-            let known = self.0.entry(id).or_insert_with(|| Logged {
+            let known = self.0.entry(id).or_insert_with(|| SeenEntry {
                 lane: lane.to_owned(),
                 bytes: bytes.clone(),
                 before,
@@ -113,7 +113,8 @@ impl Logs {
                 let (index, other) = (id.index, &known.lane);
                 wrong.get_or_insert_with(|| {
                     format!(
-                        "its log and {other}'s differ up to entry {index} of node {node_id} in term {term}"
+                        "its log differs from {other}'s at or before entry {index} of node \
+                         {node_id} in term {term}"
                     )
                 });
             }
@@ -134,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn logs_that_have_one_entry_have_all_before_it() {
+    fn logs_that_share_an_entry_must_share_its_predecessors() {
         let check = |log: &[(LogId, u8)], matches: bool| {
             let mut logs = Logs::default();
             let add = |logs: &mut Logs, name, log: &[(LogId, u8)]| {
@@ -148,10 +149,10 @@ mod tests {
             assert_eq!(add(&mut logs, "lane-2", log).is_none(), matches, "{log:?}");
         };
         check(&[(id(1, 1), 1), (id(2, 1), 2), (id(3, 3), 3)], true);
-        // It begins later, or parts from the other one.
+        // The log starts later, or diverges from the first one.
         check(&[(id(3, 3), 3), (id(4, 3), 4)], true);
         check(&[(id(1, 1), 1), (id(2, 2), 9)], true);
-        // One entry says something else; one follows another entry.
+        // An entry has different content, or a different predecessor.
         check(&[(id(1, 1), 1), (id(2, 1), 9)], false);
         check(&[(id(1, 1), 1), (id(2, 2), 2), (id(3, 3), 3)], false);
     }

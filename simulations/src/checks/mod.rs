@@ -1,31 +1,31 @@
-//! What must hold in a store: while it sells ([`Monitor`]), once everything works again
-//! ([`unsettled`] says when that is), and in the books it then keeps ([`check`]).
+//! The invariants of a simulated store. [`Monitor`] checks them while the store is selling, [`unsettled`]
+//! detects when the store has settled after the faults, and [`check`] then verifies the final state.
 
-mod accused;
-mod books;
-mod carried;
+mod clones;
 mod conflicts;
-mod copied;
 mod credit;
-mod gone;
+mod exceptions;
+mod final_state;
 mod history;
-mod linear;
+mod linearizability;
 mod liveness;
 mod logs;
+mod lost_lanes;
 mod money;
 mod monitor;
 mod names;
-mod published;
+mod publications;
 mod receipts;
-mod stamps;
+mod salvaged;
+mod timestamps;
 mod voters;
 
-pub use books::{Discrepancies, check};
-pub use copied::Copied;
-pub use credit::Earned;
-pub use gone::Gone;
-pub use history::{Admission, ChangeAnswer, History, PriceProposal, Publishing};
-pub use liveness::working;
+pub use clones::CloneStatus;
+pub use credit::EarnedPoints;
+pub use final_state::{Discrepancies, check};
+pub use history::{Admission, ChangeResponse, History, PriceProposal, PublishAttempt};
+pub use liveness::healthy_lanes;
+pub use lost_lanes::LostLane;
 pub use monitor::{Monitor, unsettled};
 pub use names::Check;
-pub use voters::off_plan;
+pub use voters::voter_mismatch;

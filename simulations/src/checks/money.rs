@@ -1,45 +1,44 @@
-//! Money is conserved: what customers handed over, less what they got back, is what the receipts say,
-//! what the day's totals and the reports say, and what lies in the drawers.
+//! Checks that money is conserved: customer payments minus refunds and change must equal the receipts, the
+//! daily totals, the reports and the cash in the drawers.
 //!
-//! Everything is added up here from the journals alone, event by event, by this file's own arithmetic,
-//! for each lane and business day; then held against what each lane keeps as totals and as sums of
-//! reports, and against head office's totals. Reports of what has no business day of its own (a drop, a
-//! count) are compared over all days of a lane.
+//! The amounts for each lane and business day are summed here from the journals alone, independently of the
+//! code under test. They are then compared with each lane's totals and reports and with head office's totals.
+//! Events that have no business day, such as cash drops and counts, are compared across all of a lane's days.
 
 use std::collections::BTreeMap;
 
 use ledger::{DayTotal, Entry, Fact, LaneId};
 use sale::{BusinessDay, CashMovement, Event, Receipt, Tally, Tender};
 
-/// Sums by kind of tender, in minor units.
+/// Totals by kind of tender, in minor units.
 type Tenders = BTreeMap<String, i128>;
 
-/// What the journal of a lane says of money, in minor units.
+/// The cash flows recorded in a lane's journal, in minor units.
 #[derive(Debug, Default)]
 pub struct Ledger {
-    /// Tendered less change, and what receipts cost, by business day.
+    /// For each business day, the tenders minus change, and the sum of the receipt totals.
     days: BTreeMap<BusinessDay, (Tenders, i128)>,
-    moved: Moved,
-    /// What should be in the open drawer, counted along note by note; `None` while none is open.
+    moved: CashMovements,
+    /// The expected cash in the open drawer, or `None` if no drawer is open.
     drawer: Option<i128>,
-    /// Cash handed over for the open sale, at whatever lane.
+    /// The cash tendered for the open sale, at any lane.
     paid: i128,
-    /// Reports that ended a period.
+    /// The lane's Z reports.
     reports_z: Vec<Tally>,
-    /// What is wrong in the journal itself.
-    pub wrong: Vec<String>,
+    /// Inconsistencies within the journal itself.
+    pub errors: Vec<String>,
 }
 
 /// Cash that moved without a receipt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Moved {
+struct CashMovements {
     floats: i128,
     drops: i128,
     paid_in: i128,
     paid_out: i128,
     over_short: i128,
-    /// Paid on sales put aside, less what had been paid on sales taken up.
-    set_aside: i128,
+    /// Cash paid on suspended sales, minus cash already paid on resumed sales.
+    suspended: i128,
 }
 
 fn cash(tenders: &[Tender]) -> i128 {
@@ -78,25 +77,25 @@ impl Ledger {
                 self.paid += cash;
                 self.put_into_drawer(cash);
             }
-            Event::TendersReturned { .. } => {
+            Event::TendersCanceled { .. } => {
                 let paid = std::mem::take(&mut self.paid);
                 self.put_into_drawer(-paid);
             }
             Event::CartOpened { .. } | Event::CartVoided { .. } => self.paid = 0,
             Event::Suspended { open, .. } | Event::Surrendered { open, .. } => {
                 self.paid = 0;
-                self.moved.set_aside += cash(&open.tenders);
+                self.moved.suspended += cash(&open.tenders);
             }
             Event::Resumed { open, .. } => {
                 self.paid = cash(&open.tenders);
-                self.moved.set_aside -= self.paid;
+                self.moved.suspended -= self.paid;
             }
             Event::ReportedZ { report, .. } => self.reports_z.push(report.as_ref().clone()),
-            _ => self.drawer_work(event),
+            _ => self.add_drawer_event(event),
         }
     }
 
-    fn drawer_work(&mut self, event: &Event) {
+    fn add_drawer_event(&mut self, event: &Event) {
         match event {
             Event::DrawerOpened { float, .. } => {
                 self.moved.floats += i128::from(float.minor());
@@ -128,9 +127,9 @@ impl Ledger {
                     (i128::from(counted.minor()), i128::from(expected.minor()));
                 let there = self.drawer.take();
                 if (sum, Some(expected)) != (counted, there) {
-                    self.wrong.push(format!(
-                        "{sum} in notes and coins was counted as {counted}, and the drawer was said \
-                         to hold {expected} and by its entries holds {there:?}"
+                    self.errors.push(format!(
+                        "bills and coins worth {sum} were counted as {counted}; the lane \
+                         expected {expected}, and its entries imply {there:?}"
                     ));
                 }
                 self.moved.over_short += counted - expected;
@@ -143,8 +142,8 @@ impl Ledger {
         let change = i128::from(receipt.change.minor());
         if cash(&receipt.tenders) != std::mem::take(&mut self.paid) {
             let id = &receipt.id;
-            self.wrong.push(format!(
-                "the cash on receipt {id} is not what was handed over"
+            self.errors.push(format!(
+                "the cash on receipt {id} differs from the cash tendered"
             ));
         }
         self.put_into_drawer(-change);
@@ -159,8 +158,8 @@ impl Ledger {
         *total += i128::from(receipt.totals.total.minor());
     }
 
-    /// What somebody's totals of this lane's days say that the journal does not.
-    pub fn against_totals(&self, lane: LaneId, totals: &DailySums) -> Option<String> {
+    /// Compares daily totals with this lane's journal and describes any mismatch.
+    pub fn compare_totals(&self, lane: LaneId, totals: &DailySums) -> Option<String> {
         let found: BTreeMap<BusinessDay, (Tenders, i128)> = totals
             .iter()
             .filter(|((_, of), _)| *of == lane)
@@ -172,21 +171,21 @@ impl Ledger {
             .collect();
         (found != self.days).then(|| {
             format!(
-                "the totals of lane {} are {found:?}, and its journal adds up to {:?}",
+                "the totals of lane {} are {found:?}, but its journal adds up to {:?}",
                 lane.short(),
                 self.days
             )
         })
     }
 
-    /// What the lane's reports of periods, and what it has added up since the last one, say that the
-    /// journal does not.
-    pub fn against_periods(&self, lane: LaneId, since: &Tally) -> Option<String> {
-        self.against_reports(lane, self.reports_z.iter().chain([since]))
+    /// Compares the lane's Z reports, plus its totals since the last one, with the journal and describes any
+    /// mismatch.
+    pub fn compare_periods(&self, lane: LaneId, since: &Tally) -> Option<String> {
+        self.compare_reports(lane, self.reports_z.iter().chain([since]))
     }
 
-    /// What the reports of all of this lane's days say that the journal does not.
-    pub fn against_reports<'a>(
+    /// Compares the reports of all of this lane's days with the journal and describes any mismatch.
+    pub fn compare_reports<'a>(
         &self,
         lane: LaneId,
         reports: impl Iterator<Item = &'a Tally>,
@@ -197,13 +196,13 @@ impl Ledger {
         let tenders: Tenders = tenders
             .map(|(kind, sum)| (kind.clone(), i128::from(sum.amount)))
             .collect();
-        let found = Moved {
+        let found = CashMovements {
             floats: i128::from(all.floats.amount),
             drops: i128::from(all.drops.amount),
             paid_in: i128::from(all.paid_in.amount),
             paid_out: i128::from(all.paid_out.amount),
             over_short: i128::from(all.over_short.amount),
-            set_aside: i128::from(all.set_aside),
+            suspended: i128::from(all.suspended_cash),
         };
         let mut expected = Tenders::new();
         for (tenders, _) in self.days.values() {
@@ -213,8 +212,8 @@ impl Ledger {
         }
         (found != self.moved || tenders != expected).then(|| {
             format!(
-                "the reports of lane {} say {found:?} and {tenders:?}, and its journal adds up to \
-                 {:?} and {expected:?}",
+                "the reports of lane {} show {found:?} and {tenders:?}, but its journal \
+                 adds up to {:?} and {expected:?}",
                 lane.short(),
                 self.moved
             )

@@ -1,32 +1,32 @@
-//! The checks by name, each with the promise that it guards. A violation, and the table of planted
-//! bugs, say which check saw it.
+//! The names of all checks, each with the guarantee that it protects. Violations and the table of injected
+//! bugs refer to checks by these names.
 
 use std::fmt;
 
 use serde::{Serialize, Serializer};
 
 macro_rules! checks {
-    ($($(#[$doc:meta])* $check:ident $name:literal $promise:literal $about:literal;)*) => {
-        /// What is checked.
+    ($($(#[$doc:meta])* $check:ident $name:literal $guarantee:literal $description:literal;)*) => {
+        /// An invariant that the simulator checks.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Check { $($check,)* }
 
         impl Check {
             pub const ALL: &'static [Check] = &[$(Check::$check,)*];
 
-            /// The name by which it is printed.
+            /// The name used in output.
             pub fn name(self) -> &'static str {
                 match self { $(Check::$check => $name,)* }
             }
 
-            /// The promise it guards: P1 to P9, or Raft's own, or that the store works at all.
-            pub fn promise(self) -> &'static str {
-                match self { $(Check::$check => $promise,)* }
+            /// The guarantee that this check protects: P1 to P9, a Raft property, or liveness.
+            pub fn guarantee(self) -> &'static str {
+                match self { $(Check::$check => $guarantee,)* }
             }
 
-            /// What must hold.
-            pub fn about(self) -> &'static str {
-                match self { $(Check::$check => $about,)* }
+            /// A one-line description of the invariant.
+            pub fn description(self) -> &'static str {
+                match self { $(Check::$check => $description,)* }
             }
         }
     };
@@ -34,111 +34,113 @@ macro_rules! checks {
 
 checks! {
     NothingLost "nothing-lost" "P1"
-        "a receipt that was printed is in every lane's state and at head office";
-    NothingDouble "nothing-double" "P1"
-        "a receipt counts once, in the store and at head office";
-    NothingInvented "nothing-invented" "P1"
-        "there is no receipt that nobody was given";
+        "every printed receipt is in every lane's state and at head office";
+    NoDuplicates "no-duplicates" "P1"
+        "a receipt is counted once, in the store and at head office";
+    NoPhantomReceipts "no-phantom-receipts" "P1"
+        "every receipt was given to a customer";
     ReceiptUnchanged "receipt-unchanged" "P1"
-        "a receipt reads everywhere as it was printed";
+        "every stored receipt is identical to the printed one";
     Totals "totals" "P1"
-        "the day's totals are the sums of the receipts, as counted here from their lines";
+        "daily totals equal the sums of the receipts, recomputed from their lines";
     Tenders "tenders" "P1"
-        "what was tendered less the change is what the receipt costs, and what the drawer holds";
+        "tenders minus change equal the receipt total and the drawer contents";
     Money "money" "P1"
-        "by its journal a lane has in totals, reports and drawer what was handed over less change";
+        "a lane's totals, reports and drawer match the tenders and change in its journal";
     Stock "stock" "P1"
-        "stock is what was sold, less what came back to be sold again";
+        "stock reflects all sales and restocked returns";
     Drawer "drawer" "P1"
-        "what should be in a drawer is what its cashier put in and took out, to the cent";
-    CursorHonest "cursor-honest" "P1"
-        "the store never takes head office to hold what it does not hold";
-    NeverHeldUp "never-held-up" "P2"
-        "no command of a sale is refused, or held longer than the scenario allows";
+        "the expected drawer balance matches the cash that the cashier handled, to the cent";
+    HqCursor "hq-cursor" "P1"
+        "the store's head office cursor never runs ahead of head office";
+    NeverBlocked "never-blocked" "P2"
+        "no sale command is refused, or blocked longer than the scenario allows";
     ClaimedOnce "claimed-once" "P3"
-        "no lane grants what it holds to have been granted before";
+        "no lane grants a claim that it knows was already granted";
     ReturnedOnce "returned-once" "P3"
-        "no lane takes back what it holds to have come back, nor refuses what nobody brought back";
+        "no lane refunds items it knows were returned, or refuses items that nobody returned";
     Limits "limits" "P3"
-        "no lane gives a promotion more often than it holds that it may";
+        "no lane knowingly applies a promotion beyond its limit";
     Credit "credit" "P3"
-        "gift cards, credit notes, points and accounts hold what receipts say";
+        "gift card, store credit, points and account balances match the receipts";
     NeverOverspent "never-overspent" "P3"
-        "gift cards, credit notes, points, receipts, offers and slips give what they hold, and no more";
+        "gift cards, store credit, points, refunds, offers and tickets are never overspent";
     ChargedOnce "charged-once" "P3"
-        "what a terminal charged or gave back to a card stands on one receipt, or was taken back";
-    AccusedRightly "accused-rightly" "P9"
-        "an exception names something that customers saw happen";
+        "every card charge or refund is on exactly one receipt, or was reversed";
+    NoFalseExceptions "no-false-exceptions" "P9"
+        "every exception describes something that really happened";
     ReceiptArithmetic "receipt-arithmetic" "P4"
-        "a receipt's lines, taxes and sums are what exact arithmetic makes of its prices";
-    PriceOfBook "price-of-book" "P4"
-        "a line has the price of the book that its cart pinned";
+        "a receipt's lines, taxes and totals follow exactly from its prices";
+    PinnedPrice "pinned-price" "P4"
+        "every line uses the price book version that its cart pinned";
     PublishedOnce "published-once" "P4"
-        "each publication of head office is taken once, in order, and none that it acknowledged is lost";
-    AnswersOnce "answers-once" "P5"
-        "a command that is repeated under its id is answered as before, and carried out once";
-    ReceiptIsCart "receipt-is-cart" "P5"
-        "a receipt has the lines that were acknowledged, and no other";
+        "head office publications are applied once and in order, and none is lost";
+    Idempotent "idempotent" "P5"
+        "a command retried under the same id runs once and gets the same response";
+    ReceiptMatchesCart "receipt-matches-cart" "P5"
+        "a receipt has exactly the acknowledged lines";
     CartSurvives "cart-survives" "P5"
-        "a basket that was put aside is taken up as it was, at any lane that holds it";
+        "a suspended cart resumes unchanged at any lane that has it";
     Chain "chain" "P6"
-        "each journal is one unbroken chain of hashes";
-    ClockForward "clock-forward" "P6"
-        "the stamps of a journal never go back, and no event is dated by a broken clock";
-    StampsFollow "stamps-follow" "P6"
-        "an entry is stamped later than everything its lane had seen, however wrong its wall clock";
-    CopiesEqual "copies-equal" "P6"
-        "each copy of a journal is equal to its lane's own";
+        "each journal is an unbroken hash chain";
+    MonotonicTime "monotonic-time" "P6"
+        "journal timestamps never go backward, and no event is dated by a broken clock";
+    CausalTimestamps "causal-timestamps" "P6"
+        "an entry's timestamp is later than all its lane had seen, whatever the wall clock says";
+    ReplicasEqual "replicas-equal" "P6"
+        "every replica of a journal equals the original";
     Union "union" "P6"
-        "what a lane applied, and what head office holds, is the union of the journals";
+        "every lane and head office hold exactly the union of the journals";
     StateHash "state-hash" "P6"
-        "two lanes at the same applied index have the same state, and for good";
-    HashOfRows "hash-of-rows" "P6"
-        "a state's hash is that of its rows";
-    RegisterFold "register-fold" "P6"
-        "a register is the fold of its journal";
-    NothingSetAside "nothing-set-aside" "P7"
-        "no good record is set aside, and exceptions say what two lanes did and nothing else";
-    OneLeaderATerm "one-leader-a-term" "Raft"
-        "a term has one leader, or another after it with a higher node id";
-    TermForward "term-forward" "Raft"
-        "a lane's term never goes back, whatever happens to its process";
+        "all lanes have the same state at the same applied index";
+    HashMatchesRows "hash-matches-rows" "P6"
+        "the state hash matches the rows";
+    RegisterReplay "register-replay" "P6"
+        "a register equals the result of replaying its journal";
+    NothingQuarantined "nothing-quarantined" "P7"
+        "no valid record is quarantined, and exceptions report exactly the real conflicts";
+    OneLeaderPerTerm "one-leader-per-term" "Raft"
+        "a term has one leader, unless a later one has a higher node id";
+    MonotonicTerm "monotonic-term" "Raft"
+        "a lane's term never decreases, even across crashes";
     LogMatching "log-matching" "Raft"
-        "where two lanes' logs have an entry of one index and one leader, they are the same up to there";
-    CommitForward "commit-forward" "Raft"
-        "what a lane has applied it never loses, whatever happens to its process";
+        "two logs that share an entry are identical up to that entry";
+    MonotonicCommit "monotonic-commit" "Raft"
+        "a lane never loses applied entries, even across crashes";
     NodeIdsUnique "node-ids-unique" "Raft"
-        "no node id is given twice";
+        "no node id is assigned twice";
     PromotedCaughtUp "promoted-caught-up" "Raft"
-        "a lane votes only once it has caught up with the log";
+        "a lane becomes a voter only after catching up with the log";
     VotersAsPlanned "voters-as-planned" "Raft"
-        "as many lanes vote as the plan says, no change of voters stays half-way, and a lane that closed is not taken for dead";
-    HandedOver "handed-over" "Raft"
-        "a leader that closes while others can lead has handed that over";
+        "the voter count is as planned, voter changes finish, and closed lanes are not \
+         treated as dead";
+    LeadershipTransfer "leadership-transfer" "Raft"
+        "a leader that shuts down transfers leadership if another lane can lead";
     Recovers "recovers" "Raft"
-        "a store that lost its majority goes on with one lane, which knows what is missing; what comes back learns of it";
+        "a store that lost its majority recovers on one lane, and returning lanes are told";
     Linearizable "linearizable" "Raft"
-        "changes of reference data, reads behind them, and admissions happen in one order that fits the time";
-    TogetherIsCurrent "together-is-current" "Raft"
-        "a lane that shows itself together with the store does not stay behind it";
-    GoesOn "goes-on" "liveness"
-        "while most lanes work, changes are committed, head office is fed, and a lane that cannot write does not lead";
+        "reference data changes, the reads after them, and admissions are linearizable";
+    ConnectedIsCurrent "connected-is-current" "Raft"
+        "a lane that reports being connected keeps up with the store";
+    MakesProgress "makes-progress" "liveness"
+        "with a healthy majority, changes commit, uploads continue, and a leader that \
+         cannot write steps down";
     Devices "devices" "P1"
-        "no paper comes out twice without saying so, and no signature stands for two sales";
-    RightsAddUp "rights-add-up" "P3"
+        "no document prints twice unless marked as a reprint, and no signature covers two sales";
+    ReservationsBalance "reservations-balance" "P3"
         "granted = spent + held + returned + reclaimed";
     Reported "reported" "P9"
-        "what was given twice, or paid at a lane that is gone, is before a person";
-    ComesToRest "comes-to-rest" "liveness"
-        "after the faults: one leader, all lanes caught up, head office complete, nothing waits";
+        "every double spend and every paid sale stranded on a lane raises an exception";
+    Settles "settles" "liveness"
+        "after the faults end, there is one leader, and all lanes and head office catch up";
     Starts "starts" "liveness"
-        "a lane starts and closes within its time, alone or not";
+        "a lane starts and shuts down in time, even when offline";
     NoPanic "no-panic" "liveness"
         "no task panics";
-    TraceRepeats "trace-repeats" "determinism"
-        "a seed that is run twice gives one trace, byte for byte";
+    Deterministic "deterministic" "determinism"
+        "running a seed twice produces identical traces";
     Expected "expected" "scenario"
-        "what the scenario expects besides";
+        "the scenario's own expectations are met";
 }
 
 impl fmt::Display for Check {
@@ -158,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_check_has_a_name_of_its_own() {
+    fn check_names_are_unique() {
         let mut names: Vec<&str> = Check::ALL.iter().map(|check| check.name()).collect();
         names.sort_unstable();
         names.dedup();

@@ -1,26 +1,25 @@
-//! What a receipt must say, worked out here once more from the prices on its lines, in whole
-//! numbers and by this file's own arithmetic, so that a slip in the code that is checked does not
-//! repeat itself in its check.
+//! Recomputes a receipt's amounts from its line prices. The integer arithmetic here is independent of the
+//! code under test, so that a bug there is not repeated in the check.
 
 use std::collections::BTreeMap;
 
 use ledger::DayTotal;
 use money::Money;
-use sale::{Line, LineTotal, Receipt, ReturnOf, Tender};
+use sale::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
 
 use super::Check;
-use crate::goods;
+use crate::fixtures;
 use crate::timeline::Timeline;
 
-/// Millionths in a whole.
+/// A rate of 100%, in millionths.
 const WHOLE: i128 = 1_000_000;
 
-/// `numerator / denominator`, halves away from zero; both are positive here.
+/// Divides, rounding halves away from zero. Both arguments must be positive.
 fn half_up(numerator: i128, denominator: i128) -> i128 {
     (2 * numerator + denominator) / (2 * denominator)
 }
 
-/// What a line costs before promotions, in minor units.
+/// Returns a line's cost before promotions, in minor units.
 fn extended(line: &Line) -> i128 {
     half_up(
         i128::from(line.unit_price.minor()) * i128::from(line.quantity.milli()),
@@ -30,12 +29,12 @@ fn extended(line: &Line) -> i128 {
 
 fn deposit(line: &Line) -> i128 {
     let pieces = i128::from(line.quantity.milli()) / 1000;
-    i128::from(goods::deposit_minor(&line.item.0)) * pieces
+    i128::from(fixtures::deposit_minor(&line.item.0)) * pieces
 }
 
-/// The tax on what is left of a line after promotions.
+/// Returns the tax on a line's net amount after promotions.
 fn tax(line: &Line, net: i128) -> i128 {
-    let (rate, included) = goods::tax_millionths(&line.item.0);
+    let (rate, included) = fixtures::tax_millionths(&line.item.0);
     let rate = i128::from(rate);
     match included {
         true => half_up(net * rate, WHOLE + rate),
@@ -43,14 +42,14 @@ fn tax(line: &Line, net: i128) -> i128 {
     }
 }
 
-/// Receipts by number, for what goods that come back had cost.
-pub type Sold<'a> = BTreeMap<&'a str, &'a Receipt>;
+/// Receipts by id, used to look up the original cost of returned items.
+pub type ReceiptsById<'a> = BTreeMap<&'a str, &'a Receipt>;
 
 fn minor(money: Money) -> i128 {
     i128::from(money.minor())
 }
 
-/// What one line costs, in minor units.
+/// The cost of one line, in minor units.
 #[derive(Clone, Copy, Debug, Default)]
 struct Cost {
     extended: i128,
@@ -70,9 +69,9 @@ impl Cost {
         }
     }
 
-    /// What is given back: of each amount of the line that was sold its share for the units that come
-    /// back, each sum over the first units rounded down.
-    fn of_return(line: &Line, of: &ReturnOf, sold: &Sold<'_>) -> Option<Cost> {
+    /// Computes the refund for a return line by prorating each amount of the original line. The cumulative
+    /// refund is rounded down at each step.
+    fn of_return(line: &Line, of: &ReturnOrigin, sold: &ReceiptsById<'_>) -> Option<Cost> {
         let receipt = sold.get(of.receipt.as_str())?;
         let mut lines = receipt.lines.iter().zip(&receipt.totals.lines);
         let (source, total) = lines.find(|(source, _)| source.number == of.line)?;
@@ -86,7 +85,7 @@ impl Cost {
         let part = |amount: i128| amount * before / whole - amount * after / whole;
         let paid = Cost::of_sale(source, total);
         if !total.units.is_empty() {
-            // Pieces that cost differently come back cheapest first, each with its share of the tax.
+            // Units with different prices are refunded cheapest first, each with its share of the tax.
             let mut pieces: Vec<i128> = total
                 .units
                 .iter()
@@ -102,7 +101,7 @@ impl Cost {
                 tax: tax(before) - tax(after),
             });
         }
-        // Each promotion is shared out by itself.
+        // Each promotion is prorated separately.
         let discounts = total.promotions.iter().map(|p| part(minor(p.amount)));
         Some(Cost {
             extended: part(paid.extended),
@@ -113,9 +112,9 @@ impl Cost {
     }
 }
 
-/// Sums over the lines of a receipt, in minor units.
+/// Totals over the lines of a receipt, in minor units.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Sums {
+struct ReceiptTotals {
     gross: i128,
     discount: i128,
     deposits: i128,
@@ -123,10 +122,10 @@ struct Sums {
     tax_included: i128,
 }
 
-impl Sums {
-    /// `None` where something comes back that was not sold.
-    fn of(receipt: &Receipt, sold: &Sold<'_>) -> Option<Sums> {
-        let mut sums = Sums::default();
+impl ReceiptTotals {
+    /// Returns `None` if the receipt refunds something that was not sold.
+    fn of(receipt: &Receipt, sold: &ReceiptsById<'_>) -> Option<ReceiptTotals> {
+        let mut sums = ReceiptTotals::default();
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             let cost = match &line.detail.returned {
                 None => Cost::of_sale(line, total),
@@ -135,7 +134,7 @@ impl Sums {
             sums.gross += cost.extended;
             sums.discount += cost.discount;
             sums.deposits += cost.deposit;
-            match goods::tax_millionths(&line.item.0).1 {
+            match fixtures::tax_millionths(&line.item.0).1 {
                 true => sums.tax_included += cost.tax,
                 false => sums.tax_added += cost.tax,
             }
@@ -148,21 +147,21 @@ impl Sums {
     }
 }
 
-/// Checks a receipt by itself, and what it takes back against the sale of that.
-pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &Sold<'_>) {
-    let wrong = |check: Check, what: String| {
-        let what = format!("receipt {}: {what}", receipt.id);
-        timeline.violation(check, &receipt.lane_name, what);
+/// Checks a receipt's arithmetic, and checks its returns against the original sales.
+pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &ReceiptsById<'_>) {
+    let wrong = |check: Check, message: String| {
+        let message = format!("receipt {}: {message}", receipt.id);
+        timeline.violation(check, &receipt.lane_name, message);
     };
-    let arithmetic = |what: String| wrong(Check::ReceiptArithmetic, what);
+    let arithmetic = |message: String| wrong(Check::ReceiptArithmetic, message);
     let totals = &receipt.totals;
     if receipt.lines.len() != totals.lines.len() {
-        return arithmetic("it has not one total for each line".to_owned());
+        return arithmetic("the number of line totals differs from the number of lines".to_owned());
     }
-    let Some(sums) = Sums::of(receipt, sold) else {
-        return arithmetic("it takes back what was not sold, or more of it".to_owned());
+    let Some(sums) = ReceiptTotals::of(receipt, sold) else {
+        return arithmetic("it refunds more than was sold".to_owned());
     };
-    let found = Sums {
+    let found = ReceiptTotals {
         gross: minor(totals.gross),
         discount: minor(totals.discount),
         deposits: minor(totals.deposits),
@@ -171,12 +170,12 @@ pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &Sold<'_>) {
     };
     if found != sums {
         arithmetic(format!(
-            "its sums are {found:?}, and its lines give {sums:?}"
+            "its totals are {found:?}, but its lines add up to {sums:?}"
         ));
     }
     if minor(totals.total) != sums.total() {
         arithmetic(format!(
-            "it costs {}, and its lines {}",
+            "its total is {}, but its lines add up to {}",
             totals.total,
             sums.total()
         ));
@@ -184,14 +183,14 @@ pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &Sold<'_>) {
     let promotions: i128 = totals.promotions.iter().map(|p| minor(p.amount)).sum();
     if promotions != sums.discount {
         arithmetic(format!(
-            "promotions take off {promotions}, its lines {}",
+            "its promotions add up to {promotions}, but its line discounts to {}",
             sums.discount
         ));
     }
     let taxed: i128 = totals.taxes.iter().map(|tax| minor(tax.amount)).sum();
     if taxed != sums.tax_added + sums.tax_included {
         arithmetic(format!(
-            "its taxes add up to {taxed}, those of its lines differ"
+            "its taxes add up to {taxed}, which differs from the tax on its lines"
         ));
     }
     let tendered: i128 = receipt.tenders.iter().map(|t| minor(t.amount())).sum();
@@ -200,16 +199,16 @@ pub fn check(timeline: &Timeline, receipt: &Receipt, sold: &Sold<'_>) {
         wrong(
             Check::Tenders,
             format!(
-                "{tendered} was tendered and {change} given back for {}",
+                "{tendered} was tendered with {change} in change for a total of {}",
                 sums.total()
             ),
         );
     }
 }
 
-/// Counts a receipt into a day's total.
-pub fn count(total: &mut DayTotal, receipt: &Receipt, sold: &Sold<'_>) {
-    let sums = Sums::of(receipt, sold).unwrap_or_default();
+/// Adds a receipt to a day's totals.
+pub fn add_to_day(total: &mut DayTotal, receipt: &Receipt, sold: &ReceiptsById<'_>) {
+    let sums = ReceiptTotals::of(receipt, sold).unwrap_or_default();
     let whole = |sum: i128| i64::try_from(sum).unwrap_or(i64::MAX);
     total.receipts += 1;
     total.lines += receipt.lines.len() as u64;
@@ -219,7 +218,7 @@ pub fn count(total: &mut DayTotal, receipt: &Receipt, sold: &Sold<'_>) {
     total.tax_added += whole(sums.tax_added);
     total.tax_included += whole(sums.tax_included);
     total.total += whole(sums.total());
-    // What nothing else pays for is cash.
+    // The amount not covered by other tenders was paid in cash.
     let mut cash = whole(sums.total());
     let is_cash = |tender: &&Tender| matches!(tender, Tender::Cash { .. });
     for tender in receipt.tenders.iter().filter(|tender| !is_cash(tender)) {
@@ -237,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn halves_go_away_from_zero() {
+    fn rounds_halves_away_from_zero() {
         let check = |numerator, denominator, expected| {
             assert_eq!(
                 half_up(numerator, denominator),

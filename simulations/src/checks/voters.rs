@@ -1,5 +1,5 @@
-//! Which lanes vote, held against the plan: written down here once more, not asked of the code that
-//! is checked.
+//! Checks the set of voters against the planned count, which is restated here independently of the code under
+//! test.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use ledger::StoreView;
 use super::Check;
 use crate::store::Store;
 
-/// Voters of a store of so many lanes: few keep a commit fast, an odd number wastes none.
+/// Returns the planned number of voters for a store size. Few voters keep commits fast, and an even count
+/// adds no fault tolerance.
 fn planned(lanes: usize) -> usize {
     match lanes {
         0..=2 => 1,
@@ -18,34 +19,33 @@ fn planned(lanes: usize) -> usize {
     }
 }
 
-/// Why the voters are not as planned, once all lanes run; `None` where they are.
-pub fn off_plan(store: &Store) -> Option<String> {
+/// Describes how the voters differ from the plan, or returns `None` if they match. Assumes that all lanes are
+/// running.
+pub fn voter_mismatch(store: &Store) -> Option<String> {
     let Some((slot, leader)) = store.leader() else {
-        return Some("nobody leads".to_owned());
+        return Some("there is no leader".to_owned());
     };
     let raft = leader.lane.raft();
     if raft.is_changing {
-        return Some(format!(
-            "{} is in the middle of a change of voters",
-            slot.name
-        ));
+        return Some(format!("{} is in the middle of a voter change", slot.name));
     }
     let (voters, lanes) = (raft.voters.len(), raft.members.len());
     let wanted = planned(lanes);
-    (voters != wanted).then(|| format!("of {lanes} lanes {voters} vote, and {wanted} should"))
+    (voters != wanted)
+        .then(|| format!("{voters} of {lanes} lanes are voters, but {wanted} should be"))
 }
 
-/// Watches the voters while the store sells.
+/// Monitors the voter set while the store is selling.
 #[derive(Default)]
-pub struct Voters {
+pub struct VoterChecker {
     before: BTreeSet<u64>,
     lanes: usize,
 }
 
-impl Voters {
-    /// A lane that closed keeps its vote as long as the store can lose another one: only lanes that
-    /// are dead are replaced at once.
-    pub fn look(&mut self, store: &Store) {
+impl VoterChecker {
+    /// Checks that a cleanly closed lane keeps its vote as long as the store can tolerate another failure.
+    /// Only dead lanes are replaced immediately.
+    pub fn poll(&mut self, store: &Store) {
         let Some((slot, leader)) = store.leader() else {
             return;
         };
@@ -71,9 +71,9 @@ impl Voters {
         let away: Vec<u64> = before.difference(&running).copied().collect();
         let can_lose_one = before.len() - away.len() > before.len() / 2 + 1;
         if !away.is_empty() && away.iter().all(closed) && can_lose_one {
-            let what = format!("takes {away:?} for dead, which are closed");
+            let message = format!("treats {away:?} as dead although they closed cleanly");
             let check = Check::VotersAsPlanned;
-            store.timeline.violation(check, &slot.name, what);
+            store.timeline.violation(check, &slot.name, message);
         }
     }
 }

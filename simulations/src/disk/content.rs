@@ -1,16 +1,16 @@
-//! What a file holds: bytes in chunks, which copies of the file share until one of them is changed.
+//! File contents, stored as copy-on-write chunks.
 //!
-//! A file that grows moves nothing, and a file that is durable as it stands takes its room once.
+//! Growing a file moves no data, and a fully synced file shares its memory with its durable copy.
 
 use std::ops::Range;
 use std::sync::Arc;
 
-/// With the counters beside it, a chunk fills a block of the allocator.
+/// Sized so that a chunk and its `Arc` counters exactly fill an allocator block.
 const CHUNK_BYTES: usize = 8 * 1024 - 2 * size_of::<usize>();
 
 type Chunk = [u8; CHUNK_BYTES];
 
-/// Bytes behind `len` in the last chunk are zero.
+/// The contents of a file. Bytes past `len` in the last chunk are zero.
 #[derive(Clone, Default)]
 pub struct Content {
     chunks: Vec<Arc<Chunk>>,
@@ -28,12 +28,12 @@ impl Content {
         self.len
     }
 
-    /// Fills `into` from `offset` on; how many bytes there were.
+    /// Reads into `into` starting at `offset`, and returns the number of bytes read.
     pub fn read(&self, offset: usize, into: &mut [u8]) -> usize {
         let len = self.len.saturating_sub(offset).min(into.len());
         let mut done = 0;
         while done < len {
-            let (chunk, from) = place(offset + done);
+            let (chunk, from) = locate(offset + done);
             let part = (CHUNK_BYTES - from).min(len - done);
             into[done..done + part].copy_from_slice(&self.chunks[chunk][from..from + part]);
             done += part;
@@ -41,21 +41,21 @@ impl Content {
         len
     }
 
-    /// The bytes of a place, as far as there are any.
-    pub fn part(&self, place: &Range<usize>) -> Vec<u8> {
-        let end = place.end.min(self.len);
-        let mut bytes = vec![0; end.saturating_sub(place.start)];
-        self.read(place.start, &mut bytes);
+    /// Returns the bytes in a range, truncated at the end of the file.
+    pub fn part(&self, range: &Range<usize>) -> Vec<u8> {
+        let end = range.end.min(self.len);
+        let mut bytes = vec![0; end.saturating_sub(range.start)];
+        self.read(range.start, &mut bytes);
         bytes
     }
 
-    /// Puts `bytes` at `offset`; what was not there before it is zero.
+    /// Writes `bytes` at `offset`, filling any gap with zeros.
     pub fn write(&mut self, offset: usize, bytes: &[u8]) {
         let end = offset + bytes.len();
         self.grow(end);
         let mut done = 0;
         while done < bytes.len() {
-            let (chunk, from) = place(offset + done);
+            let (chunk, from) = locate(offset + done);
             let part = (CHUNK_BYTES - from).min(bytes.len() - done);
             let into = Arc::make_mut(&mut self.chunks[chunk]);
             into[from..from + part].copy_from_slice(&bytes[done..done + part]);
@@ -70,49 +70,48 @@ impl Content {
         }
     }
 
-    /// Takes over what `other` has from `offset` on, `len` bytes of it and what lies around them,
-    /// without copying it.
+    /// Shares the chunks of `other` that overlap the `len` bytes at `offset`, without copying them.
     pub fn share(&mut self, other: &Content, offset: usize, len: usize) {
         if len == 0 {
             return;
         }
         self.grow(offset + len);
-        for chunk in place(offset).0..=place(offset + len - 1).0 {
+        for chunk in locate(offset).0..=locate(offset + len - 1).0 {
             self.chunks[chunk] = other.chunks[chunk].clone();
         }
     }
 
-    /// Shortens it; it becomes no longer.
+    /// Shortens the contents to `len`. Does nothing if they are already shorter.
     pub fn truncate(&mut self, len: usize) {
         if len >= self.len {
             return;
         }
         self.len = len;
         self.chunks.truncate(len.div_ceil(CHUNK_BYTES));
-        let (chunk, from) = place(len);
+        let (chunk, from) = locate(len);
         if let Some(last) = self.chunks.get_mut(chunk) {
             Arc::make_mut(last)[from..].fill(0);
         }
     }
 
-    /// Flips bits of a byte, if there is one.
+    /// Flips the given bits of the byte at `offset`, if it exists.
     pub fn flip(&mut self, offset: usize, bits: u8) {
         if offset < self.len {
-            let (chunk, from) = place(offset);
+            let (chunk, from) = locate(offset);
             Arc::make_mut(&mut self.chunks[chunk])[from] ^= bits;
         }
     }
 }
 
-/// The chunk of an offset, and where in it.
-fn place(offset: usize) -> (usize, usize) {
+/// Returns the chunk index of an offset and the offset within that chunk.
+fn locate(offset: usize) -> (usize, usize) {
     (offset / CHUNK_BYTES, offset % CHUNK_BYTES)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::random::Dice;
+    use crate::random::SimRng;
 
     fn bytes(content: &Content) -> Vec<u8> {
         let mut bytes = vec![0xee; content.len() + 1];
@@ -122,14 +121,14 @@ mod tests {
     }
 
     #[test]
-    fn it_is_what_a_plain_vector_would_be() {
+    fn behaves_like_a_plain_vector() {
         for seed in 0..30 {
-            let mut dice = Dice::new(seed);
+            let mut rng = SimRng::new(seed);
             let (mut plain, mut content) = (Vec::new(), Content::default());
             for step in 0..60 {
-                let offset = dice.index(3 * CHUNK_BYTES);
-                let len = dice.index(2 * CHUNK_BYTES);
-                match dice.index(4) {
+                let offset = rng.index(3 * CHUNK_BYTES);
+                let len = rng.index(2 * CHUNK_BYTES);
+                match rng.index(4) {
                     0 => {
                         plain.truncate(offset);
                         content.truncate(offset);
@@ -154,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shared_does_not_follow_later_changes() {
+    fn shared_chunks_are_copied_on_write() {
         let mut now = Content::of(&[1; 3 * CHUNK_BYTES]);
         let mut durable = now.clone();
         now.write(CHUNK_BYTES, &[2; 10]);

@@ -1,14 +1,12 @@
-//! A lane's data folder in memory: a device that fails as devices do, and the process that has it
-//! open.
+//! A lane's data directory in memory, on a device that fails the way real devices do.
 //!
-//! [`SimDevice`] outlives processes; its methods are the faults: errors, a full disk, slow syncs,
-//! rot, a wiped disk, a disk that is a copy of another lane's, and the power cut. [`SimDisk`] is the
-//! device as one process has it open (`providers::Disk`); it can die at a counted operation. SQLite
-//! reaches it through a VFS of its own ([`vfs`]), small files go the same way.
+//! [`SimDevice`] outlives processes. Its methods inject the faults: I/O errors, a full disk, slow syncs, bit
+//! rot, a wiped disk, a cloned disk and power cuts. [`SimDisk`] is one process's handle to the device
+//! (`providers::Disk`), and can kill that process after a given number of operations. SQLite accesses it
+//! through a custom VFS ([`vfs`]), and small files are stored on the same device.
 //!
-//! A killed process (SIGKILL) leaves everything that it had written; a power cut takes back what was
-//! not synced (see [`device`]). What this does not do: reorder reads, lose what was synced, or fail
-//! in the middle of one sync.
+//! Everything that a killed process (SIGKILL) wrote survives, while a power cut may discard unsynced data
+//! (see [`device`]). The model does not reorder reads, lose synced data, or fail partway through a sync.
 
 mod content;
 pub mod device;
@@ -21,142 +19,144 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use providers::{Disk, DiskError, SqliteLocation, WorkerEnd};
+use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 use tokio::time::Instant;
 
-pub use device::{DeviceCounters, Errors};
+pub use device::{DeviceCounters, DiskErrorRates};
 
 use crate::executor::{Executor, ProcessId};
-use crate::random::Dice;
-use crate::store::Death;
-use device::{Device, Failure, Spared};
+use crate::random::SimRng;
+use crate::store::CrashKind;
+use device::{Device, PowerCutMode, SimDiskError};
 use mount::Mount;
 
-/// How many damaged files of one name are kept before `set_aside` gives up.
-const SET_ASIDE_MAX: u32 = 10_000;
+/// The maximum number of quarantined files with the same name.
+const QUARANTINE_MAX: u32 = 10_000;
 
-/// A lane's device, through all its processes.
+/// A lane's storage device, which persists across process restarts.
 #[derive(Clone)]
 pub struct SimDevice(Arc<Mutex<Device>>);
 
 impl SimDevice {
-    /// An empty one.
-    pub fn new(dice: Dice) -> SimDevice {
-        SimDevice(Arc::new(Mutex::new(Device::new(dice))))
+    /// Creates an empty device.
+    pub fn new(rng: SimRng) -> SimDevice {
+        SimDevice(Arc::new(Mutex::new(Device::new(rng))))
     }
 
     fn lock(&self) -> MutexGuard<'_, Device> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// From now on operations fail by chance, with EIO.
-    pub fn set_errors(&self, errors: Errors) {
+    /// Sets the rates at which operations randomly fail with EIO.
+    pub fn set_errors(&self, errors: DiskErrorRates) {
         let mut device = self.lock();
-        device.mark_bad();
+        device.mark_faulty();
         device.errors = errors;
     }
 
-    /// Leaves room for so many bytes more; `None`: as many as are wanted.
-    pub fn leave_room(&self, bytes: Option<usize>) {
+    /// Limits the device to `bytes` of additional data, or removes the limit if `None`.
+    pub fn limit_free_space(&self, bytes: Option<usize>) {
         let mut device = self.lock();
-        device.mark_bad();
-        device.room = bytes.map(|bytes| bytes + taken(&device));
+        device.mark_faulty();
+        device.capacity = bytes.map(|bytes| bytes + used_bytes(&device));
     }
 
-    /// Whether the device fails, is full or has rotted, or did, was or had at some moment of this last
-    /// while.
-    pub fn was_bad_within(&self, last: Duration) -> bool {
-        self.lock().was_bad_within(last)
+    /// Returns whether the device was failing, full or corrupted at any time within the last `last`.
+    pub fn was_faulty_within(&self, last: Duration) -> bool {
+        self.lock().was_faulty_within(last)
     }
 
-    /// How long each sync takes, from and to; `None`: no time.
-    pub fn set_sync_takes(&self, takes: Option<(Duration, Duration)>) {
-        self.lock().sync_takes = takes;
+    /// Sets the minimum and maximum latency of a sync. `None` makes syncs instant.
+    pub fn set_sync_latency(&self, takes: Option<(Duration, Duration)>) {
+        self.lock().sync_latency = takes;
     }
 
-    /// Whether syncs take time now.
+    /// Returns whether syncs are currently slow.
     pub fn is_slow(&self) -> bool {
         let device = self.lock();
-        device.sync_takes.is_some() || device.done_at().is_some_and(|at| at > Instant::now())
+        device.sync_latency.is_some() || device.done_at().is_some_and(|at| at > Instant::now())
     }
 
-    /// Flips one bit of a file, behind its first page. Says where, unless the file is too small.
-    pub fn rot(&self, file: &str) -> Option<usize> {
-        self.lock().rot(file)
+    /// Flips a random bit after the first page of a file and returns its byte offset, or `None` if the file
+    /// is too small.
+    pub fn flip_random_bit(&self, file: &str) -> Option<usize> {
+        self.lock().flip_random_bit(file)
     }
 
-    /// Whether what has rotted there is still to be seen to. Until then the device counts as bad.
+    /// Sets whether the device has unrepaired corruption, during which it counts as faulty.
     pub fn set_rot(&self, has_rot: bool) {
         let mut device = self.lock();
-        device.mark_bad();
+        device.mark_faulty();
         device.has_rot = has_rot;
     }
 
-    /// Every file is gone. The lane must not run.
+    /// Erases all files. The lane must not be running.
     pub fn wipe(&self) {
         self.lock().wipe();
     }
 
-    /// The device becomes a copy of what another lane's has durably. This lane must not run.
-    pub fn become_copy_of(&self, other: &SimDevice) {
+    /// Replaces this device's contents with the durable contents of `other`. This lane must not be running.
+    pub fn clone_from_device(&self, other: &SimDevice) {
         if !Arc::ptr_eq(&self.0, &other.0) {
-            self.lock().become_copy_of(&mut other.lock());
+            self.lock().clone_from_device(&mut other.lock());
         }
     }
 
-    /// The power fails: what was not synced is lost, kept or torn. The lane must not run any more.
+    /// Simulates a power cut, in which unsynced writes are lost, kept or torn. The lane must already be
+    /// stopped.
     pub fn power_cut(&self) {
-        self.lock().power_cut(Spared::AnyPart);
+        self.lock().power_cut(PowerCutMode::AnyPart);
     }
 
-    /// What the end of a process leaves of what it wrote.
-    pub fn after(&self, death: Death) {
+    /// Applies the effect of a crash of the given kind to unsynced data.
+    pub fn apply_crash(&self, death: CrashKind) {
         match death {
-            Death::Killed => {}
-            Death::PowerCut => self.power_cut(),
-            Death::TornPowerCut => self.lock().power_cut(Spared::TornWrites),
+            CrashKind::Killed => {}
+            CrashKind::PowerCut => self.power_cut(),
+            CrashKind::TornPowerCut => self.lock().power_cut(PowerCutMode::TornWrites),
         }
     }
 
-    /// Names of the files there.
+    /// Returns the names of all files.
     pub fn files(&self) -> Vec<String> {
         self.lock().names()
     }
 
-    /// Bytes of all files.
+    /// Returns the total size of all files.
     pub fn bytes(&self) -> usize {
-        taken(&self.lock())
+        used_bytes(&self.lock())
     }
 
-    /// What was done to the device so far.
-    pub fn work(&self) -> DeviceCounters {
-        self.lock().work
+    /// Returns the operation counts so far.
+    pub fn counters(&self) -> DeviceCounters {
+        self.lock().counters
     }
 }
 
-fn taken(device: &Device) -> usize {
+fn used_bytes(device: &Device) -> usize {
     let names = device.names().into_iter();
     names.filter_map(|name| device.len(&name).ok()).sum()
 }
 
-/// Who runs a disk's workers.
+/// Determines how a disk's background workers are run.
 #[derive(Clone)]
 pub enum Workers {
-    /// They are tasks of a process.
+    /// The workers run as tasks of a simulated process.
     Process(Executor, ProcessId),
-    /// They are kept for whoever polls them itself.
-    Kept(Arc<Mutex<Vec<BoxFuture<'static, ()>>>>),
+    /// The workers are collected in a list for the caller to poll.
+    Manual(Arc<Mutex<Vec<BoxFuture<'static, ()>>>>),
 }
 
-/// A device as one process has it open.
+/// One process's handle to a device.
 pub struct SimDisk {
     mount: Arc<Mount>,
     workers: Workers,
 }
 
 impl SimDisk {
-    /// `name` is the folder's, used once in a simulation. `on_countdown` is called by the operation
-    /// that [`SimDisk::die_after`] counts down to, after which nothing reaches the device.
+    /// Opens the device. `name` is the directory name and must be unique within a simulation. `on_countdown`
+    /// is called when the countdown set by [`SimDisk::die_after`] expires, after which no operation reaches
+    /// the device.
     pub fn new(
         name: &str,
         device: &SimDevice,
@@ -169,25 +169,25 @@ impl SimDisk {
         SimDisk { mount, workers }
     }
 
-    /// The process has ended: nothing it still does reaches the device.
+    /// Marks the process as dead, so that none of its further operations reach the device.
     pub fn die(&self) {
         self.mount.die();
     }
 
-    /// The process dies at its `operations`-th next write, sync, deletion or the like.
+    /// Kills the process after `operations` more writes, syncs, deletions or other mutations.
     pub fn die_after(&self, operations: u64) {
         self.mount.die_after(operations);
     }
 
-    fn failed(&self, action: &'static str, file: &str) -> impl Fn(Failure) -> DiskError {
+    fn failed(&self, action: &'static str, file: &str) -> impl Fn(SimDiskError) -> DiskError {
         let file = format!("{}/{file}", self.mount.path());
         move |failure| DiskError {
             action,
             file: file.clone(),
             source: match failure {
-                Failure::Broken => io::Error::other("the simulated disk failed"),
-                Failure::Full => io::ErrorKind::StorageFull.into(),
-                Failure::Absent => io::ErrorKind::NotFound.into(),
+                SimDiskError::Io => io::Error::other("the simulated disk failed"),
+                SimDiskError::Full => io::ErrorKind::StorageFull.into(),
+                SimDiskError::NotFound => io::ErrorKind::NotFound.into(),
             },
         }
     }
@@ -204,7 +204,7 @@ impl Disk for SimDisk {
     fn read(&self, file: &str) -> Result<Option<Vec<u8>>, DiskError> {
         match self.mount.with(|device| device.read_whole(file)) {
             Ok(bytes) => Ok(Some(bytes)),
-            Err(Failure::Absent) => Ok(None),
+            Err(SimDiskError::NotFound) => Ok(None),
             Err(failure) => Err(self.failed("read", file)(failure)),
         }
     }
@@ -217,20 +217,20 @@ impl Disk for SimDisk {
         replaced.map_err(self.failed("write", file))
     }
 
-    fn set_aside(&self, file: &str) -> Result<String, DiskError> {
-        let failed = self.failed("set aside", file);
-        for n in 1..=SET_ASIDE_MAX {
+    fn quarantine(&self, file: &str) -> Result<String, DiskError> {
+        let failed = self.failed("quarantine", file);
+        for n in 1..=QUARANTINE_MAX {
             let name = format!("{file}.damaged-{n}");
             let is_taken = self.mount.with(|device| Ok(device.exists(&name)));
             if !is_taken.map_err(&failed)? {
-                let renamed = self.mount.change("set aside", file, [0, 0], |device| {
+                let renamed = self.mount.change("quarantine", file, [0, 0], |device| {
                     device.rename(file, &name)
                 });
                 renamed.map_err(&failed)?;
                 return Ok(name);
             }
         }
-        Err(failed(Failure::Full))
+        Err(failed(SimDiskError::Full))
     }
 
     fn remove(&self, file: &str) -> Result<(), DiskError> {
@@ -238,20 +238,20 @@ impl Disk for SimDisk {
             .mount
             .change("removed", file, [0, 0], |device| device.remove(file, true));
         match removed {
-            Ok(()) | Err(Failure::Absent) => Ok(()),
+            Ok(()) | Err(SimDiskError::NotFound) => Ok(()),
             Err(failure) => Err(self.failed("remove", file)(failure)),
         }
     }
 
-    fn spawn_worker(&self, _name: &str, worker: BoxFuture<'static, ()>) -> WorkerEnd {
-        let (gone, end) = WorkerEnd::new();
+    fn spawn_worker(&self, _name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {
+        let (gone, end) = WorkerHandle::new();
         let worker = async move {
             worker.await;
             drop(gone);
         };
         match &self.workers {
             Workers::Process(executor, process) => drop(executor.spawn(*process, worker)),
-            Workers::Kept(kept) => kept
+            Workers::Manual(kept) => kept
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner)
                 .push(Box::pin(worker)),
@@ -275,52 +275,54 @@ mod tests {
 
     use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId, Table, Tables as _};
     use providers::SharedDisk;
-    use storage::{Journal, RaftLogDb, Room, StateDb, StorageError};
+    use storage::{Journal, RaftLogDb, StateDb, StorageError, WriteRetry};
 
     use super::*;
 
     const LANE: LaneId = LaneId([2; 16]);
 
-    /// Opens a lane's databases; says what was set aside.
+    /// Opens a lane's databases and describes any that were quarantined.
     fn open(disk: &SharedDisk) -> Result<Vec<String>, StorageError> {
         let (_journal, journal_aside) = Journal::open(disk.clone(), StoreId([7; 16]))?;
-        let (_log, log_aside) = RaftLogDb::open(disk.clone(), Room::never_waited_for())?;
+        let (_log, log_aside) = RaftLogDb::open(disk.clone(), WriteRetry::disabled())?;
         let (_state, state_aside) = StateDb::open(disk.clone())?;
         let aside = [journal_aside, log_aside, state_aside];
         Ok(aside.iter().flatten().map(ToString::to_string).collect())
     }
 
     fn mounted(device: &SimDevice, name: &str) -> SimDisk {
-        SimDisk::new(name, device, Workers::Kept(Arc::default()), || {})
+        SimDisk::new(name, device, Workers::Manual(Arc::default()), || {})
     }
 
-    /// Found by power-cut-all with seed 3: the removal of the rollback journal, with which a
-    /// database gets its write-ahead log, was not durable; the next start rolled the journal back
-    /// to nothing.
+    /// Regression test for `power-cut-all` seed 3. The rollback journal used to switch a database to WAL mode
+    /// was not deleted durably, so the next start rolled the database back to empty.
     #[tokio::test(start_paused = true)]
-    async fn databases_survive_a_power_cut_at_any_operation_of_their_beginning() {
+    async fn databases_survive_a_power_cut_at_any_point_during_creation() {
         let mut finished = 0;
         for seed in 0..150 {
-            let device = SimDevice::new(Dice::new(seed));
+            let device = SimDevice::new(SimRng::new(seed));
             let first = mounted(&device, "first");
             first.die_after(1 + seed);
             finished += usize::from(open(&(Arc::new(first) as SharedDisk)).is_ok());
             device.power_cut();
             let second: SharedDisk = Arc::new(mounted(&device, "second"));
-            let aside = open(&second).expect("they can be opened");
+            let aside = open(&second).expect("the databases open");
             assert_eq!(aside, [""; 0], "seed {seed}");
         }
-        assert!(finished > 10, "{finished} began in peace");
+        assert!(
+            finished > 10,
+            "only {finished} runs opened the databases without crashing"
+        );
     }
 
-    type Kept = Arc<Mutex<Vec<BoxFuture<'static, ()>>>>;
+    type WorkerList = Arc<Mutex<Vec<BoxFuture<'static, ()>>>>;
 
-    /// Polls what is asked and the workers it waits for, in turn.
-    fn answered<T>(workers: &Kept, asked: impl Future<Output = T>) -> T {
-        let mut asked = pin!(asked);
+    /// Polls a future and the workers it depends on, in turn, until it completes.
+    fn block_on<T>(workers: &WorkerList, future: impl Future<Output = T>) -> T {
+        let mut future = pin!(future);
         let mut cx = Context::from_waker(Waker::noop());
         loop {
-            if let Poll::Ready(answer) = asked.as_mut().poll(&mut cx) {
+            if let Poll::Ready(answer) = future.as_mut().poll(&mut cx) {
                 return answer;
             }
             let mut workers = workers.lock().unwrap();
@@ -348,39 +350,40 @@ mod tests {
         entries.collect()
     }
 
-    /// One process that appends to the journal and is killed: whether that went well, and the next
-    /// entry of which it knew at its beginning.
+    /// Starts a process that appends to the journal and is then killed. Returns the result of the append and
+    /// the next sequence number at startup.
     fn append(device: &SimDevice, name: &str, count: u64) -> (Result<(), StorageError>, u64) {
-        let workers = Kept::default();
-        let disk = SimDisk::new(name, device, Workers::Kept(workers.clone()), || {});
+        let workers = WorkerList::default();
+        let disk = SimDisk::new(name, device, Workers::Manual(workers.clone()), || {});
         let disk = Arc::new(disk);
         let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
         let head = journal.head(LANE);
-        let appended = answered(&workers, journal.append(entries(head, count)));
+        let appended = block_on(&workers, journal.append(entries(head, count)));
         disk.die();
         (appended, head.next_seq)
     }
 
-    /// Found by bad-disks with failing syncs and seed 3: a sync had failed, the next process took what it read back for
-    /// durable and wrote on behind it, and a power cut left a hole there that took everything behind.
+    /// Regression test for `bad-disks` seed 3 with failing syncs. After a failed sync, the next process
+    /// assumed that the data it read back was durable and appended to it. A power cut then left a hole that
+    /// lost all later entries.
     #[test]
-    fn what_was_appended_after_a_failed_sync_and_a_restart_survives_a_power_cut() {
-        let broken = Errors {
+    fn appends_after_a_failed_sync_and_restart_survive_a_power_cut() {
+        let broken = DiskErrorRates {
             syncs_permille: 1_000,
-            ..Errors::default()
+            ..DiskErrorRates::default()
         };
         for seed in 0..20 {
-            let device = SimDevice::new(Dice::new(seed));
+            let device = SimDevice::new(SimRng::new(seed));
             append(&device, "1", 3).0.unwrap();
-            let workers = Kept::default();
-            let disk = SimDisk::new("2", &device, Workers::Kept(workers.clone()), || {});
+            let workers = WorkerList::default();
+            let disk = SimDisk::new("2", &device, Workers::Manual(workers.clone()), || {});
             let disk = Arc::new(disk);
             let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
             device.set_errors(broken);
             let more = entries(journal.head(LANE), 2);
-            answered(&workers, journal.append(more)).unwrap_err();
+            block_on(&workers, journal.append(more)).unwrap_err();
             disk.die();
-            device.set_errors(Errors::default());
+            device.set_errors(DiskErrorRates::default());
             let (appended, began_at) = append(&device, "3", 2);
             appended.unwrap();
             device.power_cut();
@@ -389,12 +392,12 @@ mod tests {
         }
     }
 
-    /// Found by bad-disks with seed 1: a read failed inside a transaction, SQLite rolled back, whoever
-    /// wrote took a default for what it had not read, and its rows became durable one by one.
+    /// Regression test for `bad-disks` seed 1. A read failed inside a transaction and SQLite rolled back. The
+    /// writer continued with a default value, and its remaining rows were committed individually.
     #[tokio::test(start_paused = true)]
-    async fn a_transaction_in_which_a_read_failed_leaves_nothing_behind() {
+    async fn a_failed_read_rolls_back_the_whole_transaction() {
         const KEY: [u8; 1] = [0];
-        let device = SimDevice::new(Dice::new(1));
+        let device = SimDevice::new(SimRng::new(1));
         let fill = |state: &mut StateDb| {
             state.writer.transaction(|tables| {
                 for n in 0..2_000_u32 {
@@ -410,13 +413,13 @@ mod tests {
         disk.die();
         let (mut state, _) = StateDb::open(Arc::new(mounted(&device, "second"))).unwrap();
         let outcome = state.writer.transaction(|tables| {
-            device.set_errors(Errors {
+            device.set_errors(DiskErrorRates {
                 reads_permille: 1_000,
-                ..Errors::default()
+                ..DiskErrorRates::default()
             });
             tables.get(Table::Item, &900_u32.to_be_bytes()).unwrap_err();
-            device.set_errors(Errors::default());
-            // It goes on as if nothing had been.
+            device.set_errors(DiskErrorRates::default());
+            // The writer ignores the error and continues.
             tables.set(Table::Stock, &KEY, Some(&[1])).unwrap_err();
             tables.set_applied_index(2).unwrap_err();
             Ok::<_, StorageError>(())
@@ -427,19 +430,22 @@ mod tests {
         assert_eq!(stock.unwrap().unwrap(), None);
     }
 
-    /// One bit of a page that was durable long ago flips under a running lane: whatever it reads of its
-    /// journal is what was written, or it says that the journal is damaged.
+    /// If a bit flips in a long-durable page while a lane is running, every journal read must either return
+    /// the original data or report corruption.
     #[test]
-    fn of_a_journal_in_which_a_bit_flips_nothing_else_is_read_than_was_written() {
+    fn a_flipped_bit_never_yields_wrong_journal_entries() {
         let (mut damaged, mut harmless) = (0, 0);
         for seed in 0..200 {
-            let device = SimDevice::new(Dice::new(seed));
+            let device = SimDevice::new(SimRng::new(seed));
             append(&device, "1", 120).0.unwrap();
             let disk: SharedDisk = Arc::new(mounted(&device, "2"));
             let written = entries(Head::default(), 120);
-            // Opening it has copied the write-ahead log into the database.
+            // Opening the journal checkpoints the write-ahead log into the database.
             let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
-            assert!(device.rot("journal.db").is_some(), "seed {seed}");
+            assert!(
+                device.flip_random_bit("journal.db").is_some(),
+                "seed {seed}"
+            );
             match journal.read(LANE, 1, 200, usize::MAX) {
                 Ok(read) => {
                     assert!(written.starts_with(&read), "seed {seed}: {read:?}");
@@ -455,13 +461,13 @@ mod tests {
         assert!(damaged > 100 && harmless > 0, "{damaged} {harmless}");
     }
 
-    /// Found by bad-disks with seed 22: the log lacked what the state had applied, was forgotten up to
-    /// there, and a power cut then took the state.
+    /// Regression test for `bad-disks` seed 22. The log was purged up to the applied index, and a power cut
+    /// then lost the applied state.
     #[tokio::test(start_paused = true)]
     async fn a_state_that_was_made_durable_survives_a_power_cut() {
         let mut lost = 0;
         for seed in 0..20 {
-            let device = SimDevice::new(Dice::new(seed));
+            let device = SimDevice::new(SimRng::new(seed));
             let disk = Arc::new(mounted(&device, "first"));
             let (mut state, _) = StateDb::open(disk.clone()).unwrap();
             let apply = |state: &mut StateDb, index: u64| {
@@ -481,62 +487,65 @@ mod tests {
             assert!(applied >= 1, "seed {seed}: {applied}");
             lost += usize::from(applied == 1);
         }
-        assert!(lost > 0, "a power cut takes back what was not made durable");
+        assert!(
+            lost > 0,
+            "a power cut should lose state that was not made durable"
+        );
     }
 
-    /// What a lane's person is told of a disk that fails: what happened, and not something else.
+    /// The error shown to the operator must describe the disk failure that actually occurred.
     #[test]
-    fn what_a_disk_failed_to_do_is_told_as_it_is() {
-        let check = |errors: Errors, told: &[&str]| {
-            let device = SimDevice::new(Dice::new(1));
-            let workers = Kept::default();
-            let disk = SimDisk::new("1", &device, Workers::Kept(workers.clone()), || {});
+    fn disk_errors_name_the_operation_that_failed() {
+        let check = |errors: DiskErrorRates, expected: &[&str]| {
+            let device = SimDevice::new(SimRng::new(1));
+            let workers = WorkerList::default();
+            let disk = SimDisk::new("1", &device, Workers::Manual(workers.clone()), || {});
             let (journal, _) = Journal::open(Arc::new(disk), StoreId([7; 16])).unwrap();
             let first = entries(journal.head(LANE), 3);
-            answered(&workers, journal.append(first.clone())).unwrap();
+            block_on(&workers, journal.append(first.clone())).unwrap();
             device.set_errors(errors);
             let more = entries(journal.head(LANE), 1);
             let error = match errors.reads_permille {
-                0 => answered(&workers, journal.append(more.clone())).unwrap_err(),
+                0 => block_on(&workers, journal.append(more.clone())).unwrap_err(),
                 _ => journal.read(LANE, 1, 3, usize::MAX).unwrap_err(),
             };
-            for part in told.iter().chain(&["system's log"]) {
+            for part in expected.iter().chain(&["system log"]) {
                 assert!(error.to_string().contains(part), "{error}");
             }
             assert!(!error.to_string().contains("is full"), "{error}");
-            device.set_errors(Errors::default());
+            device.set_errors(DiskErrorRates::default());
             assert_eq!(journal.read(LANE, 1, 9, usize::MAX).unwrap(), first);
-            answered(&workers, journal.append(more)).unwrap();
+            block_on(&workers, journal.append(more)).unwrap();
         };
-        let errors = Errors::default();
+        let errors = DiskErrorRates::default();
         check(
-            Errors {
+            DiskErrorRates {
                 writes_permille: 1_000,
                 ..errors
             },
-            &["refused a write", "is tried again", "replace the disk"],
+            &["rejected a write", "will be retried", "replace the disk"],
         );
         check(
-            Errors {
+            DiskErrorRates {
                 syncs_permille: 1_000,
                 ..errors
             },
-            &["failed to make a write durable", "does not count"],
+            &["failed to sync a write", "was discarded"],
         );
         check(
-            Errors {
+            DiskErrorRates {
                 reads_permille: 1_000,
                 ..errors
             },
-            &["failed to read", "nothing was changed", "Restart this lane"],
+            &["failed a read", "nothing was changed", "Restart this lane"],
         );
     }
 
-    /// A read that failed, and that whoever asked took for nothing: the end of the transaction was
-    /// told, which SQLite had ended by itself.
+    /// If the caller ignored a failed read, the error used to be about the transaction that SQLite had
+    /// already rolled back. It must be about the read.
     #[tokio::test(start_paused = true)]
-    async fn a_read_that_failed_and_was_overlooked_is_told_as_what_it_was() {
-        let device = SimDevice::new(Dice::new(1));
+    async fn an_ignored_read_failure_is_reported_as_a_read_failure() {
+        let device = SimDevice::new(SimRng::new(1));
         let disk = Arc::new(mounted(&device, "first"));
         let (mut state, _) = StateDb::open(disk.clone()).unwrap();
         let filled = state.writer.transaction(|tables| {
@@ -556,14 +565,14 @@ mod tests {
                 .reader
                 .read(|tables| tables.get(Table::Item, &key).ok().flatten())
         };
-        device.set_errors(Errors {
+        device.set_errors(DiskErrorRates {
             reads_permille: 1_000,
-            ..Errors::default()
+            ..DiskErrorRates::default()
         });
         let error = read(900).unwrap_err().to_string();
-        assert!(error.contains("failed to read"), "{error}");
+        assert!(error.contains("failed a read"), "{error}");
         assert!(!error.contains("no transaction"), "{error}");
-        device.set_errors(Errors::default());
+        device.set_errors(DiskErrorRates::default());
         assert_eq!(read(900).unwrap(), Some(vec![1; 100]));
     }
 }

@@ -1,8 +1,7 @@
-//! A device as one process has it open: files, their locks, and the memory that SQLite's
-//! connections share.
+//! One process's view of a device: open files, their locks, and the memory shared by SQLite connections.
 //!
-//! Invariant: once its process is dead a mount changes nothing on the device and tells nothing of
-//! it; whatever is still open fails.
+//! Invariant: once its process is dead, a mount neither reads nor modifies the device, and every operation on
+//! an open file fails.
 
 use std::cell::UnsafeCell;
 use std::collections::BTreeMap;
@@ -14,15 +13,15 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use rusqlite::ffi;
 
-use super::device::{Device, Failure};
+use super::device::{Device, SimDiskError};
 use crate::trace::{self, TraceKind};
 
-/// A region of the memory that the connections to one database share (SQLite's WAL index).
+/// The size of one region of the memory shared by a database's connections (SQLite's WAL index).
 pub const REGION_BYTES: usize = 32 * 1024;
-/// Locks on that memory.
+/// The number of locks on the shared memory.
 const SHM_LOCKS: usize = ffi::SQLITE_SHM_NLOCK as usize;
 
-/// SQLite's levels of a file lock, in order.
+/// A SQLite file lock level. Higher levels compare greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LockLevel(pub c_int);
 
@@ -32,23 +31,23 @@ const RESERVED: LockLevel = LockLevel(ffi::SQLITE_LOCK_RESERVED);
 const PENDING: LockLevel = LockLevel(ffi::SQLITE_LOCK_PENDING);
 const EXCLUSIVE: LockLevel = LockLevel(ffi::SQLITE_LOCK_EXCLUSIVE);
 
-/// Aligned for SQLite, and never moved; only SQLite reads and writes it.
+/// A shared memory region. It is aligned for SQLite, never moves, and is accessed only by SQLite.
 #[repr(C, align(8))]
 struct Region(UnsafeCell<[u8; REGION_BYTES]>);
 
-/// What the connections to one database share.
+/// The memory and locks shared by all connections to one database.
 #[derive(Default)]
 struct Shm {
     mapped_by: usize,
     regions: Vec<Box<Region>>,
-    /// How many hold a lock shared; -1 is one alone.
+    /// The number of shared holders of each lock, or -1 if it is held exclusively.
     locks: [i32; SHM_LOCKS],
 }
 
 #[derive(Default)]
 struct Shared {
-    handles_begun: u64,
-    /// Levels of the open handles above `NONE`, by handle.
+    handles_opened: u64,
+    /// For each file, the lock level of every handle that holds a lock.
     locks: BTreeMap<Arc<str>, BTreeMap<u64, LockLevel>>,
     shms: BTreeMap<Arc<str>, Shm>,
 }
@@ -56,13 +55,13 @@ struct Shared {
 /// Kills the process that the mount belongs to.
 type OnCountdown = Box<dyn Fn() + Send + Sync>;
 
-/// See the module.
+/// A device as mounted by one process.
 pub struct Mount {
     path: String,
     tag: u64,
     device: Arc<Mutex<Device>>,
     dead: AtomicBool,
-    /// Operations until the process is killed by one; 0 for never.
+    /// The number of operations until the process is killed, or 0 if no countdown is set.
     operations_left: AtomicU64,
     on_countdown: OnCountdown,
     shared: Mutex<Shared>,
@@ -73,7 +72,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Mount {
-    /// `on_countdown` is called by the operation that [`Mount::die_after`] counted down to.
+    /// `on_countdown` is called when the countdown set by [`Mount::die_after`] expires.
     pub fn new(
         path: String,
         device: Arc<Mutex<Device>>,
@@ -90,7 +89,7 @@ impl Mount {
         })
     }
 
-    /// The folder, without a slash at its end.
+    /// The directory path, without a trailing slash.
     pub fn path(&self) -> &str {
         &self.path
     }
@@ -99,12 +98,12 @@ impl Mount {
         &self.device
     }
 
-    /// The process has ended: nothing it still does reaches the device.
+    /// Marks the process as dead, so that none of its further operations reach the device.
     pub fn die(&self) {
         self.dead.store(true, Ordering::Relaxed);
     }
 
-    /// The process dies at its `operations`-th next operation that changes the device.
+    /// Kills the process after `operations` more operations that modify the device.
     pub fn die_after(&self, operations: u64) {
         self.operations_left
             .store(operations.max(1), Ordering::Relaxed);
@@ -114,27 +113,27 @@ impl Mount {
         self.dead.load(Ordering::Relaxed)
     }
 
-    /// Does something with the device, if the process lives.
+    /// Runs `work` on the device, or fails if the process is dead.
     pub fn with<T>(
         &self,
-        work: impl FnOnce(&mut Device) -> Result<T, Failure>,
-    ) -> Result<T, Failure> {
+        work: impl FnOnce(&mut Device) -> Result<T, SimDiskError>,
+    ) -> Result<T, SimDiskError> {
         match self.is_dead() {
-            true => Err(Failure::Broken),
+            true => Err(SimDiskError::Io),
             false => work(&mut lock(&self.device)),
         }
     }
 
-    /// As [`Mount::with`], for what changes the device: this is where a countdown counts.
+    /// Like [`Mount::with`], but for operations that modify the device. These advance the countdown.
     pub fn change<T>(
         &self,
-        what: &'static str,
+        operation: &'static str,
         file: &str,
         fields: [u64; 2],
-        work: impl FnOnce(&mut Device) -> Result<T, Failure>,
-    ) -> Result<T, Failure> {
+        work: impl FnOnce(&mut Device) -> Result<T, SimDiskError>,
+    ) -> Result<T, SimDiskError> {
         if self.is_dead() {
-            return Err(Failure::Broken);
+            return Err(SimDiskError::Io);
         }
         let left = self.operations_left.load(Ordering::Relaxed);
         if left > 0 {
@@ -142,7 +141,7 @@ impl Mount {
             if left == 1 {
                 self.die();
                 (self.on_countdown)();
-                return Err(Failure::Broken);
+                return Err(SimDiskError::Io);
             }
         }
         let done = work(&mut lock(&self.device));
@@ -150,7 +149,7 @@ impl Mount {
         let [one, other] = fields;
         trace::record(TraceKind::Disk, &[self.tag, one, other, outcome], || {
             let failed = if done.is_err() { " failed" } else { "" };
-            format!("{}/{file} {what} {one} {other}{failed}", self.path)
+            format!("{}/{file} {operation} {one} {other}{failed}", self.path)
         });
         done
     }
@@ -166,7 +165,7 @@ impl Mount {
             device.remove(file, durable)
         }) {
             Ok(()) => Ok(()),
-            Err(Failure::Absent) => Err(ffi::SQLITE_IOERR_DELETE_NOENT),
+            Err(SimDiskError::NotFound) => Err(ffi::SQLITE_IOERR_DELETE_NOENT),
             Err(_) => Err(ffi::SQLITE_IOERR_DELETE),
         }
     }
@@ -176,11 +175,11 @@ impl Mount {
     }
 }
 
-/// SQLite's code for a failure; `broken` is the one for EIO at this operation.
-fn code(failure: Failure, broken: c_int) -> c_int {
+/// Maps a failure to a SQLite result code. `broken` is the code to use for EIO in this operation.
+fn code(failure: SimDiskError, broken: c_int) -> c_int {
     match failure {
-        Failure::Full => ffi::SQLITE_FULL,
-        Failure::Broken | Failure::Absent => broken,
+        SimDiskError::Full => ffi::SQLITE_FULL,
+        SimDiskError::Io | SimDiskError::NotFound => broken,
     }
 }
 
@@ -191,13 +190,13 @@ pub struct Handle {
     number: u64,
     delete_at_close: bool,
     maps_shm: bool,
-    /// Locks that this handle has on the shared memory: shared and alone.
+    /// The shared memory locks that this handle holds in shared mode.
     shm_shared: [bool; SHM_LOCKS],
-    shm_alone: [bool; SHM_LOCKS],
+    shm_exclusive: [bool; SHM_LOCKS],
 }
 
 impl Handle {
-    /// Opens a file, or says with SQLite's code why not.
+    /// Opens a file, or returns a SQLite error code.
     pub fn open(
         mount: Arc<Mount>,
         file: String,
@@ -206,19 +205,19 @@ impl Handle {
         delete_at_close: bool,
     ) -> Result<Handle, c_int> {
         let opened = mount.with(|device| match device.exists(&file) {
-            true if must_be_new => Err(Failure::Broken),
+            true if must_be_new => Err(SimDiskError::Io),
             true => Ok(()),
             false if create => {
                 device.create(&file);
                 Ok(())
             }
-            false => Err(Failure::Absent),
+            false => Err(SimDiskError::NotFound),
         });
         opened.map_err(|_| ffi::SQLITE_CANTOPEN)?;
         let number = {
             let mut shared = mount.shared();
-            shared.handles_begun += 1;
-            shared.handles_begun
+            shared.handles_opened += 1;
+            shared.handles_opened
         };
         Ok(Handle {
             mount,
@@ -227,7 +226,7 @@ impl Handle {
             delete_at_close,
             maps_shm: false,
             shm_shared: [false; SHM_LOCKS],
-            shm_alone: [false; SHM_LOCKS],
+            shm_exclusive: [false; SHM_LOCKS],
         })
     }
 
@@ -282,7 +281,7 @@ impl Handle {
             SHARED if highest >= PENDING => (mine, true),
             SHARED => (SHARED, false),
             _ if highest >= RESERVED => (mine, true),
-            // New readers are kept out while the ones there finish.
+            // Block new readers while the existing ones finish.
             EXCLUSIVE if highest >= SHARED => (PENDING, true),
             level => (level, false),
         };
@@ -306,14 +305,14 @@ impl Handle {
         }
     }
 
-    /// Whether anyone means to write.
+    /// Returns whether any handle holds a reserved or stronger lock.
     pub fn is_reserved(&self) -> bool {
         let shared = self.mount.shared();
         let locks = shared.locks.get(&self.file);
         locks.is_some_and(|locks| locks.values().any(|level| *level >= RESERVED))
     }
 
-    /// A region of the shared memory; `None` if there is none yet and it is not to be made.
+    /// Maps a shared memory region. Returns `None` if the region does not exist and `extend` is false.
     pub fn shm_map(&mut self, region: usize, extend: bool) -> Result<Option<NonNull<u8>>, c_int> {
         let mut shared = self.mount.shared();
         let shm = shared.shms.entry(self.file.clone()).or_default();
@@ -336,10 +335,10 @@ impl Handle {
             let held = shm.locks[slot];
             let is_free = match shared_lock {
                 true => held >= 0,
-                // A lock that this handle alone shares may become its own.
+                // A shared lock can be upgraded if this handle is its only holder.
                 false => held == i32::from(self.shm_shared[slot]),
             };
-            if !is_free && !self.shm_alone[slot] {
+            if !is_free && !self.shm_exclusive[slot] {
                 return Err(ffi::SQLITE_BUSY);
             }
         }
@@ -353,7 +352,7 @@ impl Handle {
                 false => {
                     shm.locks[slot] = -1;
                     self.shm_shared[slot] = false;
-                    self.shm_alone[slot] = true;
+                    self.shm_exclusive[slot] = true;
                 }
             }
         }
@@ -366,7 +365,7 @@ impl Handle {
             return;
         };
         for slot in slots {
-            if std::mem::take(&mut self.shm_alone[slot]) {
+            if std::mem::take(&mut self.shm_exclusive[slot]) {
                 shm.locks[slot] = 0;
             }
             if std::mem::take(&mut self.shm_shared[slot]) {
@@ -375,7 +374,7 @@ impl Handle {
         }
     }
 
-    /// Lets go of the shared memory; its content ends with the last that has it.
+    /// Unmaps the shared memory, which is freed when the last handle unmaps it.
     pub fn shm_unmap(&mut self) {
         self.shm_unlock(0..SHM_LOCKS);
         if !std::mem::take(&mut self.maps_shm) {
@@ -396,7 +395,7 @@ impl Drop for Handle {
         self.shm_unmap();
         self.unlock(NONE);
         if self.delete_at_close {
-            // A file that is there no more is as good.
+            // It is fine if the file is already gone.
             let _ = self.mount.delete(&self.file, false);
         }
     }

@@ -1,12 +1,12 @@
-//! SQLite's file system on a [`Mount`]: the one unsafe module of the simulator.
+//! A SQLite VFS backed by a [`Mount`]. This is the simulator's only unsafe module.
 //!
-//! A VFS named [`VFS`] is registered with SQLite once. It finds the mount of a path in a thread-local
-//! table, because a simulation has one thread; a path whose mount is gone cannot be opened.
+//! A VFS named [`VFS`] is registered with SQLite once. It looks up the mount for a path in a thread-local
+//! table, because each simulation runs on one thread. A path whose mount has been dropped cannot be opened.
 //!
-//! What the unsafe code relies on: SQLite calls a method only between a successful `xOpen` and
-//! `xClose` of that file, one at a time, and gives buffers of the length it says. A [`SimFile`] holds
-//! one pointer, made by `Box::into_raw` in `xOpen` and freed in `xClose`. Everything else is behind
-//! the safe methods of [`Mount`] and [`Handle`].
+//! The unsafe code relies on SQLite calling a file's methods one at a time, only between a successful `xOpen`
+//! and `xClose`, and with buffers of the stated length. A [`SimFile`] holds one pointer, created by
+//! `Box::into_raw` in `xOpen` and freed in `xClose`. Everything else goes through the safe methods of
+//! [`Mount`] and [`Handle`].
 #![allow(unsafe_code)]
 
 use std::cell::RefCell;
@@ -23,16 +23,17 @@ use super::mount::{Handle, LockLevel, Mount, REGION_BYTES};
 /// The VFS's name.
 pub const VFS: &str = "simulated";
 const VFS_C: &CStr = c"simulated";
-/// The longest path, in bytes.
+/// The maximum path length, in bytes.
 const PATH_BYTES_MAX: c_int = 255;
-/// The Julian day of the Unix epoch, in milliseconds: SQLite's clock. SQL of ours asks for no time.
+/// The Unix epoch as a Julian day in milliseconds. SQLite's clock is fixed at this value, since our SQL never
+/// reads the time.
 const EPOCH_JULIAN_MS: i64 = 210_866_760_000_000;
 
 thread_local! {
     static MOUNTS: RefCell<BTreeMap<String, Weak<Mount>>> = const { RefCell::new(BTreeMap::new()) };
 }
 
-/// Makes a mount known to this thread's SQLite.
+/// Makes a mount available to SQLite on this thread.
 pub fn register(mount: &Arc<Mount>) {
     static ONCE: Once = Once::new();
     ONCE.call_once(register_vfs);
@@ -42,7 +43,7 @@ pub fn register(mount: &Arc<Mount>) {
     });
 }
 
-/// The mount of a path, and the file's name in it.
+/// Returns the mount for a path and the file name within it.
 fn find(path: &str) -> Option<(Arc<Mount>, String)> {
     let (folder, file) = path.rsplit_once('/')?;
     let mount = MOUNTS.with_borrow(|mounts| mounts.get(folder).and_then(Weak::upgrade))?;
@@ -74,17 +75,17 @@ fn register_vfs() {
         xGetSystemCall: None,
         xNextSystemCall: None,
     };
-    // SAFETY: the structure is never freed or moved, as SQLite wants, and every function in it keeps
-    // to SQLite's documented contract of its slot.
+    // SAFETY: the structure is never freed or moved, as SQLite requires, and every function in it follows
+    // SQLite's documented contract.
     let code = unsafe { ffi::sqlite3_vfs_register(Box::into_raw(Box::new(vfs)), 0) };
-    assert_eq!(code, ffi::SQLITE_OK, "SQLite takes a VFS");
+    assert_eq!(code, ffi::SQLITE_OK, "SQLite should accept the VFS");
 }
 
-/// What SQLite allocates for an open file.
+/// The structure that SQLite allocates for an open file.
 #[repr(C)]
 struct SimFile {
     base: ffi::sqlite3_file,
-    /// From `Box::into_raw`, until `close`.
+    /// Created by `Box::into_raw` and valid until `close`.
     handle: *mut Handle,
 }
 
@@ -110,25 +111,28 @@ static METHODS: ffi::sqlite3_io_methods = ffi::sqlite3_io_methods {
     xUnfetch: None,
 };
 
-/// The text of a path from SQLite.
+/// Converts a path from SQLite to a string.
 ///
 /// # Safety
-/// `path` is null or a C string.
+///
+/// `path` must be null or a valid C string.
 unsafe fn text(path: *const c_char) -> Option<String> {
     if path.is_null() {
         return None;
     }
-    // SAFETY: see above.
+    // SAFETY: guaranteed by the caller.
     let path = unsafe { CStr::from_ptr(path) };
     path.to_str().ok().map(str::to_owned)
 }
 
-/// The open file behind SQLite's pointer.
+/// Returns the open file that SQLite's pointer refers to.
 ///
 /// # Safety
-/// `file` was opened by [`open`] and is not closed; SQLite calls one method of a file at a time.
+///
+/// `file` must have been opened by [`open`] and not yet closed. SQLite calls only one method of a file at a
+/// time.
 unsafe fn handle<'a>(file: *mut ffi::sqlite3_file) -> &'a mut Handle {
-    // SAFETY: see above; `open` stored a pointer from `Box::into_raw`.
+    // SAFETY: guaranteed by the caller; `open` stored a pointer from `Box::into_raw`.
     unsafe { &mut *(*file.cast::<SimFile>()).handle }
 }
 
@@ -144,10 +148,10 @@ unsafe extern "C" fn open(
     out_flags: *mut c_int,
 ) -> c_int {
     let file = file.cast::<SimFile>();
-    // SAFETY: SQLite gives `szOsFile` bytes; without methods it never closes the file.
+    // SAFETY: SQLite provides `szOsFile` bytes, and never closes a file whose methods are null.
     unsafe { (*file).base.pMethods = ptr::null() };
-    // SAFETY: SQLite gives a C string, or null for a temporary file, of which ours makes none: its
-    // connections keep temporary things in memory.
+    // SAFETY: SQLite passes a C string, or null for a temporary file. Our connections keep temporary data in
+    // memory and never open one.
     let Some((mount, name)) = (unsafe { text(path) }).and_then(|path| find(&path)) else {
         return ffi::SQLITE_CANTOPEN;
     };
@@ -161,7 +165,7 @@ unsafe extern "C" fn open(
     );
     match opened {
         Ok(handle) => {
-            // SAFETY: as above; `out_flags` is null or SQLite's own.
+            // SAFETY: as above; `out_flags` is null or a valid pointer from SQLite.
             unsafe {
                 (*file).handle = Box::into_raw(Box::new(handle));
                 (*file).base.pMethods = &METHODS;
@@ -188,7 +192,7 @@ unsafe extern "C" fn read(
     len: c_int,
     offset: ffi::sqlite3_int64,
 ) -> c_int {
-    // SAFETY: the file is open, and SQLite gives a buffer of `len` bytes.
+    // SAFETY: the file is open, and SQLite passes a buffer of `len` bytes.
     let (handle, into) = unsafe {
         (
             handle(file),
@@ -211,7 +215,7 @@ unsafe extern "C" fn write(
     len: c_int,
     offset: ffi::sqlite3_int64,
 ) -> c_int {
-    // SAFETY: the file is open, and SQLite gives `len` bytes.
+    // SAFETY: the file is open, and SQLite passes `len` bytes.
     let (handle, bytes) = unsafe {
         (
             handle(file),
@@ -235,7 +239,7 @@ unsafe extern "C" fn file_size(
     file: *mut ffi::sqlite3_file,
     size: *mut ffi::sqlite3_int64,
 ) -> c_int {
-    // SAFETY: the file is open, and `size` is SQLite's own.
+    // SAFETY: the file is open, and `size` is a valid pointer from SQLite.
     unsafe {
         match handle(file).size() {
             Ok(len) => {
@@ -262,7 +266,7 @@ unsafe extern "C" fn check_reserved_lock(
     file: *mut ffi::sqlite3_file,
     reserved: *mut c_int,
 ) -> c_int {
-    // SAFETY: the file is open, and `reserved` is SQLite's own.
+    // SAFETY: the file is open, and `reserved` is a valid pointer from SQLite.
     unsafe { *reserved = c_int::from(handle(file).is_reserved()) };
     ffi::SQLITE_OK
 }
@@ -280,7 +284,7 @@ unsafe extern "C" fn sector_size(_file: *mut ffi::sqlite3_file) -> c_int {
 }
 
 unsafe extern "C" fn device_characteristics(_file: *mut ffi::sqlite3_file) -> c_int {
-    // As SQLite assumes of unix: a write that is torn leaves what lies beside it alone.
+    // Match SQLite's assumption on Unix that a torn write does not affect adjacent bytes.
     ffi::SQLITE_IOCAP_POWERSAFE_OVERWRITE
 }
 
@@ -292,8 +296,8 @@ unsafe extern "C" fn shm_map(
     at: *mut *mut c_void,
 ) -> c_int {
     debug_assert_eq!(size as usize, REGION_BYTES);
-    // SAFETY: the file is open, and `at` is SQLite's own. The region lives, and stays where it is,
-    // until the last file that mapped it is unmapped.
+    // SAFETY: the file is open, and `at` is a valid pointer from SQLite. The region stays allocated and does
+    // not move until the last file that mapped it unmaps it.
     unsafe {
         match handle(file).shm_map(region as usize, extend != 0) {
             Ok(region) => {
@@ -337,7 +341,7 @@ unsafe extern "C" fn delete(
     path: *const c_char,
     sync_folder: c_int,
 ) -> c_int {
-    // SAFETY: SQLite gives a C string.
+    // SAFETY: SQLite passes a C string.
     match unsafe { text(path) }.and_then(|path| find(&path)) {
         Some((mount, file)) => code(mount.delete(&file, sync_folder != 0)),
         None => ffi::SQLITE_IOERR_DELETE,
@@ -348,13 +352,14 @@ unsafe extern "C" fn access(
     _vfs: *mut ffi::sqlite3_vfs,
     path: *const c_char,
     _flags: c_int,
-    there: *mut c_int,
+    exists: *mut c_int,
 ) -> c_int {
-    // SAFETY: SQLite gives a C string and its own `there`. An empty file does not count, as on unix.
+    // SAFETY: SQLite passes a C string and a valid `exists` pointer. As on Unix, an empty file counts as
+    // missing.
     unsafe {
         let found = text(path).and_then(|path| find(&path));
         let is_there = found.is_some_and(|(mount, file)| mount.has_content(&file));
-        *there = c_int::from(is_there);
+        *exists = c_int::from(is_there);
     }
     ffi::SQLITE_OK
 }
@@ -365,7 +370,7 @@ unsafe extern "C" fn full_pathname(
     len: c_int,
     out: *mut c_char,
 ) -> c_int {
-    // SAFETY: SQLite gives a C string and a buffer of `len` bytes; ours are full paths already.
+    // SAFETY: SQLite passes a C string and a buffer of `len` bytes. Our paths are already absolute.
     unsafe {
         let bytes = CStr::from_ptr(path).to_bytes_with_nul();
         if bytes.len() > len as usize {
@@ -381,12 +386,14 @@ unsafe extern "C" fn randomness(
     len: c_int,
     out: *mut c_char,
 ) -> c_int {
-    // SAFETY: SQLite gives a buffer of `len` bytes. It asks its default VFS and not this one.
+    // SAFETY: SQLite passes a buffer of `len` bytes. In practice it gets randomness from the default VFS
+    // instead.
     unsafe { ptr::write_bytes(out, 0, len as usize) };
     len
 }
 
-/// Virtual time cannot pass inside SQLite: who waits for a lock tries again at once, and gives up.
+/// Returns immediately, because virtual time cannot pass inside SQLite. A connection waiting for a lock
+/// retries at once and eventually gives up.
 unsafe extern "C" fn sleep(_vfs: *mut ffi::sqlite3_vfs, us: c_int) -> c_int {
     us
 }
@@ -395,7 +402,7 @@ unsafe extern "C" fn current_time(
     _vfs: *mut ffi::sqlite3_vfs,
     now: *mut ffi::sqlite3_int64,
 ) -> c_int {
-    // SAFETY: `now` is SQLite's own.
+    // SAFETY: `now` is a valid pointer from SQLite.
     unsafe { *now = EPOCH_JULIAN_MS };
     ffi::SQLITE_OK
 }

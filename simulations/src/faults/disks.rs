@@ -1,71 +1,74 @@
-//! Disks that fail and disks that are full.
+//! Faults that make a disk fail or fill up.
 //!
-//! A lane that cannot make its journal durable must stop selling and say so, and sell again once it
-//! can: while a disk is bad, and for a moment after, a lane may be stopped. What it had answered
-//! before must be there afterwards, like any other.
+//! A lane that cannot make its journal durable must stop selling and say so, then resume once it can. A lane
+//! may therefore be stopped while its disk is faulty and briefly afterward. Everything it acknowledged
+//! earlier must still survive.
 
 use std::sync::Arc;
 
 use tokio::time::{Instant, sleep_until};
 
-use super::Driver;
-use crate::disk::Errors;
-use crate::store::Slot;
+use super::FaultDriver;
+use crate::disk::DiskErrorRates;
+use crate::store::LaneSlot;
 
-/// Operations of a thousand that fail where the scenario does not say.
-const FAILS_PERMILLE: u64 = 30;
-/// Bytes that a full disk still takes.
-const LEFT_BYTES: u64 = 64 * 1024;
+/// The default failure rate of disk operations, per thousand.
+const DEFAULT_ERRORS_PERMILLE: u64 = 30;
+/// The most free space that a full disk has left, in bytes.
+const FREE_BYTES_MAX: u64 = 64 * 1024;
 
-impl Driver {
-    /// Some operations fail. What the lanes agree on may have ended on that lane; so its process is
-    /// started again when its disk is good again, as a shop would.
+impl FaultDriver {
+    /// Makes some disk operations fail. Consensus may have stopped on that lane, so it is restarted once the
+    /// disk recovers, as store staff would do.
     pub(super) async fn disk_errors(&mut self, end: Instant) {
-        let Some((slot, _)) = self.victim() else {
+        let Some((slot, _)) = self.pick_target() else {
             return;
         };
-        let drawn = self.strikes(&[&slot], Vec::new());
-        let permille = self.part.fails_permille.unwrap_or(FAILS_PERMILLE);
-        slot.device.set_errors(Errors {
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        let permille = self
+            .spec
+            .io_errors_permille
+            .unwrap_or(DEFAULT_ERRORS_PERMILLE);
+        slot.device.set_errors(DiskErrorRates {
             reads_permille: permille,
             writes_permille: permille,
-            syncs_permille: self.part.syncs_permille.unwrap_or(0),
+            syncs_permille: self.spec.sync_errors_permille.unwrap_or(0),
         });
-        let note = |what: &str| self.store.timeline.note(&slot.name, what);
-        note("its disk fails now and then");
+        let note = |message: &str| self.store.timeline.note(&slot.name, message);
+        note("its disk fails intermittently");
         sleep_until(end).await;
-        slot.device.set_errors(Errors::default());
-        note("its disk is good again");
-        self.store.timeline.strike_over(drawn);
-        self.start_again(&slot).await;
+        slot.device.set_errors(DiskErrorRates::default());
+        note("its disk has recovered");
+        self.store.timeline.end_fault(fault_id);
+        self.restart_if_running(&slot).await;
     }
 
-    /// There is room for a few writes more, and then for none.
+    /// Leaves only enough free space for a few more writes.
     pub(super) async fn disk_full(&mut self, end: Instant) {
-        let Some((slot, _)) = self.victim() else {
+        let Some((slot, _)) = self.pick_target() else {
             return;
         };
-        let drawn = self.strikes(&[&slot], Vec::new());
-        let left = self.dice.between(0, LEFT_BYTES) as usize;
-        slot.device.leave_room(Some(left));
-        let note = |what: String| self.store.timeline.note(&slot.name, what);
-        note(format!("its disk takes {left} bytes more"));
-        if self.store.scenario.expect.failover_max.is_some() && self.leads(&slot) {
-            // The log's file may have room inside, so no write is taken at all.
-            slot.device.set_errors(Errors {
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        let left = self.rng.between(0, FREE_BYTES_MAX) as usize;
+        slot.device.limit_free_space(Some(left));
+        let note = |message: String| self.store.timeline.note(&slot.name, message);
+        note(format!("its disk has {left} bytes free"));
+        if self.store.scenario.expect.failover_max.is_some() && self.is_leader(&slot) {
+            // The log file may have free pages inside it, so make every write fail.
+            slot.device.set_errors(DiskErrorRates {
                 writes_permille: 1000,
-                ..Errors::default()
+                ..DiskErrorRates::default()
             });
-            self.goes_on_without(&slot, end).await;
-            slot.device.set_errors(Errors::default());
+            self.check_progress_without(&slot, end).await;
+            slot.device.set_errors(DiskErrorRates::default());
         }
         sleep_until(end).await;
-        slot.device.leave_room(None);
-        note("its disk has room again".to_owned());
-        self.store.timeline.strike_over(drawn);
+        slot.device.limit_free_space(None);
+        note("its disk has free space again".to_owned());
+        self.store.timeline.end_fault(fault_id);
     }
 
-    async fn start_again(&self, slot: &Arc<Slot>) {
+    async fn restart_if_running(&self, slot: &Arc<LaneSlot>) {
         if slot.process().is_some() {
             self.store.close(slot).await;
             self.store.start(slot).await;

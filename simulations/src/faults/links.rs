@@ -1,57 +1,57 @@
-//! Links that are bad and not cut: slow, uneven, narrow, lossy.
+//! Faults that degrade a link without cutting it: latency, jitter, low bandwidth and packet loss.
 
 use providers::PeerId;
 use tokio::time::{Instant, sleep_until};
 
-use super::Driver;
-use crate::network::Quality;
-use crate::scenario::{Range, What};
+use super::FaultDriver;
+use crate::network::LinkQuality;
+use crate::scenario::{FaultKind, Range};
 
-/// How long a frame takes on a slow link where the scenario does not say, in milliseconds.
+/// The default latency of a slow link, in milliseconds.
 const SLOW_MS: Range = (40, 150);
-/// How long a frame takes on an uneven link where the scenario does not say, in milliseconds.
-const UNEVEN_MS: Range = (1, 2_000);
-/// What a narrow link carries where the scenario does not say, in bytes a second.
-const NARROW_BYTES_PER_S: u64 = 25_000;
-/// Frames of a thousand that a lossy link loses where the scenario does not say.
+/// The default latency range of a jittery link, in milliseconds.
+const JITTER_MS: Range = (1, 2_000);
+/// The default bandwidth of a throttled link, in bytes per second.
+const THROTTLED_BYTES_PER_S: u64 = 25_000;
+/// The default frame loss rate of a lossy link, per thousand.
 const LOST_PERMILLE: u64 = 150;
 
-impl Driver {
-    /// Makes links worse in the way of the fault's word, until `end`.
-    pub(super) async fn bad_links(&mut self, end: Instant) {
-        let part = &self.part;
-        let quality = match part.what {
-            What::SlowLink => Quality {
+impl FaultDriver {
+    /// Degrades links according to the fault's kind until `end`.
+    pub(super) async fn degrade_links(&mut self, end: Instant) {
+        let part = &self.spec;
+        let quality = match part.kind {
+            FaultKind::SlowLink => LinkQuality {
                 delay_ms: Some(part.delay_ms.unwrap_or(SLOW_MS)),
-                ..Quality::default()
+                ..LinkQuality::default()
             },
-            What::UnevenLink => Quality {
-                delay_ms: Some(part.delay_ms.unwrap_or(UNEVEN_MS)),
-                is_uneven: true,
-                ..Quality::default()
+            FaultKind::JitteryLink => LinkQuality {
+                delay_ms: Some(part.delay_ms.unwrap_or(JITTER_MS)),
+                is_jittery: true,
+                ..LinkQuality::default()
             },
-            What::NarrowLink => Quality {
-                bytes_per_s: Some(part.bytes_per_s.unwrap_or(NARROW_BYTES_PER_S)),
-                ..Quality::default()
+            FaultKind::ThrottledLink => LinkQuality {
+                bytes_per_s: Some(part.bytes_per_s.unwrap_or(THROTTLED_BYTES_PER_S)),
+                ..LinkQuality::default()
             },
-            _ => Quality {
+            _ => LinkQuality {
                 lost_permille: part.lost_permille.unwrap_or(LOST_PERMILLE),
-                ..Quality::default()
+                ..LinkQuality::default()
             },
         };
         let links = self.links().unwrap_or_else(|| self.both_ways());
-        let drawn = self.strikes(&[], self.numbered(&links));
+        let fault_id = self.record_start(&[], self.numbered(&links));
         for (from, to) in &links {
-            self.store.fabric.worsen(from, to, self.number, quality);
+            self.store.fabric.degrade(from, to, self.number, quality);
         }
         sleep_until(end).await;
         for (from, to) in &links {
-            self.store.fabric.relieve(from, to, self.number);
+            self.store.fabric.restore(from, to, self.number);
         }
-        self.store.timeline.strike_over(drawn);
+        self.store.timeline.end_fault(fault_id);
     }
 
-    /// Both directions between two lanes.
+    /// Returns the links in both directions between two random lanes.
     fn both_ways(&mut self) -> Vec<(PeerId, PeerId)> {
         let one_way = self.one_way();
         let back = one_way.iter().map(|(from, to)| (to.clone(), from.clone()));

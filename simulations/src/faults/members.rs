@@ -1,5 +1,5 @@
-//! Lanes that are lost for good and lanes that take their place, a change of members that is
-//! interrupted, and the night.
+//! Membership faults: permanently lost lanes and their replacements, interrupted membership changes, and
+//! overnight shutdowns.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,43 +7,42 @@ use std::time::Duration;
 use ledger::LaneId;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::Driver;
+use super::FaultDriver;
 use super::recovery::wait_until;
-use crate::checks::{Check, off_plan};
-use crate::scenario::{Range, Who};
-use crate::store::{Death, SimProcess, Slot};
+use crate::checks::{Check, voter_mismatch};
+use crate::scenario::{FaultTarget, Range};
+use crate::store::{CrashKind, LaneSlot, SimProcess};
 
-/// How long a store that has just opened may take until as many lanes vote as should.
-const PLANNED_WITHIN: Duration = Duration::from_secs(20);
-/// How long after a voter's death another lane votes in its place: it counts as dead after 30 s, and
-/// a leader that took over meanwhile counts anew.
-const VOTES_INSTEAD_WITHIN: Duration = Duration::from_secs(60);
+/// How long a newly opened store may take to reach its planned number of voters.
+const VOTERS_READY_TIMEOUT: Duration = Duration::from_secs(20);
+/// How long a dead voter may take to be replaced. A voter counts as dead after 30 s, and a leader change
+/// restarts that timer.
+const VOTER_REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// How long a disk waits for a moment at which the store can do without its lane for good.
-const LOSES_WITHIN: Duration = Duration::from_secs(20);
-/// How often that is looked at.
-pub(super) const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// After what the lanes could not agree on, before it is asked for again.
-pub(super) const ASK_AGAIN_AFTER: Duration = Duration::from_secs(1);
-/// How long replacing a lane may take, faults of others included.
-pub(super) const REPLACED_WITHIN: Duration = Duration::from_secs(120);
+/// How long to wait for a lane whose permanent loss the store can tolerate.
+const DISPENSABLE_TIMEOUT: Duration = Duration::from_secs(20);
+/// How often to poll while waiting for a condition.
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The delay before retrying a proposal that was not committed.
+pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// How long replacing a lane may take, allowing for other concurrent faults.
+pub(super) const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// How often it is looked whether a change is under way: each takes a few milliseconds.
-const CHANGE_LOOK: Duration = Duration::from_millis(1);
-/// How far into a change its leader dies, in milliseconds.
+/// How often to poll for a membership change in progress. Each change takes only a few milliseconds.
+const CHANGE_POLL_INTERVAL: Duration = Duration::from_millis(1);
+/// How far into a membership change the leader is killed, in milliseconds.
 const INTO_CHANGE_MS: Range = (0, 8);
-/// How often a change of voters is waited for: most changes are of lanes that join.
+/// The probability of waiting specifically for a voter change, since most changes only add a lane.
 const VOTERS_ONLY_PERMILLE: u64 = 700;
-/// Between one lane that closes or opens and the next, in milliseconds.
+/// The delay between consecutive lanes closing or opening, in milliseconds.
 const NEXT_LANE_MS: Range = (0, 2_000);
-/// How long after its leader has closed a store may be without the next one; an election alone
-/// takes longer.
-const HANDED_OVER_MAX: Duration = Duration::from_millis(150);
+/// How long a store may be leaderless after its leader shuts down. This is shorter than an election.
+const HANDOVER_TIMEOUT: Duration = Duration::from_millis(150);
 
-impl Driver {
-    /// The next change of members, or of voters, loses its leader half-way.
-    pub(super) async fn crash_changing(&mut self, lasts: Duration) {
-        let voters_only = self.dice.chance(VOTERS_ONLY_PERMILLE);
+impl FaultDriver {
+    /// Kills the leader partway through the next membership or voter change.
+    pub(super) async fn crash_during_reconfig(&mut self, duration: Duration) {
+        let voters_only = self.rng.chance(VOTERS_ONLY_PERMILLE);
         let mut settled = None;
         while Instant::now() < self.until {
             if let Some((slot, process)) = self.store.leader() {
@@ -55,91 +54,91 @@ impl Driver {
                         .as_ref()
                         .is_some_and(|settled| *settled != raft.voters)
                 {
-                    sleep(self.draw(INTO_CHANGE_MS)).await;
-                    // Another fault may have been quicker.
-                    if slot.runs(process.run) {
-                        let end = (Instant::now() + lasts).min(self.until);
-                        self.crash(slot, process, Death::Killed, end).await;
+                    sleep(self.random_duration(INTO_CHANGE_MS)).await;
+                    // Another fault may have killed the process first.
+                    if slot.is_current_incarnation(process.run) {
+                        let end = (Instant::now() + duration).min(self.until);
+                        self.crash(slot, process, CrashKind::Killed, end).await;
                     }
                     return;
                 }
             }
-            sleep(CHANGE_LOOK).await;
+            sleep(CHANGE_POLL_INTERVAL).await;
         }
     }
 
-    /// A voter dies and stays away until `end`; long before, another lane votes in its place. Nothing
-    /// happens where so little time is left that nobody could say that it should have.
+    /// Kills a voter until `end` and checks that another lane replaces it. Does nothing if too little time
+    /// remains to expect a replacement.
     pub(super) async fn dead_voter(&mut self, end: Instant) {
-        let deadline = Instant::now() + PLANNED_WITHIN;
-        while off_plan(&self.store).is_some() && Instant::now() < deadline {
-            sleep(LOOK_EVERY).await;
+        let deadline = Instant::now() + VOTERS_READY_TIMEOUT;
+        while voter_mismatch(&self.store).is_some() && Instant::now() < deadline {
+            sleep(POLL_INTERVAL).await;
         }
         let Some((slot, process)) = self.voter() else {
             return;
         };
-        if end.saturating_duration_since(Instant::now()) < VOTES_INSTEAD_WITHIN {
+        if end.saturating_duration_since(Instant::now()) < VOTER_REPLACEMENT_TIMEOUT {
             return;
         }
         let node = process.lane.identity().node;
-        let drawn = self.strikes(&[&slot], Vec::new());
-        let death = match self.dice.chance(500) {
-            true => Death::Killed,
-            false => Death::PowerCut,
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        let death = match self.rng.chance(500) {
+            true => CrashKind::Killed,
+            false => CrashKind::PowerCut,
         };
         self.store.kill(&slot, death);
         let is_replaced = || {
             let leader = self.store.leader();
             let votes = leader.is_some_and(|(_, leader)| leader.lane.raft().voters.contains(&node));
-            !votes && off_plan(&self.store).is_none()
+            !votes && voter_mismatch(&self.store).is_none()
         };
-        if !wait_until(VOTES_INSTEAD_WITHIN, is_replaced).await {
-            let what = format!(
-                "is dead, and no other lane votes in its place {VOTES_INSTEAD_WITHIN:?} later"
+        if !wait_until(VOTER_REPLACEMENT_TIMEOUT, is_replaced).await {
+            let message = format!(
+                "is dead, but was not replaced as a voter within {VOTER_REPLACEMENT_TIMEOUT:?}"
             );
             let timeline = &self.store.timeline;
-            timeline.violation(Check::VotersAsPlanned, &slot.name, what);
+            timeline.violation(Check::VotersAsPlanned, &slot.name, message);
         }
         sleep_until(end).await;
         self.store.start(&slot).await;
-        self.store.timeline.strike_over(drawn);
+        self.store.timeline.end_fault(fault_id);
     }
 
-    /// A lane that runs and votes: the one that the scenario names, or one that the seed draws.
-    fn voter(&mut self) -> Option<(Arc<Slot>, SimProcess)> {
+    /// Picks a running voter: the one that the scenario names, or a random one.
+    fn voter(&mut self) -> Option<(Arc<LaneSlot>, SimProcess)> {
         let (_, leader) = self.store.leader()?;
         let voters = leader.lane.raft().voters;
         let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
-        if self.part.lane != Who::Any {
-            return self.victim().filter(|(_, process)| votes(process));
+        if self.spec.lane != FaultTarget::Any {
+            return self.pick_target().filter(|(_, process)| votes(process));
         }
         let mut running = self.store.running();
         running.retain(|(_, process)| votes(process));
-        (!running.is_empty()).then(|| running.swap_remove(self.dice.index(running.len())))
+        (!running.is_empty()).then(|| running.swap_remove(self.rng.index(running.len())))
     }
 
-    /// The evening, the night until `end`, and the morning.
+    /// Closes all lanes in turn, waits until `end`, and reopens them in turn.
     pub(super) async fn night_shutdown(&mut self, end: Instant) {
         let mut slots = self.store.slots();
-        let hit: Vec<&Slot> = slots.iter().map(Arc::as_ref).collect();
-        let drawn = self.strikes(&hit, Vec::new());
-        self.dice.shuffle(&mut slots);
+        let hit: Vec<&LaneSlot> = slots.iter().map(Arc::as_ref).collect();
+        let fault_id = self.record_start(&hit, Vec::new());
+        self.rng.shuffle(&mut slots);
         for slot in &slots {
             self.close_for_the_night(slot).await;
-            sleep(self.draw(NEXT_LANE_MS)).await;
+            sleep(self.random_duration(NEXT_LANE_MS)).await;
         }
-        self.store.timeline.note("store", "the night");
+        self.store.timeline.note("store", "is closed for the night");
         sleep_until(end).await;
-        self.dice.shuffle(&mut slots);
+        self.rng.shuffle(&mut slots);
         for slot in &slots {
             self.store.start(slot).await;
-            sleep(self.draw(NEXT_LANE_MS)).await;
+            sleep(self.random_duration(NEXT_LANE_MS)).await;
         }
-        self.store.timeline.strike_over(drawn);
+        self.store.timeline.end_fault(fault_id);
     }
 
-    /// Closes a lane; one that leads while enough others can has handed that over by then.
-    async fn close_for_the_night(&self, slot: &Arc<Slot>) {
+    /// Closes a lane. If it is the leader and a quorum remains, checks that it transferred leadership.
+    async fn close_for_the_night(&self, slot: &Arc<LaneSlot>) {
         let Some(process) = slot.process() else {
             return;
         };
@@ -159,19 +158,20 @@ impl Driver {
         if !must_hand_over {
             return;
         }
-        let deadline = Instant::now() + HANDED_OVER_MAX;
+        let deadline = Instant::now() + HANDOVER_TIMEOUT;
         while !others().any(|(_, process)| process.lane.raft().is_leader) {
             if Instant::now() > deadline {
-                let what = format!("closed, and nobody led {HANDED_OVER_MAX:?} later");
+                let message =
+                    format!("closed, but there was no new leader within {HANDOVER_TIMEOUT:?}");
                 let timeline = &self.store.timeline;
-                return timeline.violation(Check::HandedOver, &slot.name, what);
+                return timeline.violation(Check::LeadershipTransfer, &slot.name, message);
             }
-            sleep(CHANGE_LOOK).await;
+            sleep(CHANGE_POLL_INTERVAL).await;
         }
     }
 
-    /// A lane's disk is lost. The shop puts another machine in its place, which joins as a new lane,
-    /// and takes the lost one out of the store, in either order.
+    /// Destroys a lane's disk. A replacement machine joins as a new lane and the lost lane is retired, in
+    /// either order.
     pub(super) async fn wiped_disk(&mut self, end: Instant) {
         let Some(slot) = self.dispensable().await else {
             return;
@@ -181,10 +181,10 @@ impl Driver {
         };
         let lane = process.lane.identity().lane;
         drop(process);
-        let drawn = self.strikes(&[&slot], Vec::new());
-        if self.store.lose(&slot) {
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        if self.store.destroy_lane(&slot) {
             sleep_until(end).await;
-            match self.dice.chance(500) {
+            match self.rng.chance(500) {
                 true => {
                     self.replace().await;
                     self.retire(lane).await;
@@ -195,25 +195,25 @@ impl Driver {
                 }
             }
         }
-        self.store.timeline.strike_over(drawn);
+        self.store.timeline.end_fault(fault_id);
     }
 
-    /// A lane that the store can do without for good, once there is one.
-    async fn dispensable(&mut self) -> Option<Arc<Slot>> {
-        let deadline = Instant::now() + LOSES_WITHIN;
+    /// Waits for a lane whose permanent loss the store can tolerate.
+    async fn dispensable(&mut self) -> Option<Arc<LaneSlot>> {
+        let deadline = Instant::now() + DISPENSABLE_TIMEOUT;
         while Instant::now() < deadline.min(self.until) {
-            if let Some((slot, process)) = self.victim()
-                && self.can_do_without(&slot, &process)
+            if let Some((slot, process)) = self.pick_target()
+                && self.can_tolerate_loss_of(&slot, &process)
             {
                 return Some(slot);
             }
-            sleep(LOOK_EVERY).await;
+            sleep(POLL_INTERVAL).await;
         }
         None
     }
 
-    /// Whether a quorum is left without this lane, none of the voters being lost before.
-    fn can_do_without(&self, slot: &Slot, process: &SimProcess) -> bool {
+    /// Returns whether a quorum of running voters would remain without this lane.
+    fn can_tolerate_loss_of(&self, slot: &LaneSlot, process: &SimProcess) -> bool {
         let Some((_, leader)) = self.store.leader() else {
             return false;
         };
@@ -236,37 +236,37 @@ impl Driver {
             && !slot.may_be_stopped()
     }
 
-    /// Has a new lane join, as soon as the lanes agree on it.
+    /// Adds a new lane, retrying until the store commits its admission.
     async fn replace(&mut self) {
-        let deadline = Instant::now() + REPLACED_WITHIN;
+        let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
             let mut running = self.store.running();
             if !running.is_empty() {
-                let inviter = running.swap_remove(self.dice.index(running.len()));
+                let inviter = running.swap_remove(self.rng.index(running.len()));
                 if let Some(slot) = self.store.join(&inviter).await {
-                    // Nobody listens any more once the store has closed.
+                    // The receiver is gone once the store has closed.
                     drop(self.joined.send(slot));
                     return;
                 }
             }
-            sleep(ASK_AGAIN_AFTER).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 
-    /// A manager takes a lane out of the store, as soon as the lanes agree on it.
+    /// Has a manager retire a lane, retrying until the store commits the change.
     pub(super) async fn retire(&mut self, lane: LaneId) {
-        let deadline = Instant::now() + REPLACED_WITHIN;
+        let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
             let mut running = self.store.running();
             if !running.is_empty() {
-                let (slot, process) = running.swap_remove(self.dice.index(running.len()));
+                let (slot, process) = running.swap_remove(self.rng.index(running.len()));
                 if process.retire(lane).await.is_ok() {
-                    let what = format!("a manager takes lane {} out of the store", lane.short());
-                    self.store.timeline.note(&slot.name, what);
+                    let message = format!("a manager retires lane {}", lane.short());
+                    self.store.timeline.note(&slot.name, message);
                     return;
                 }
             }
-            sleep(ASK_AGAIN_AFTER).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 }

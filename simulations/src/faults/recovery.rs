@@ -1,101 +1,104 @@
-//! A store that loses its majority, goes on with one lane, and gets the others back.
+//! A fault in which the store loses its majority, recovers on one lane, and later readmits the others.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use lane::Survey;
+use lane::RecoverySurvey;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::Driver;
-use super::members::{ASK_AGAIN_AFTER, LOOK_EVERY, REPLACED_WITHIN};
+use super::FaultDriver;
+use super::members::{POLL_INTERVAL, REPLACEMENT_TIMEOUT, RETRY_DELAY};
 use crate::checks::Check;
 use crate::scenario::Range;
-use crate::store::{Death, SimProcess, Slot};
+use crate::store::{CrashKind, LaneSlot, SimProcess};
 
-/// From the loss to the decision to go on without what is lost, in milliseconds.
-const DECIDED_AFTER_MS: Range = (500, 5_000);
-/// How long the lane that goes on may take to agree with itself.
-const GOES_ON_WITHIN: Duration = Duration::from_secs(10);
-/// How long a lane that comes back may take to learn that the store went on without it.
-const TOLD_WITHIN: Duration = Duration::from_secs(30);
-/// What it then shows to the person in front of it.
-const TOLD: &str = "recovered on another lane";
-/// How long a machine that comes back is left as it is, once it shows that, in milliseconds.
-const LEFT_FOR_MS: Range = (0, 4_000);
-/// The chance that a lane which the store would not need to be lost for is spared.
+/// The delay between the loss and the manager's decision to recover, in milliseconds.
+const DECISION_DELAY_MS: Range = (500, 5_000);
+/// How long the surviving lane may take to form a quorum by itself.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a returning lane may take to learn that the store recovered without it.
+const WARNING_TIMEOUT: Duration = Duration::from_secs(30);
+/// Text that the returning lane's warning must contain.
+const WARNING_TEXT: &str = "recovered on another lane";
+/// How long a returning machine keeps running after it shows the warning, in milliseconds.
+const OPERATOR_DELAY_MS: Range = (0, 4_000);
+/// The probability that a lane is spared when the quorum is lost even without killing it.
 const SPARED_PERMILLE: u64 = 400;
 
 /// A lane and its process.
-type Running = (Arc<Slot>, SimProcess);
+type Running = (Arc<LaneSlot>, SimProcess);
 
-impl Driver {
-    /// So many voters die at once that the rest cannot agree; a manager has one lane go on; at `end`
-    /// the others come back together, learn what happened, and join again with what they sold.
+impl FaultDriver {
+    /// Kills enough voters to lose the quorum and has a manager recover the store on one lane. At `end` the
+    /// other lanes return, learn of the recovery, and rejoin with their sales.
     pub(super) async fn majority_lost(&mut self, end: Instant) {
-        let Some((keeper, others)) = self.keeper() else {
+        let Some((survivor, others)) = self.pick_survivor() else {
             return;
         };
-        let hit: Vec<&Slot> = others.iter().map(|(slot, _)| slot.as_ref()).collect();
-        let drawn = self.strikes(&hit, Vec::new());
-        self.lose_majority(&keeper, &others);
-        sleep(self.draw(DECIDED_AFTER_MS)).await;
-        self.store.close(&keeper).await;
-        match self.store.recover(&keeper).await {
-            Ok(survey) => self.check_survey(&keeper, &survey),
-            Err(reason) => self.wrong(&keeper, format!("could not be told to go on: {reason}")),
+        let hit: Vec<&LaneSlot> = others.iter().map(|(slot, _)| slot.as_ref()).collect();
+        let fault_id = self.record_start(&hit, Vec::new());
+        self.lose_majority(&survivor, &others);
+        sleep(self.random_duration(DECISION_DELAY_MS)).await;
+        self.store.close(&survivor).await;
+        match self.store.recover(&survivor).await {
+            Ok(survey) => self.check_survey(&survivor, &survey),
+            Err(reason) => self.report_violation(&survivor, format!("recovery failed: {reason}")),
         }
-        self.store.start(&keeper).await;
+        self.store.start(&survivor).await;
         let leads = |process: &SimProcess| {
             let raft = process.lane.raft();
             raft.is_leader && raft.has_quorum
         };
-        if !wait_until(GOES_ON_WITHIN, || {
-            keeper.process().is_some_and(|p| leads(&p))
+        if !wait_until(RECOVERY_TIMEOUT, || {
+            survivor.process().is_some_and(|p| leads(&p))
         })
         .await
         {
-            self.wrong(&keeper, format!("does not go on within {GOES_ON_WITHIN:?}"));
+            self.report_violation(
+                &survivor,
+                format!("did not become the leader within {RECOVERY_TIMEOUT:?}"),
+            );
         }
         sleep_until(end).await;
         for (slot, _) in &others {
             self.store.start(slot).await;
         }
         for (slot, process) in &others {
-            self.take_back(slot, process, &keeper).await;
+            self.readmit(slot, process, &survivor).await;
         }
-        self.store.timeline.strike_over(drawn);
+        self.store.timeline.end_fault(fault_id);
     }
 
-    /// The lane that is to go on, and all the others.
-    fn keeper(&mut self) -> Option<(Arc<Slot>, Vec<Running>)> {
-        let (keeper, _) = self.victim()?;
+    /// Picks the lane to recover on, and returns it with all the other lanes.
+    fn pick_survivor(&mut self) -> Option<(Arc<LaneSlot>, Vec<Running>)> {
+        let (survivor, _) = self.pick_target()?;
         let mut others = self.store.running();
-        others.retain(|(slot, _)| !Arc::ptr_eq(slot, &keeper));
-        self.dice.shuffle(&mut others);
-        (!others.is_empty()).then_some((keeper, others))
+        others.retain(|(slot, _)| !Arc::ptr_eq(slot, &survivor));
+        self.rng.shuffle(&mut others);
+        (!others.is_empty()).then_some((survivor, others))
     }
 
-    /// Kills lanes until those that are left cannot agree, and some or all of the rest.
-    fn lose_majority(&mut self, keeper: &Slot, others: &[Running]) {
+    /// Kills enough lanes to lose the quorum, plus a random subset of the rest.
+    fn lose_majority(&mut self, survivor: &LaneSlot, others: &[Running]) {
         let voters = others[0].1.lane.raft().voters;
         let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
-        let mut left = usize::from(keeper.process().is_some_and(|process| votes(&process)));
+        let mut left = usize::from(survivor.process().is_some_and(|process| votes(&process)));
         for (slot, process) in others {
             let stays = left + usize::from(votes(process));
-            if stays <= voters.len() / 2 && self.dice.chance(SPARED_PERMILLE) {
+            if stays <= voters.len() / 2 && self.rng.chance(SPARED_PERMILLE) {
                 left = stays;
                 continue;
             }
-            let death = match self.dice.chance(500) {
-                true => Death::Killed,
-                false => Death::PowerCut,
+            let death = match self.rng.chance(500) {
+                true => CrashKind::Killed,
+                false => CrashKind::PowerCut,
             };
             self.store.kill(slot, death);
         }
     }
 
-    /// The manager is shown every other lane, and rightly which of them is missing.
-    fn check_survey(&self, keeper: &Slot, survey: &Survey) {
+    /// Checks that the recovery survey lists every other lane and correctly shows which ones are reachable.
+    fn check_survey(&self, survivor: &LaneSlot, survey: &RecoverySurvey) {
         let running = self.store.running();
         let mut running: Vec<_> = running
             .iter()
@@ -107,58 +110,66 @@ impl Driver {
         found.sort();
         let shown = survey.others.len() + 1;
         if found != running || shown != self.store.slots().len() {
-            let what = format!("of {shown} lanes it shows {found:?} as there, and {running:?} are");
-            self.wrong(keeper, what);
+            let message = format!(
+                "the survey of {shown} lanes shows {found:?} as reachable, but {running:?} are \
+             running"
+            );
+            self.report_violation(survivor, message);
         }
     }
 
-    /// A machine that comes back sells on, is told, and joins again.
-    async fn take_back(&mut self, slot: &Arc<Slot>, before: &SimProcess, keeper: &Arc<Slot>) {
-        let is_told = || {
+    /// Lets a returning machine sell until it shows the warning, then rejoins it to the store.
+    async fn readmit(
+        &mut self,
+        slot: &Arc<LaneSlot>,
+        before: &SimProcess,
+        survivor: &Arc<LaneSlot>,
+    ) {
+        let is_warned = || {
             let process = slot.process();
             process.is_some_and(|process| {
                 let view = process.lane.view().borrow().clone();
                 view.status
                     .warnings
                     .iter()
-                    .any(|warning| warning.contains(TOLD))
+                    .any(|warning| warning.contains(WARNING_TEXT))
             })
         };
-        if !wait_until(TOLD_WITHIN, is_told).await {
-            let what = format!("came back and was not told within {TOLD_WITHIN:?}");
-            self.wrong(slot, what);
+        if !wait_until(WARNING_TIMEOUT, is_warned).await {
+            let message = format!("returned, but showed no warning within {WARNING_TIMEOUT:?}");
+            self.report_violation(slot, message);
         }
-        sleep(self.draw(LEFT_FOR_MS)).await;
+        sleep(self.random_duration(OPERATOR_DELAY_MS)).await;
         let lane = before.lane.identity().lane;
         self.store.close(slot).await;
-        let deadline = Instant::now() + REPLACED_WITHIN;
+        let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
-            if let Some(process) = keeper.process() {
-                let inviter = (keeper.clone(), process);
-                if let Some(successor) = self.store.join_again(slot, lane, &inviter).await {
-                    // Nobody listens any more once the store has closed.
+            if let Some(process) = survivor.process() {
+                let inviter = (survivor.clone(), process);
+                if let Some(successor) = self.store.rejoin(slot, lane, &inviter).await {
+                    // The receiver is gone once the store has closed.
                     drop(self.joined.send(successor));
                     return;
                 }
             }
-            sleep(ASK_AGAIN_AFTER).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 
-    fn wrong(&self, slot: &Slot, what: String) {
+    fn report_violation(&self, slot: &LaneSlot, message: String) {
         let timeline = &self.store.timeline;
-        timeline.violation(Check::Recovers, &slot.name, what);
+        timeline.violation(Check::Recovers, &slot.name, message);
     }
 }
 
-/// Whether something comes true in time.
+/// Polls a condition and returns whether it became true within `limit`.
 pub(super) async fn wait_until(limit: Duration, mut holds: impl FnMut() -> bool) -> bool {
     let deadline = Instant::now() + limit;
     while Instant::now() < deadline {
         if holds() {
             return true;
         }
-        sleep(LOOK_EVERY).await;
+        sleep(POLL_INTERVAL).await;
     }
     false
 }

@@ -1,17 +1,16 @@
-//! The simulated network: framed streams between lanes, with delays, cuts and crashes.
+//! The simulated network: framed streams between lanes, with delays, partitions and crashes.
 //!
-//! It keeps the contract of `providers::Network` and breaks everything that the contract allows to
-//! break. Frames of a stream arrive whole and in order. A cut makes what is sent from then on, and
-//! what is on its way, vanish; both sides of a stream learn of it some time later, each in its own
-//! time, as they do with a real transport. A cut of one direction is noticed by both sides, too,
-//! but until then the other direction still carries frames.
+//! It honors the contract of `providers::Network` and exercises every failure that the contract allows. The
+//! frames of a stream arrive whole and in order. Cutting a link drops all frames in flight and all later
+//! ones, and each side of a stream notices after its own delay, as with a real transport. Both sides also
+//! notice a one-way cut, but until they do, the other direction still delivers frames.
 //!
-//! Each direction between two lanes may have a quality of its own ([`Quality`]). What a packet loses
-//! its transport sends again: a lost frame is late, with all behind it on its stream and nothing on
-//! the others, so streams overtake each other. A slow link carries one frame after the other, of
-//! whatever stream, so that bulk and heartbeats compete.
+//! Each direction between two lanes can have its own [`LinkQuality`]. Lost packets are retransmitted, which
+//! delays the frame and those after it on the same stream but not other streams, so streams can overtake each
+//! other. A throttled link sends one frame at a time across all streams, so bulk transfers compete with
+//! heartbeats.
 
-mod end;
+mod endpoint;
 mod stream;
 
 use std::collections::BTreeMap;
@@ -22,51 +21,51 @@ use providers::{Incoming, NetworkError, PeerId, StreamClass};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-pub use end::{NetworkEnd, SimNet};
+pub use endpoint::{SimEndpoint, SimNet};
 
-use crate::random::Dice;
+use crate::random::SimRng;
 use stream::Stream;
 
-/// How long a side may take to notice that a stream is cut, in milliseconds.
-const NOTICED_AFTER_MS: (u64, u64) = (50, 3_000);
-/// How long a dial may go unanswered.
-const DIAL_MAX: Duration = Duration::from_secs(2);
-/// How long it takes to learn that nothing listens where a process has ended, in milliseconds.
+/// How long a side takes to notice that a stream is cut, in milliseconds.
+const DETECTION_DELAY_MS: (u64, u64) = (50, 3_000);
+/// The dial timeout.
+const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long a dial to an exited process takes to be refused, in milliseconds.
 const REFUSED_AFTER_MS: (u64, u64) = (1, 400);
 
-/// After how long a lost packet is sent again, in milliseconds; doubled for each further loss.
-const REPEATED_AFTER_MS: u64 = 200;
-/// How often in a row the packets of one frame are lost at most.
+/// The retransmission delay in milliseconds. It doubles with each further loss.
+const RETRANSMIT_MS: u64 = 200;
+/// The maximum number of consecutive losses of one frame.
 const LOSSES_MAX: u32 = 5;
 
-/// How often the reach of an uneven delay is doubled at most.
+/// The maximum number of times that the range of a jittery delay is doubled.
 const DOUBLINGS_MAX: u32 = 6;
 
-/// How one direction between two lanes carries worse than the others.
+/// The degradation of one direction between two lanes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Quality {
-    /// How long a frame takes, from and to, in milliseconds; `None`: as elsewhere.
+pub struct LinkQuality {
+    /// The minimum and maximum latency in milliseconds, or `None` for the network's default.
     pub delay_ms: Option<(u64, u64)>,
-    /// Whether most frames take hardly longer than the quickest and a few very long, where otherwise every time in
-    /// between is as likely.
-    pub is_uneven: bool,
-    /// What it carries, of all streams together; `None`: as much as is wanted.
+    /// Whether latency has a long tail, with most frames near the minimum, instead of being uniformly
+    /// distributed.
+    pub is_jittery: bool,
+    /// The bandwidth shared by all streams, or `None` for unlimited.
     pub bytes_per_s: Option<u64>,
-    /// Frames of a thousand that have to be sent again.
+    /// The fraction of frames that must be retransmitted, per thousand.
     pub lost_permille: u64,
-    /// Frames of a thousand with which their stream breaks.
+    /// The fraction of frames that break their stream, per thousand.
     pub breaks_permille: u64,
 }
 
-impl Quality {
-    /// What is left of a direction that is bad in two ways.
-    fn and(self, other: Quality) -> Quality {
-        Quality {
+impl LinkQuality {
+    /// Combines two degradations, taking the worse value of each.
+    fn combine(self, other: LinkQuality) -> LinkQuality {
+        LinkQuality {
             delay_ms: match (self.delay_ms, other.delay_ms) {
                 (Some(one), Some(other)) => Some((one.0.max(other.0), one.1.max(other.1))),
                 (one, other) => one.or(other),
             },
-            is_uneven: self.is_uneven || other.is_uneven,
+            is_jittery: self.is_jittery || other.is_jittery,
             bytes_per_s: match (self.bytes_per_s, other.bytes_per_s) {
                 (Some(one), Some(other)) => Some(one.min(other)),
                 (one, other) => one.or(other),
@@ -77,31 +76,31 @@ impl Quality {
     }
 }
 
-/// One direction between two places.
+/// A directed link between two locations.
 type Direction = (PeerId, PeerId);
 
-/// Every wire of the store.
+/// The store's whole network.
 pub struct Fabric {
     inner: Mutex<Inner>,
-    /// Counts what may make a dial succeed.
+    /// Incremented on every change that could let a pending dial succeed.
     changes: watch::Sender<u64>,
 }
 
 struct Inner {
-    dice: Dice,
+    rng: SimRng,
     delay_ms: (u64, u64),
-    ends: BTreeMap<PeerId, Arc<NetworkEnd>>,
-    /// How many faults cut a direction now, since when, and until when nobody has noticed.
+    ends: BTreeMap<PeerId, Arc<SimEndpoint>>,
+    /// The directions that are currently cut.
     cuts: BTreeMap<Direction, Cut>,
     streams: Vec<Weak<Stream>>,
-    /// Directions that are worse than the others, and by which fault.
-    qualities: BTreeMap<Direction, BTreeMap<usize, Quality>>,
-    /// Until when a slow direction is busy with what was sent.
+    /// The degradations of each direction, keyed by the fault that caused them.
+    qualities: BTreeMap<Direction, BTreeMap<usize, LinkQuality>>,
+    /// The time until which each throttled direction is busy sending.
     busy_until: BTreeMap<Direction, Instant>,
 }
 
-/// How a frame travels.
-enum Passage {
+/// The outcome of sending a frame.
+enum Delivery {
     Arrives(Instant),
     /// The stream breaks.
     Breaks,
@@ -113,10 +112,10 @@ struct Cut {
     noticed_at: Instant,
 }
 
-/// What a dial meets.
-enum Dialled {
+/// The outcome of a dial.
+enum DialOutcome {
     Stream(Box<NewStream>),
-    NoAnswer,
+    NoResponse,
     Refused(&'static str),
 }
 
@@ -124,29 +123,29 @@ enum Dialled {
 struct NewStream {
     ours: providers::FrameStream,
     theirs: Incoming,
-    to: Arc<NetworkEnd>,
+    to: Arc<SimEndpoint>,
 }
 
-fn millis(dice: &mut Dice, range: (u64, u64)) -> Duration {
-    Duration::from_millis(dice.between(range.0, range.1))
+fn millis(rng: &mut SimRng, range: (u64, u64)) -> Duration {
+    Duration::from_millis(rng.between(range.0, range.1))
 }
 
-/// A time of which most are hardly longer than the shortest: a quarter of them reaches twice as far as the rest, a
-/// quarter of those twice as far again, up to the longest.
-fn uneven_millis(dice: &mut Dice, (shortest, longest): (u64, u64)) -> Duration {
+/// Returns a delay with a long tail. Most delays are close to the minimum, and each doubling of the range, up
+/// to the maximum, has a probability of one in four.
+fn jittery_millis(rng: &mut SimRng, (shortest, longest): (u64, u64)) -> Duration {
     let most = longest.saturating_sub(shortest);
     let mut reach = (most >> DOUBLINGS_MAX).max(1);
-    while reach < most && dice.chance(250) {
+    while reach < most && rng.chance(250) {
         reach *= 2;
     }
-    millis(dice, (shortest, shortest + reach.min(most)))
+    millis(rng, (shortest, shortest + reach.min(most)))
 }
 
 impl Fabric {
-    /// A network whose frames take from `delay_ms.0` to `delay_ms.1` milliseconds one way.
-    pub fn new(dice: Dice, delay_ms: (u64, u64)) -> Arc<Fabric> {
+    /// Creates a network whose one-way latency is between `delay_ms.0` and `delay_ms.1` milliseconds.
+    pub fn new(rng: SimRng, delay_ms: (u64, u64)) -> Arc<Fabric> {
         let inner = Inner {
-            dice,
+            rng,
             delay_ms,
             ends: BTreeMap::new(),
             cuts: BTreeMap::new(),
@@ -168,33 +167,33 @@ impl Fabric {
         self.changes.send_modify(|changes| *changes += 1);
     }
 
-    /// Puts a process on the network. An earlier process at the same place must be unplugged; one
-    /// of the same peer at another place has a copy of its disk.
-    pub fn plug_in(self: &Arc<Self>, place: PeerId, peer: PeerId) -> SimNet {
-        let (end, incoming) = NetworkEnd::new(place.clone(), peer);
-        let before = self.lock().ends.insert(place, end.clone());
-        assert!(before.is_none(), "two processes at one place");
+    /// Connects a process to the network. Any earlier process at the same location must be unplugged first.
+    /// The same peer at another location is a clone.
+    pub fn plug_in(self: &Arc<Self>, location: PeerId, peer: PeerId) -> SimNet {
+        let (end, incoming) = SimEndpoint::new(location.clone(), peer);
+        let before = self.lock().ends.insert(location, end.clone());
+        assert!(before.is_none(), "two processes at the same location");
         self.changed();
         SimNet::new(self.clone(), end, incoming)
     }
 
-    /// Takes a process off the network, as its end does. Nothing it sends arrives any more, and it
-    /// hears nothing; its siblings learn of it some time later.
-    pub fn unplug(&self, place: &PeerId) {
+    /// Disconnects a process that has exited. It can no longer send or receive, and its peers notice after a
+    /// delay.
+    pub fn unplug(&self, location: &PeerId) {
         let mut inner = self.lock();
-        let Some(end) = inner.ends.remove(place) else {
+        let Some(end) = inner.ends.remove(location) else {
             return;
         };
         end.unplug();
-        // A killed process is noticed at once by those its kernel still tells, late by the others.
-        let told = inner.dice.chance(500);
+        // Peers notice immediately if the kernel closes the sockets, and only after a timeout otherwise.
+        let is_immediate = inner.rng.chance(500);
         for stream in inner.live_streams() {
             if !stream.touches(&end) {
                 continue;
             }
-            let noticed = match told {
+            let noticed = match is_immediate {
                 true => Duration::from_millis(1),
-                false => millis(&mut inner.dice, NOTICED_AFTER_MS),
+                false => millis(&mut inner.rng, DETECTION_DELAY_MS),
             };
             stream.lose_both_ways();
             stream.end_for(&end, Duration::ZERO);
@@ -202,10 +201,10 @@ impl Fabric {
         }
     }
 
-    /// Cuts one direction. Cuts add up: it carries again once each has been mended.
+    /// Cuts one direction. Cuts stack, so the direction works again only after each one is healed.
     pub fn cut(&self, from: &PeerId, to: &PeerId) {
         let mut inner = self.lock();
-        let noticed_at = Instant::now() + millis(&mut inner.dice, NOTICED_AFTER_MS);
+        let noticed_at = Instant::now() + millis(&mut inner.rng, DETECTION_DELAY_MS);
         let direction = (from.clone(), to.clone());
         let cut = inner.cuts.entry(direction).or_insert(Cut {
             faults: 0,
@@ -216,16 +215,16 @@ impl Fabric {
         for stream in inner.live_streams() {
             if stream.lose(from, to) {
                 let (one, other) = (
-                    millis(&mut inner.dice, NOTICED_AFTER_MS),
-                    millis(&mut inner.dice, NOTICED_AFTER_MS),
+                    millis(&mut inner.rng, DETECTION_DELAY_MS),
+                    millis(&mut inner.rng, DETECTION_DELAY_MS),
                 );
                 stream.end(one, other);
             }
         }
     }
 
-    /// Takes one cut of a direction back. Streams that were cut stay broken.
-    pub fn mend(&self, from: &PeerId, to: &PeerId) {
+    /// Undoes one cut of a direction. Streams that were cut stay broken.
+    pub fn heal(&self, from: &PeerId, to: &PeerId) {
         let direction = (from.clone(), to.clone());
         {
             let mut inner = self.lock();
@@ -239,16 +238,16 @@ impl Fabric {
         self.changed();
     }
 
-    /// Makes one direction worse. Several faults may do so at a time, each under a number of its own.
-    pub fn worsen(&self, from: &PeerId, to: &PeerId, fault: usize, quality: Quality) {
+    /// Degrades one direction. Several faults can do so at once, each identified by `fault`.
+    pub fn degrade(&self, from: &PeerId, to: &PeerId, fault: usize, quality: LinkQuality) {
         let mut inner = self.lock();
         let direction = (from.clone(), to.clone());
         let qualities = inner.qualities.entry(direction).or_default();
         qualities.insert(fault, quality);
     }
 
-    /// Takes back what a fault did to a direction.
-    pub fn relieve(&self, from: &PeerId, to: &PeerId, fault: usize) {
+    /// Removes a fault's degradation of a direction.
+    pub fn restore(&self, from: &PeerId, to: &PeerId, fault: usize) {
         let direction = (from.clone(), to.clone());
         let mut inner = self.lock();
         if let Some(qualities) = inner.qualities.get_mut(&direction) {
@@ -260,20 +259,20 @@ impl Fabric {
         }
     }
 
-    /// Since when a direction has carried nothing, if it is cut.
+    /// Returns when a direction was cut, or `None` if it is not cut.
     pub fn cut_since(&self, from: &PeerId, to: &PeerId) -> Option<Instant> {
         let inner = self.lock();
         let cut = inner.cuts.get(&(from.clone(), to.clone()))?;
         Some(cut.since)
     }
 
-    /// Whether a direction carries anything now.
-    pub fn carries(&self, from: &PeerId, to: &PeerId) -> bool {
-        self.lock().carries(from, to)
+    /// Returns whether a direction currently delivers frames.
+    pub fn is_up(&self, from: &PeerId, to: &PeerId) -> bool {
+        self.lock().is_up(from, to)
     }
 
-    /// Whether `end` takes itself for connected with a member.
-    fn connected(&self, end: &Arc<NetworkEnd>, peer: &PeerId) -> bool {
+    /// Returns whether `end` believes that it is connected to `peer`.
+    fn connected(&self, end: &Arc<SimEndpoint>, peer: &PeerId) -> bool {
         let inner = self.lock();
         let noticed = |from: &PeerId, to: &PeerId| {
             if inner.cuts.is_empty() {
@@ -288,13 +287,13 @@ impl Fabric {
             acquainted
                 && end.admits(peer)
                 && other.admits(end.peer())
-                && !noticed(end.place(), other.place())
-                && !noticed(other.place(), end.place())
+                && !noticed(end.location(), other.location())
+                && !noticed(other.location(), end.location())
         })
     }
 
-    /// Closes the streams of `end` with those that it no longer admits.
-    fn close_strangers(&self, end: &Arc<NetworkEnd>) {
+    /// Closes the streams between `end` and any peers that it no longer admits.
+    fn close_unauthorized_streams(&self, end: &Arc<SimEndpoint>) {
         let mut inner = self.lock();
         for stream in inner.live_streams() {
             if stream.touches(end) && !end.admits_stream(stream.other(end), stream.class()) {
@@ -308,7 +307,7 @@ impl Fabric {
 
     async fn open(
         self: &Arc<Self>,
-        end: &Arc<NetworkEnd>,
+        end: &Arc<SimEndpoint>,
         peer: &PeerId,
         class: StreamClass,
     ) -> Result<providers::FrameStream, NetworkError> {
@@ -319,34 +318,34 @@ impl Fabric {
             peer: peer.clone(),
             reason: reason.to_owned(),
         };
-        let deadline = Instant::now() + DIAL_MAX;
+        let deadline = Instant::now() + DIAL_TIMEOUT;
         let mut changes = self.changes.subscribe();
         loop {
             changes.mark_unchanged();
-            let (dialled, round_trip, refusal) = {
+            let (outcome, round_trip, refusal) = {
                 let mut inner = self.lock();
-                let dialled = inner.dial(self, end, peer, class);
+                let outcome = inner.dial(self, end, peer, class);
                 let round_trip = inner.delay() + inner.delay();
-                let refusal = millis(&mut inner.dice, REFUSED_AFTER_MS);
-                (dialled, round_trip, refusal)
+                let refusal = millis(&mut inner.rng, REFUSED_AFTER_MS);
+                (outcome, round_trip, refusal)
             };
-            match dialled {
-                Dialled::Stream(stream) => {
+            match outcome {
+                DialOutcome::Stream(stream) => {
                     tokio::time::sleep(round_trip).await;
                     let NewStream { ours, theirs, to } = *stream;
                     return match to.offer(theirs) {
                         true => Ok(ours),
-                        false => Err(unreachable("it takes no more streams")),
+                        false => Err(unreachable("the peer accepts no more streams")),
                     };
                 }
-                Dialled::Refused(reason) => {
+                DialOutcome::Refused(reason) => {
                     tokio::time::sleep(round_trip + refusal).await;
                     return Err(unreachable(reason));
                 }
-                Dialled::NoAnswer => {
+                DialOutcome::NoResponse => {
                     let waited = tokio::time::timeout_at(deadline, changes.changed()).await;
                     if waited.is_err() {
-                        return Err(unreachable("no answer"));
+                        return Err(unreachable("no response"));
                     }
                 }
             }
@@ -355,24 +354,24 @@ impl Fabric {
 }
 
 impl Inner {
-    /// How long one frame takes.
+    /// Returns a random one-way latency.
     fn delay(&mut self) -> Duration {
-        millis(&mut self.dice, self.delay_ms)
+        millis(&mut self.rng, self.delay_ms)
     }
 
-    /// How a frame of so many bytes that is sent now travels.
-    fn passage(&mut self, from: &PeerId, to: &PeerId, bytes: usize) -> Passage {
+    /// Determines the outcome of sending a frame of `bytes` bytes now.
+    fn delivery(&mut self, from: &PeerId, to: &PeerId, bytes: usize) -> Delivery {
         if self.qualities.is_empty() {
-            return Passage::Arrives(Instant::now() + self.delay());
+            return Delivery::Arrives(Instant::now() + self.delay());
         }
         let direction = (from.clone(), to.clone());
         let Some(qualities) = self.qualities.get(&direction) else {
-            return Passage::Arrives(Instant::now() + self.delay());
+            return Delivery::Arrives(Instant::now() + self.delay());
         };
         let all = qualities.values().copied();
-        let quality = all.fold(Quality::default(), Quality::and);
-        if quality.breaks_permille > 0 && self.dice.chance(quality.breaks_permille) {
-            return Passage::Breaks;
+        let quality = all.fold(LinkQuality::default(), LinkQuality::combine);
+        if quality.breaks_permille > 0 && self.rng.chance(quality.breaks_permille) {
+            return Delivery::Breaks;
         }
         let mut sent_at = Instant::now();
         if let Some(bytes_per_s) = quality.bytes_per_s {
@@ -383,20 +382,20 @@ impl Inner {
         }
         let mut late_ms = 0;
         for loss in 0..LOSSES_MAX {
-            if quality.lost_permille == 0 || !self.dice.chance(quality.lost_permille) {
+            if quality.lost_permille == 0 || !self.rng.chance(quality.lost_permille) {
                 break;
             }
-            late_ms += REPEATED_AFTER_MS << loss;
+            late_ms += RETRANSMIT_MS << loss;
         }
         let range = quality.delay_ms.unwrap_or(self.delay_ms);
-        let delay = match quality.is_uneven {
-            true => uneven_millis(&mut self.dice, range),
-            false => millis(&mut self.dice, range),
+        let delay = match quality.is_jittery {
+            true => jittery_millis(&mut self.rng, range),
+            false => millis(&mut self.rng, range),
         };
-        Passage::Arrives(sent_at + Duration::from_millis(late_ms) + delay)
+        Delivery::Arrives(sent_at + Duration::from_millis(late_ms) + delay)
     }
 
-    fn carries(&self, from: &PeerId, to: &PeerId) -> bool {
+    fn is_up(&self, from: &PeerId, to: &PeerId) -> bool {
         !self.cuts.contains_key(&(from.clone(), to.clone()))
     }
 
@@ -408,21 +407,21 @@ impl Inner {
     fn dial(
         &mut self,
         fabric: &Arc<Fabric>,
-        end: &Arc<NetworkEnd>,
+        end: &Arc<SimEndpoint>,
         peer: &PeerId,
         class: StreamClass,
-    ) -> Dialled {
-        let here = end.place();
-        let reached = |place: &PeerId| self.carries(here, place) && self.carries(place, here);
-        let all: Vec<Arc<NetworkEnd>> = self
+    ) -> DialOutcome {
+        let here = end.location();
+        let reached = |location: &PeerId| self.is_up(here, location) && self.is_up(location, here);
+        let all: Vec<Arc<SimEndpoint>> = self
             .ends
             .values()
-            .filter(|other| other.peer() == peer && other.place() != here)
+            .filter(|other| other.peer() == peer && other.location() != here)
             .cloned()
             .collect();
-        let mut others: Vec<Arc<NetworkEnd>> = all
+        let mut others: Vec<Arc<SimEndpoint>> = all
             .iter()
-            .filter(|other| reached(other.place()))
+            .filter(|other| reached(other.location()))
             .cloned()
             .collect();
         let cut_off = match all.is_empty() {
@@ -430,23 +429,23 @@ impl Inner {
             false => others.is_empty(),
         };
         if !end.is_plugged_in() || cut_off {
-            return Dialled::NoAnswer;
+            return DialOutcome::NoResponse;
         }
         let other = match others.len() {
             0 => {
-                return match self.dice.chance(500) {
-                    true => Dialled::NoAnswer,
-                    false => Dialled::Refused("nothing listens there"),
+                return match self.rng.chance(500) {
+                    true => DialOutcome::NoResponse,
+                    false => DialOutcome::Refused("connection refused"),
                 };
             }
             1 => others.swap_remove(0),
-            several => others.swap_remove(self.dice.index(several)),
+            several => others.swap_remove(self.rng.index(several)),
         };
         if !end.knows_address_of(peer) && !other.knows_address_of(end.peer()) {
-            return Dialled::Refused("no address is known");
+            return DialOutcome::Refused("no address is known");
         }
         if !other.admits_stream(end.peer(), class) {
-            return Dialled::Refused("the other side closed the connection");
+            return DialOutcome::Refused("the other side closed the connection");
         }
         let stream = Stream::new(end.clone(), other.clone(), class);
         self.streams.push(Arc::downgrade(&stream));
@@ -456,7 +455,7 @@ impl Inner {
             class,
             stream: theirs,
         };
-        Dialled::Stream(Box::new(NewStream {
+        DialOutcome::Stream(Box::new(NewStream {
             ours,
             theirs,
             to: other,

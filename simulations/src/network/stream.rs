@@ -16,52 +16,52 @@ use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::time::Instant;
 
-use super::{Fabric, NetworkEnd, Passage};
+use super::{Delivery, Fabric, SimEndpoint};
 use crate::executor::spawn_world;
 use crate::trace::{self, TraceKind};
 
-/// Frames on their way in one direction; the sender waits for a place.
+/// The maximum number of frames in flight in one direction. The sender waits when the limit is reached.
 const IN_FLIGHT_MAX: usize = 256;
 
-/// A stream, as the network sees it. Its halves keep it alive.
+/// The network's view of a stream. Its two halves keep it alive.
 pub struct Stream {
     class: StreamClass,
-    /// The side that opened it, and the other.
+    /// The opening side and the accepting side.
     sides: [Side; 2],
 }
 
 struct Side {
-    end: Arc<NetworkEnd>,
-    /// What this side sends vanishes.
+    end: Arc<SimEndpoint>,
+    /// Whether frames sent by this side are dropped.
     lost: AtomicBool,
-    broken: Broken,
-    /// When the newest frame of this side arrives: none overtakes it.
+    broken: BrokenFlag,
+    /// The arrival time of this side's latest frame. Later frames never arrive before it.
     last_arrival: Mutex<Instant>,
 }
 
-/// Whether a side has noticed that its stream is broken, and who of it waits to.
+/// Whether a side has noticed that its stream is broken, with the wakers to notify when it does.
 #[derive(Default)]
-struct Broken {
-    is: AtomicBool,
+struct BrokenFlag {
+    is_set: AtomicBool,
     writer: AtomicWaker,
     reader: AtomicWaker,
 }
 
-impl Broken {
+impl BrokenFlag {
     fn set(&self) {
-        self.is.store(true, Ordering::Relaxed);
+        self.is_set.store(true, Ordering::Relaxed);
         self.writer.wake();
         self.reader.wake();
     }
 
-    fn is(&self) -> bool {
-        self.is.load(Ordering::Relaxed)
+    fn is_set(&self) -> bool {
+        self.is_set.load(Ordering::Relaxed)
     }
 
     async fn wait(&self, half: &AtomicWaker) {
         poll_fn(|cx| {
             half.register(cx.waker());
-            match self.is() {
+            match self.is_set() {
                 true => Poll::Ready(()),
                 false => Poll::Pending,
             }
@@ -71,11 +71,11 @@ impl Broken {
 }
 
 impl Side {
-    fn new(end: Arc<NetworkEnd>) -> Side {
+    fn new(end: Arc<SimEndpoint>) -> Side {
         Side {
             end,
             lost: AtomicBool::new(false),
-            broken: Broken::default(),
+            broken: BrokenFlag::default(),
             last_arrival: Mutex::new(Instant::now()),
         }
     }
@@ -83,8 +83,8 @@ impl Side {
 
 impl Stream {
     pub fn new(
-        opener: Arc<NetworkEnd>,
-        acceptor: Arc<NetworkEnd>,
+        opener: Arc<SimEndpoint>,
+        acceptor: Arc<SimEndpoint>,
         class: StreamClass,
     ) -> Arc<Stream> {
         Arc::new(Stream {
@@ -97,20 +97,20 @@ impl Stream {
         self.class
     }
 
-    pub fn touches(&self, end: &Arc<NetworkEnd>) -> bool {
+    pub fn touches(&self, end: &Arc<SimEndpoint>) -> bool {
         self.sides.iter().any(|side| Arc::ptr_eq(&side.end, end))
     }
 
-    /// The peer at the side that is not `end`.
-    pub fn other(&self, end: &Arc<NetworkEnd>) -> &PeerId {
+    /// Returns the peer on the opposite side from `end`.
+    pub fn other(&self, end: &Arc<SimEndpoint>) -> &PeerId {
         let other = usize::from(Arc::ptr_eq(&self.sides[0].end, end));
         self.sides[other].end.peer()
     }
 
-    /// Loses one direction; tells whether the stream has it.
+    /// Drops all frames in one direction. Returns whether the stream uses that direction.
     pub fn lose(&self, from: &PeerId, to: &PeerId) -> bool {
         for (side, other) in [(0, 1), (1, 0)] {
-            if self.sides[side].end.place() == from && self.sides[other].end.place() == to {
+            if self.sides[side].end.location() == from && self.sides[other].end.location() == to {
                 self.sides[side].lost.store(true, Ordering::Relaxed);
                 return true;
             }
@@ -124,17 +124,17 @@ impl Stream {
         }
     }
 
-    /// Lets both sides notice the end, each after its own time.
+    /// Makes each side notice the broken stream after its own delay.
     pub fn end(self: &Arc<Self>, opener_after: Duration, acceptor_after: Duration) {
         self.end_side(0, opener_after);
         self.end_side(1, acceptor_after);
     }
 
-    pub fn end_for(self: &Arc<Self>, end: &Arc<NetworkEnd>, after: Duration) {
+    pub fn end_for(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
         self.end_side(usize::from(!Arc::ptr_eq(&self.sides[0].end, end)), after);
     }
 
-    pub fn end_for_other_than(self: &Arc<Self>, end: &Arc<NetworkEnd>, after: Duration) {
+    pub fn end_for_other_than(self: &Arc<Self>, end: &Arc<SimEndpoint>, after: Duration) {
         self.end_side(usize::from(Arc::ptr_eq(&self.sides[0].end, end)), after);
     }
 
@@ -151,7 +151,7 @@ impl Stream {
         });
     }
 
-    /// The opener's and the acceptor's half.
+    /// Returns the opener's half and the acceptor's half.
     pub fn halves(self: &Arc<Self>, fabric: &Arc<Fabric>) -> (FrameStream, FrameStream) {
         let (to_acceptor, from_opener) = mpsc::channel(IN_FLIGHT_MAX);
         let (to_opener, from_acceptor) = mpsc::channel(IN_FLIGHT_MAX);
@@ -166,7 +166,7 @@ impl Stream {
                 stream: self.clone(),
                 side,
                 arriving,
-                on_its_way: None,
+                pending: None,
             }),
         };
         (
@@ -199,12 +199,12 @@ impl FrameSink for Sink {
             return Err(NetworkError::FrameTooLarge { bytes: frame.len() });
         }
         let broken = &self.stream.sides[self.side].broken;
-        if broken.is() {
+        if broken.is_set() {
             return Err(closed());
         }
         let [from, to] = self.direction();
-        let passage = self.fabric.lock().passage(from, to, frame.len());
-        let Passage::Arrives(arrives_at) = passage else {
+        let passage = self.fabric.lock().delivery(from, to, frame.len());
+        let Delivery::Arrives(arrives_at) = passage else {
             self.stream.lose_both_ways();
             self.stream.end(Duration::ZERO, Duration::ZERO);
             return Err(closed());
@@ -230,9 +230,9 @@ impl FrameSink for Sink {
 }
 
 impl Sink {
-    /// From whom to whom.
+    /// Returns the sender's and the receiver's locations.
     fn direction(&self) -> [&PeerId; 2] {
-        [self.side, 1 - self.side].map(|side| self.stream.sides[side].end.place())
+        [self.side, 1 - self.side].map(|side| self.stream.sides[side].end.location())
     }
 
     fn trace(&self, frame: &Bytes) {
@@ -250,17 +250,17 @@ struct Source {
     stream: Arc<Stream>,
     side: usize,
     arriving: mpsc::Receiver<InFlight>,
-    on_its_way: Option<InFlight>,
+    pending: Option<InFlight>,
 }
 
 impl Source {
-    /// The next frame that arrives; `None` at the end.
+    /// Waits for the next frame, or returns `None` at the end of the stream.
     async fn arrive(&mut self) -> Option<Bytes> {
         loop {
-            if self.on_its_way.is_none() {
-                self.on_its_way = self.arriving.recv().await;
+            if self.pending.is_none() {
+                self.pending = self.arriving.recv().await;
             }
-            let arrives_at = self.on_its_way.as_ref().map(|frame| frame.arrives_at);
+            let arrives_at = self.pending.as_ref().map(|frame| frame.arrives_at);
             if let Some(arrives_at) = arrives_at {
                 tokio::time::sleep_until(arrives_at).await;
             }
@@ -268,13 +268,13 @@ impl Source {
                 .lost
                 .load(Ordering::Relaxed)
             {
-                // It has vanished, and so has the news of an orderly end.
-                if self.on_its_way.take().is_none() {
+                // The frame is dropped, and so is any notice of a clean close.
+                if self.pending.take().is_none() {
                     std::future::pending::<()>().await;
                 }
                 continue;
             }
-            return self.on_its_way.take().map(|in_flight| in_flight.frame);
+            return self.pending.take().map(|in_flight| in_flight.frame);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! What the simulated network does to streams.
+//! Tests of stream behavior on the simulated network.
 
 use std::collections::BTreeSet;
 
@@ -13,9 +13,9 @@ fn peer(name: &str) -> PeerId {
     PeerId(name.to_owned())
 }
 
-/// Lanes `a` and `b`, which know and admit each other.
+/// Creates lanes `a` and `b`, which know and admit each other.
 fn two_lanes(seed: u64) -> (Arc<Fabric>, SimNet, SimNet) {
-    let fabric = Fabric::new(Dice::new(seed), DELAY_MS);
+    let fabric = Fabric::new(SimRng::new(seed), DELAY_MS);
     let (a, b) = (
         fabric.plug_in(peer("a"), peer("a")),
         fabric.plug_in(peer("b"), peer("b")),
@@ -28,14 +28,14 @@ fn two_lanes(seed: u64) -> (Arc<Fabric>, SimNet, SimNet) {
 }
 
 async fn stream(a: &SimNet, b: &SimNet) -> (FrameStream, FrameStream) {
-    let ours = a.open(&peer("b"), StreamClass::Copies).await.unwrap();
+    let ours = a.open(&peer("b"), StreamClass::Replication).await.unwrap();
     let theirs = b.accept().await.unwrap();
     assert_eq!(theirs.peer, peer("a"));
     (ours, theirs.stream)
 }
 
 #[tokio::test(start_paused = true)]
-async fn frames_arrive_in_order_and_late() {
+async fn frames_arrive_in_order_after_a_delay() {
     for seed in 0..20 {
         let (_fabric, a, b) = two_lanes(seed);
         let (mut ours, mut theirs) = stream(&a, &b).await;
@@ -55,7 +55,7 @@ async fn frames_arrive_in_order_and_late() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_cut_loses_what_is_on_its_way_and_is_noticed_later() {
+async fn a_cut_drops_frames_in_flight_and_is_noticed_later() {
     for seed in 0..20 {
         let (fabric, a, b) = two_lanes(seed);
         let (mut ours, mut theirs) = stream(&a, &b).await;
@@ -71,39 +71,39 @@ async fn a_cut_loses_what_is_on_its_way_and_is_noticed_later() {
         let cut_at = Instant::now();
         theirs.source.recv().await.unwrap_err();
         ours.source.recv().await.unwrap_err();
-        assert!(cut_at.elapsed() <= Duration::from_millis(NOTICED_AFTER_MS.1));
+        assert!(cut_at.elapsed() <= Duration::from_millis(DETECTION_DELAY_MS.1));
         tokio::time::sleep(Duration::from_secs(3)).await;
         assert!(a.connected().is_empty());
-        let refused = a.open(&peer("b"), StreamClass::Copies).await.err();
+        let refused = a.open(&peer("b"), StreamClass::Replication).await.err();
         assert!(matches!(refused, Some(NetworkError::Unreachable { .. })));
-        fabric.mend(&peer("a"), &peer("b"));
+        fabric.heal(&peer("a"), &peer("b"));
         stream(&a, &b).await;
         assert_eq!(a.connected(), BTreeSet::from([peer("b")]));
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_dial_succeeds_when_the_cut_is_mended_in_time() {
+async fn a_dial_succeeds_if_the_cut_heals_in_time() {
     let (fabric, a, b) = two_lanes(1);
     fabric.cut(&peer("b"), &peer("a"));
     let mend = async {
         tokio::time::sleep(Duration::from_secs(1)).await;
-        fabric.mend(&peer("b"), &peer("a"));
+        fabric.heal(&peer("b"), &peer("a"));
     };
     tokio::join!(mend, stream(&a, &b));
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stranger_may_open_nothing_but_a_join_while_one_is_open() {
+async fn non_members_can_open_only_join_streams_while_joining_is_enabled() {
     let (fabric, a, b) = two_lanes(1);
     let stranger = fabric.plug_in(peer("s"), peer("s"));
     stranger.set_members(BTreeSet::from([peer("a")]));
     stranger.add_address(&peer("a"), "/simulated/a");
     let open = async |class| stranger.open(&peer("a"), class).await.is_ok();
-    assert!(!open(StreamClass::Copies).await);
+    assert!(!open(StreamClass::Replication).await);
     assert!(!open(StreamClass::Join).await);
     a.set_joining(true);
-    assert!(!open(StreamClass::Copies).await);
+    assert!(!open(StreamClass::Replication).await);
     assert!(open(StreamClass::Join).await);
     let not_a_member = b.open(&peer("s"), StreamClass::Control).await.err();
     assert_eq!(not_a_member, Some(NetworkError::NotAMember(peer("s"))));
@@ -111,7 +111,7 @@ async fn a_stranger_may_open_nothing_but_a_join_while_one_is_open() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn closing_the_door_ends_the_streams_of_strangers() {
+async fn removing_a_member_closes_its_streams() {
     let (_fabric, a, b) = two_lanes(1);
     let (_ours, mut theirs) = stream(&a, &b).await;
     b.set_members(BTreeSet::new());
@@ -119,7 +119,7 @@ async fn closing_the_door_ends_the_streams_of_strangers() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_unplugged_process_reaches_nobody_and_its_successor_does() {
+async fn an_unplugged_process_is_unreachable_until_it_restarts() {
     for seed in 0..20 {
         let (fabric, a, b) = two_lanes(seed);
         let (mut ours, mut theirs) = stream(&a, &b).await;
@@ -131,7 +131,7 @@ async fn an_unplugged_process_reaches_nobody_and_its_successor_does() {
         theirs.source.recv().await.unwrap_err();
         ours.source.recv().await.unwrap_err();
         assert!(a.accept().await.is_none());
-        let dead = a.open(&peer("b"), StreamClass::Copies).await.err();
+        let dead = a.open(&peer("b"), StreamClass::Replication).await.err();
         assert!(matches!(dead, Some(NetworkError::Unreachable { .. })));
         let again = fabric.plug_in(peer("a"), peer("a"));
         again.set_members(BTreeSet::from([peer("b")]));
@@ -139,31 +139,31 @@ async fn an_unplugged_process_reaches_nobody_and_its_successor_does() {
     }
 }
 
-const GOOD: Quality = Quality {
+const GOOD: LinkQuality = LinkQuality {
     delay_ms: Some((1, 1)),
-    is_uneven: false,
+    is_jittery: false,
     bytes_per_s: None,
     lost_permille: 0,
     breaks_permille: 0,
 };
 
 #[tokio::test(start_paused = true)]
-async fn on_a_slow_link_bulk_holds_up_a_heartbeat() {
+async fn bulk_traffic_delays_heartbeats_on_a_throttled_link() {
     let (fabric, a, b) = two_lanes(1);
     let (mut bulk, _bulk_end) = stream(&a, &b).await;
     let (mut beat, mut beat_end) = stream(&a, &b).await;
-    let slow = Quality {
+    let slow = LinkQuality {
         bytes_per_s: Some(100_000),
         ..GOOD
     };
-    fabric.worsen(&peer("a"), &peer("b"), 1, slow);
+    fabric.degrade(&peer("a"), &peer("b"), 1, slow);
     let sent_at = Instant::now();
     bulk.sink.send(Bytes::from(vec![0; 50_000])).await.unwrap();
     beat.sink.send(Bytes::from_static(b"beat")).await.unwrap();
     beat_end.source.recv().await.unwrap();
     let took = sent_at.elapsed().as_millis();
     assert!((500..510).contains(&took), "{took}");
-    fabric.relieve(&peer("a"), &peer("b"), 1);
+    fabric.restore(&peer("a"), &peer("b"), 1);
     let sent_at = Instant::now();
     beat.sink.send(Bytes::from_static(b"beat")).await.unwrap();
     beat_end.source.recv().await.unwrap();
@@ -171,8 +171,8 @@ async fn on_a_slow_link_bulk_holds_up_a_heartbeat() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_lossy_link_delays_its_streams_apart_and_keeps_their_order() {
-    let lossy = Quality {
+async fn a_lossy_link_delays_streams_independently_and_preserves_order() {
+    let lossy = LinkQuality {
         lost_permille: 200,
         ..GOOD
     };
@@ -181,7 +181,7 @@ async fn a_lossy_link_delays_its_streams_apart_and_keeps_their_order() {
         let (fabric, a, b) = two_lanes(seed);
         let (mut one, mut one_end) = stream(&a, &b).await;
         let (mut other, mut other_end) = stream(&a, &b).await;
-        fabric.worsen(&peer("a"), &peer("b"), 1, lossy);
+        fabric.degrade(&peer("a"), &peer("b"), 1, lossy);
         for n in 0..10_u8 {
             one.sink.send(Bytes::from(vec![n])).await.unwrap();
         }
@@ -198,11 +198,11 @@ async fn a_lossy_link_delays_its_streams_apart_and_keeps_their_order() {
 }
 
 #[test]
-fn most_frames_of_an_uneven_link_are_quick_and_a_few_very_slow() {
-    let mut dice = Dice::new(7);
+fn a_jittery_link_has_a_long_latency_tail() {
+    let mut rng = SimRng::new(7);
     let range = (1, 2_000);
     let mut all: Vec<u128> = (0..10_000)
-        .map(|_| uneven_millis(&mut dice, range).as_millis())
+        .map(|_| jittery_millis(&mut rng, range).as_millis())
         .collect();
     all.sort_unstable();
     let [middle, slow, slowest] = [5_000, 9_900, 9_999].map(|rank| all[rank]);
@@ -219,31 +219,31 @@ fn most_frames_of_an_uneven_link_are_quick_and_a_few_very_slow() {
 async fn a_stream_that_breaks_is_broken_for_both_sides() {
     let (fabric, a, b) = two_lanes(1);
     let (mut ours, mut theirs) = stream(&a, &b).await;
-    let breaks = Quality {
+    let breaks = LinkQuality {
         breaks_permille: 1_000,
         ..GOOD
     };
-    fabric.worsen(&peer("a"), &peer("b"), 1, breaks);
+    fabric.degrade(&peer("a"), &peer("b"), 1, breaks);
     ours.sink
         .send(Bytes::from_static(b"gone"))
         .await
         .unwrap_err();
     theirs.source.recv().await.unwrap_err();
-    fabric.relieve(&peer("a"), &peer("b"), 1);
+    fabric.restore(&peer("a"), &peer("b"), 1);
     stream(&a, &b).await;
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_direction_is_as_bad_as_all_faults_of_it_together() {
+async fn degradations_of_one_direction_combine() {
     let (fabric, a, b) = two_lanes(1);
     let (mut beat, mut beat_end) = stream(&a, &b).await;
-    let slow = Quality {
+    let slow = LinkQuality {
         delay_ms: Some((100, 100)),
-        ..Quality::default()
+        ..LinkQuality::default()
     };
-    let narrow = Quality {
+    let narrow = LinkQuality {
         bytes_per_s: Some(1_000),
-        ..Quality::default()
+        ..LinkQuality::default()
     };
     let mut check = async |expected: std::ops::Range<u128>| {
         let sent_at = Instant::now();
@@ -252,12 +252,12 @@ async fn a_direction_is_as_bad_as_all_faults_of_it_together() {
         let took = sent_at.elapsed().as_millis();
         assert!(expected.contains(&took), "{took}");
     };
-    fabric.worsen(&peer("a"), &peer("b"), 1, slow);
+    fabric.degrade(&peer("a"), &peer("b"), 1, slow);
     check(100..102).await;
-    fabric.worsen(&peer("a"), &peer("b"), 2, narrow);
+    fabric.degrade(&peer("a"), &peer("b"), 2, narrow);
     check(150..152).await;
-    fabric.relieve(&peer("a"), &peer("b"), 1);
+    fabric.restore(&peer("a"), &peer("b"), 1);
     check(50..60).await;
-    fabric.relieve(&peer("a"), &peer("b"), 2);
+    fabric.restore(&peer("a"), &peer("b"), 2);
     check(0..10).await;
 }

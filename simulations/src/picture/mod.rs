@@ -1,7 +1,8 @@
-//! A simulation as one self-contained page: lanes as rows, time across; links that are cut,
-//! leadership, sales, what is not shared yet, faults and violations drawn, each opening its details.
+//! Renders a simulation as a self-contained HTML page, with one row per lane and time running left to right.
+//! The page shows cut links, leadership, sales, unreplicated entries, faults and violations, and each can be
+//! clicked for details.
 //!
-//! The page needs nothing from anywhere: its script and its style are in it.
+//! The script and stylesheet are inlined, so the page loads nothing from the network.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,45 +18,46 @@ const PAGE: &str = include_str!("page.html");
 const STYLE: &str = include_str!("style.css");
 const SCRIPT: &str = include_str!("script.js");
 
-/// Where the page's parts go.
-const PLACES: [&str; 3] = ["/*STYLE*/", "/*DATA*/", "/*SCRIPT*/"];
+/// The placeholders in the page template.
+const PLACEHOLDERS: [&str; 3] = ["/*STYLE*/", "/*DATA*/", "/*SCRIPT*/"];
 
-/// Writes the page of a simulation.
+/// Writes the timeline page for a simulation.
 pub fn write(path: &Path, scenario: &Scenario, report: &RunReport) -> anyhow::Result<()> {
     let page = page(scenario, report);
-    fs::write(path, page).with_context(|| format!("{} cannot be written", path.display()))
+    fs::write(path, page).with_context(|| format!("cannot write {}", path.display()))
 }
 
 fn page(scenario: &Scenario, report: &RunReport) -> String {
-    let [style, data, script] = PLACES;
+    let [style, data, script] = PLACEHOLDERS;
     PAGE.replace(style, STYLE)
         .replace(script, SCRIPT)
-        .replace(data, &inline(&everything(scenario, report)))
+        .replace(data, &inline(&page_data(scenario, report)))
 }
 
-/// JSON that no browser takes for the end of its script.
+/// Serializes JSON so that a browser cannot mistake any of it for the end of the script element.
 fn inline(data: &Value) -> String {
     data.to_string().replace('<', "\\u003c")
 }
 
-fn everything(scenario: &Scenario, report: &RunReport) -> Value {
+fn page_data(scenario: &Scenario, report: &RunReport) -> Value {
     let checks: BTreeMap<&str, Value> = crate::Check::ALL
         .iter()
         .map(|check| {
-            let about = json!({ "promise": check.promise(), "about": check.about() });
+            let about =
+                json!({ "guarantee": check.guarantee(), "description": check.description() });
             (check.name(), about)
         })
         .collect();
     json!({
         "scenario": scenario.name,
-        "about": scenario.about,
+        "description": scenario.description,
         "seed": report.seed,
         "replay": report.replay,
         "report": report,
-        "opens_min": scenario.opens_at(),
-        "faster": scenario.faster(),
+        "opening_minute": scenario.opening_minute(),
+        "time_scale": scenario.time_scale(),
         "marks": report.marks,
-        "happenings": report.timeline,
+        "events": report.timeline,
         "checks": checks,
         "overpaid_max": scenario.expect.overpaid_max.to_string(),
     })
@@ -64,12 +66,12 @@ fn everything(scenario: &Scenario, report: &RunReport) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenario::What;
+    use crate::scenario::FaultKind;
 
     #[test]
-    fn the_page_has_all_its_parts_and_asks_nothing_of_the_network() {
-        for place in PLACES {
-            assert_eq!(PAGE.matches(place).count(), 1, "{place}");
+    fn the_page_is_self_contained() {
+        for placeholder in PLACEHOLDERS {
+            assert_eq!(PAGE.matches(placeholder).count(), 1, "{placeholder}");
         }
         for part in [PAGE, STYLE, SCRIPT] {
             for outside in ["http:", "https:", "src=", "@import", "fetch("] {
@@ -79,15 +81,15 @@ mod tests {
     }
 
     #[test]
-    fn every_fault_is_told_in_words() {
-        for what in What::ALL {
-            let line = format!("\n  \"{}\": ", what.word());
+    fn every_fault_kind_has_a_description() {
+        for kind in FaultKind::ALL {
+            let line = format!("\n  \"{}\": ", kind.name());
             assert!(SCRIPT.contains(&line), "{line}");
         }
     }
 
     #[test]
-    fn no_text_ends_the_script() {
+    fn data_cannot_close_the_script_element() {
         let text = inline(&json!({ "what": "</script><b>" }));
         assert!(!text.contains('<'), "{text}");
         let back: Value = serde_json::from_str(&text).unwrap();

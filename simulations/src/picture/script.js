@@ -1,60 +1,60 @@
 "use strict";
-// Draws DATA, see the module picture in the simulator. One canvas, redrawn as a whole; what can be
-// clicked is kept as rectangles with what they stand for.
+// Draws DATA, which the simulator's `picture` module generates. The whole canvas is redrawn on every
+// change, and clickable areas are stored as rectangles with the objects they represent.
 
-const COLOURS = {
-  together: "#bfe3c8", partial: "#ffe08a", alone: "#ffbd80", stop: "#e0566a", down: "#d4d8e0",
-  leader: "#2f6fde", sale: "#1d2330", unshared: "#b04a00", fault: "#7a5cc9", cut: "#c0182b",
+const COLORS = {
+  connected: "#bfe3c8", partial: "#ffe08a", offline: "#ffbd80", stopped: "#e0566a", down: "#d4d8e0",
+  leader: "#2f6fde", sale: "#1d2330", unreplicated: "#b04a00", fault: "#7a5cc9", cut: "#c0182b",
   wan: "#7a5cc9", bad: "#c0182b",
 };
-const WORDS = {
-  together: "together (a quorum agrees)", partial: "partial (too few to agree)",
-  alone: "alone", stop: "stopped", down: "not running",
+const MODE_LABELS = {
+  connected: "connected (has a quorum)", partial: "partial (no quorum)",
+  offline: "offline", stopped: "stopped", down: "not running",
 };
 const FAULTS = {
-  "split": "The network falls into two groups that do not hear each other.",
-  "alone-all": "No lane hears any other.",
-  "one-way": "One direction between two lanes carries nothing.",
-  "cut": "A lane hears nobody and is heard by nobody.",
-  "crash": "The lane's process is killed, and started again at the end.",
-  "power-cut-all": "Every lane loses its power at once.",
-  "crash-midway": "The lane's process is killed in the middle of what it does, and started again at the end.",
-  "power-cut": "The lane loses its power, and what its disk had not made durable.",
-  "freeze": "The lane's process stands still, and goes on as if nothing had been.",
-  "slow-disk": "The lane's disk takes its time over every sync.",
-  "power-cut-torn": "The lane loses its power while it writes: what its disk had not made durable is torn.",
-  "disk-errors": "Some of what the lane asks of its disk fails.",
-  "disk-full": "The lane's disk has no room.",
-  "bit-rot": "A bit of the store's state flipped on the lane's disk.",
-  "slow-start": "The lane's process is killed, and the next one takes its time to start.",
-  "suspend": "The lane's machine sleeps, and wakes up.",
-  "slow-link": "Frames between two lanes take their time.",
-  "uneven-link": "Most frames between two lanes are quick, and a few take very long.",
-  "narrow-link": "The line between two lanes carries little.",
-  "lossy-link": "Frames between two lanes are lost and sent again.",
-  "restart": "The lane is closed in good order and started again.",
-  "rolling-restart": "The lane is closed in good order, in its turn, and started again.",
-  "wan-down": "Head office cannot be reached.",
-  "hq-crash": "Head office's process dies, and is started again at the end.",
-  "hq-late": "Head office answers late.",
+  "split": "The network is partitioned into two groups of lanes.",
+  "isolate-all": "Every lane is partitioned from every other lane.",
+  "one-way": "The link between two lanes is cut in one direction.",
+  "isolate": "One lane is partitioned from all the others.",
+  "crash": "The lane's process is killed, then restarted when the fault ends.",
+  "power-cut-all": "All lanes lose power at once.",
+  "crash-midway": "The lane's process is killed mid-operation, then restarted when the fault ends.",
+  "power-cut": "The lane loses power, and may lose unsynced data.",
+  "freeze": "The lane's process is paused, then resumes without noticing.",
+  "slow-disk": "Every sync on the lane's disk is slow.",
+  "power-cut-torn": "The lane loses power while writing, so its unsynced writes are torn.",
+  "disk-errors": "Some operations on the lane's disk fail.",
+  "disk-full": "The lane's disk is full.",
+  "bit-rot": "A bit flips in the store's state on the lane's disk.",
+  "slow-start": "The lane's process is killed, and the next one stalls during startup.",
+  "suspend": "The lane's machine sleeps and later wakes up.",
+  "slow-link": "The link between two lanes has high latency.",
+  "jittery-link": "Most frames between two lanes are fast, but a few are very slow.",
+  "throttled-link": "The link between two lanes has low bandwidth.",
+  "lossy-link": "Frames between two lanes are lost and retransmitted.",
+  "restart": "The lane shuts down cleanly and restarts.",
+  "rolling-restart": "The lane shuts down cleanly and restarts as part of a rolling restart.",
+  "wan-down": "Head office is unreachable.",
+  "hq-crash": "Head office crashes, then restarts when the fault ends.",
+  "hq-slow": "Head office responds slowly.",
   "hq-publishes": "Head office publishes new prices.",
   "clock-drift": "The lane's wall clock runs too fast or too slow.",
   "wrong-day": "Head office's wall clock is a day off.",
-  "clock-jump": "The lane's wall clock is set to another time.",
+  "clock-jump": "The lane's wall clock jumps forward or back.",
   "join": "A new lane joins, invited by this one.",
   "new-prices": "A manager changes prices at this lane.",
-  "copied-disk": "Another machine works with a copy of this lane's disk; one of the two has to stop.",
-  "copy-joins": "Another machine works with a copy of this lane's disk, is told, and joins as a lane of its own.",
-  "copy-alone": "Another machine sells with a copy of this lane's disk, cut off from everyone, and then meets the store.",
-  "spare-machine": "The lane's machine fails; another one works in its place, until the first comes back.",
-  "wiped-disk": "The lane's disk is lost; a lane that joins takes its place.",
-  "dead-voter": "A lane that votes is away for so long that another one has to vote in its place.",
-  "crash-changing": "The leader's process is killed while the store changes its members or voters.",
-  "night-shutdown": "The lanes are closed in turn for the night, and opened in turn in the morning.",
-  "majority-lost": "Most lanes are lost; the store goes on with one lane in a new epoch, and what was lost comes back.",
+  "cloned-disk": "A second machine runs a clone of this lane's disk, and one of the two must be fenced.",
+  "clone-joins": "A clone of this lane is detected and joins as a new lane.",
+  "clone-offline": "A clone of this lane sells offline and later connects to the store.",
+  "spare-machine": "The lane's machine fails, and a spare runs in its place until the original returns.",
+  "wiped-disk": "The lane's disk is lost, and a new lane joins in its place.",
+  "dead-voter": "A voter stays down for so long that another lane must replace it.",
+  "crash-during-reconfig": "The leader is killed during a membership or voter change.",
+  "night-shutdown": "The lanes shut down in turn for the night and start in turn in the morning.",
+  "majority-lost": "Most lanes are lost, and the store recovers on one lane in a new epoch. The others return later.",
 };
-// Links that still carry something.
-const BAD_LINKS = ["slow-link", "uneven-link", "narrow-link", "lossy-link"];
+// Faults that degrade a link without cutting it.
+const DEGRADED_LINKS = ["slow-link", "jittery-link", "throttled-link", "lossy-link"];
 const LEFT = 92, RIGHT = 14, AXIS = 26, ROW = 54, BAND = 20;
 
 const marks = DATA.marks;
@@ -74,24 +74,24 @@ function element(tag, text, cls) {
 }
 function seconds(ms) { return (ms / 1000).toFixed(3) + " s"; }
 function clock(ms) {
-  if (DATA.opens_min === null || DATA.opens_min === undefined) return "";
-  const story = DATA.opens_min * 60 + Math.max(0, ms - marks.opened_ms) * DATA.faster / 1000;
+  if (DATA.opening_minute === null || DATA.opening_minute === undefined) return "";
+  const story = DATA.opening_minute * 60 + Math.max(0, ms - marks.opened_ms) * DATA.time_scale / 1000;
   const pad = (n) => String(Math.floor(n)).padStart(2, "0");
   return pad(story / 3600 % 24) + ":" + pad(story / 60 % 60);
 }
-function when(ms) { return seconds(ms) + (clock(ms) ? " (" + clock(ms) + " in the story)" : ""); }
+function when(ms) { return seconds(ms) + (clock(ms) ? " (" + clock(ms) + " store time)" : ""); }
 function x(ms) { return LEFT + (ms - from) / (to - from) * (width - LEFT - RIGHT); }
 function at(px) { return from + (px - LEFT) / (width - LEFT - RIGHT) * (to - from); }
 
-// Faults that hit the network or the WAN lie in bands above the lanes, packed so that none overlap.
+// Network and WAN faults are drawn in bands above the lanes, packed so that none overlap.
 const bands = [];
-const banded = marks.strikes.filter((strike) => strike.links.length || !strike.lanes.length);
-for (const strike of banded) {
-  const strikeEnd = strike.to_ms ?? end;
-  let band = bands.findIndex((free) => free <= strike.from_ms);
+const banded = marks.faults.filter((fault) => fault.links.length || !fault.lanes.length);
+for (const fault of banded) {
+  const faultEnd = fault.to_ms ?? end;
+  let band = bands.findIndex((free) => free <= fault.from_ms);
   if (band < 0) band = bands.push(0) - 1;
-  bands[band] = strikeEnd;
-  strike.band = band;
+  bands[band] = faultEnd;
+  fault.band = band;
 }
 const top0 = AXIS + bands.length * BAND + 8;
 const height = top0 + lanes.length * ROW + 40;
@@ -110,9 +110,9 @@ function draw() {
   drawAxis();
   lanes.forEach(drawLane);
   pen.save(); pen.beginPath(); pen.rect(LEFT, 0, width - LEFT - RIGHT, height); pen.clip();
-  marks.strikes.forEach(drawStrike);
+  marks.faults.forEach(drawFault);
   drawMoment(marks.opened_ms, "opens");
-  if (marks.calm_ms) drawMoment(marks.calm_ms, "faults over");
+  if (marks.faults_ended_ms) drawMoment(marks.faults_ended_ms, "faults over");
   DATA.report.violations.forEach(drawViolation);
   if (picked && picked.at !== undefined) {
     pen.strokeStyle = "#e0a800"; pen.lineWidth = 2;
@@ -146,22 +146,22 @@ function drawLane(lane, index) {
   pen.fillText(sold.length + " sales", 6, top + 34);
   pen.save(); pen.beginPath(); pen.rect(LEFT, top, width - LEFT - RIGHT, ROW); pen.clip();
   let most = 1;
-  for (const list of Object.values(marks.samples)) for (const [, s] of list) most = Math.max(most, s.unshared_entries);
+  for (const list of Object.values(marks.samples)) for (const [, s] of list) most = Math.max(most, s.unreplicated_entries);
   samples.forEach(([ms, sample], i) => {
     const until = i + 1 < samples.length ? samples[i + 1][0] : end;
     if (until < from || ms > to) return;
     const left = x(ms), w = Math.max(1, x(until) - left);
-    pen.fillStyle = COLOURS[sample.mode]; pen.fillRect(left, top + 4, w, 26);
+    pen.fillStyle = COLORS[sample.mode]; pen.fillRect(left, top + 4, w, 26);
     if (sample.mode === "down") {
       pen.fillStyle = "#9aa3b2";
       for (let stripe = left - left % 8; stripe < left + w; stripe += 8) pen.fillRect(Math.max(stripe, left), top + 4, 2, 26);
     }
-    if (sample.leads) { pen.fillStyle = COLOURS.leader; pen.fillRect(left, top + 4, w, 5); }
-    const tall = sample.unshared_entries / most * 14;
-    if (tall > 0) { pen.fillStyle = COLOURS.unshared; pen.fillRect(left, top + 46 - Math.max(1, tall), w, Math.max(1, tall)); }
+    if (sample.is_leader) { pen.fillStyle = COLORS.leader; pen.fillRect(left, top + 4, w, 5); }
+    const tall = sample.unreplicated_entries / most * 14;
+    if (tall > 0) { pen.fillStyle = COLORS.unreplicated; pen.fillRect(left, top + 46 - Math.max(1, tall), w, Math.max(1, tall)); }
     hit(left, top + 4, w, 42, { kind: "sample", lane, at: ms, until, sample });
   });
-  pen.fillStyle = COLOURS.sale;
+  pen.fillStyle = COLORS.sale;
   for (const sale of sold) {
     if (sale.at_ms < from || sale.at_ms > to) continue;
     pen.fillRect(x(sale.at_ms) - 1, top + 14, 2, 12);
@@ -171,39 +171,39 @@ function drawLane(lane, index) {
   pen.strokeStyle = "#d9dee7"; line(0, top + ROW - 3, width, top + ROW - 3);
 }
 
-function drawStrike(strike) {
-  const until = strike.to_ms ?? end, left = x(strike.from_ms), w = Math.max(3, x(until) - left);
-  if (until < from || strike.from_ms > to) return;
-  const what = { kind: "strike", at: strike.from_ms, strike };
-  if (strike.band !== undefined) {
-    const top = AXIS + strike.band * BAND + 2, colour = isCut(strike) ? COLOURS.cut : COLOURS.wan;
-    pen.fillStyle = colour + "33"; pen.fillRect(left, top, w, BAND - 4);
-    pen.strokeStyle = colour; pen.strokeRect(left, top, w, BAND - 4);
-    pen.fillStyle = colour; pen.textAlign = "left";
-    const links = strike.links.length ? " " + linkWords(strike) : "";
+function drawFault(fault) {
+  const until = fault.to_ms ?? end, left = x(fault.from_ms), w = Math.max(3, x(until) - left);
+  if (until < from || fault.from_ms > to) return;
+  const what = { kind: "fault", at: fault.from_ms, fault };
+  if (fault.band !== undefined) {
+    const top = AXIS + fault.band * BAND + 2, color = isCut(fault) ? COLORS.cut : COLORS.wan;
+    pen.fillStyle = color + "33"; pen.fillRect(left, top, w, BAND - 4);
+    pen.strokeStyle = color; pen.strokeRect(left, top, w, BAND - 4);
+    pen.fillStyle = color; pen.textAlign = "left";
+    const links = fault.links.length ? " " + describeLinks(fault) : "";
     pen.save(); pen.beginPath(); pen.rect(left, top, w, BAND - 4); pen.clip();
-    pen.fillText(strike.what + links, Math.max(left, LEFT) + 4, top + BAND / 2 - 2); pen.restore();
+    pen.fillText(fault.kind + links, Math.max(left, LEFT) + 4, top + BAND / 2 - 2); pen.restore();
     hit(left, top, w, BAND - 4, what);
     return;
   }
-  for (const lane of strike.lanes) {
+  for (const lane of fault.lanes) {
     const index = row(lane);
     if (index < 0) continue;
     const top = top0 + index * ROW + 31;
-    pen.fillStyle = COLOURS.fault; pen.fillRect(left, top, w, 4);
+    pen.fillStyle = COLORS.fault; pen.fillRect(left, top, w, 4);
     pen.beginPath(); pen.moveTo(left - 5, top + 14); pen.lineTo(left + 5, top + 14); pen.lineTo(left, top + 4); pen.fill();
-    if (w > 46) { pen.textAlign = "left"; pen.fillText(strike.what, left + 8, top + 11); }
+    if (w > 46) { pen.textAlign = "left"; pen.fillText(fault.kind, left + 8, top + 11); }
     hit(left - 6, top - 1, w + 8, 16, what);
   }
 }
 
-function isCut(strike) { return strike.links.length > 0 && !BAD_LINKS.includes(strike.what); }
+function isCut(fault) { return fault.links.length > 0 && !DEGRADED_LINKS.includes(fault.kind); }
 
-function linkWords(strike) {
-  const [twoWays, oneWay] = isCut(strike) ? ["↮", "↛"] : ["↔", "→"];
-  const set = new Set(strike.links.map(([a, b]) => a + ">" + b));
+function describeLinks(fault) {
+  const [twoWays, oneWay] = isCut(fault) ? ["↮", "↛"] : ["↔", "→"];
+  const set = new Set(fault.links.map(([a, b]) => a + ">" + b));
   const both = [], one = [];
-  for (const [a, b] of strike.links) {
+  for (const [a, b] of fault.links) {
     if (set.has(b + ">" + a)) { if (a < b) both.push(a + twoWays + b); } else one.push(a + oneWay + b);
   }
   return both.concat(one).join(" ");
@@ -215,10 +215,10 @@ function drawMoment(ms, text) {
 }
 
 function drawViolation(violation, index) {
-  const left = x(violation.at_ms), lane = lanes.indexOf(violation.who);
-  pen.strokeStyle = COLOURS.bad; pen.lineWidth = 1.5; line(left, AXIS, left, height - 22); pen.lineWidth = 1;
+  const left = x(violation.at_ms), lane = lanes.indexOf(violation.source);
+  pen.strokeStyle = COLORS.bad; pen.lineWidth = 1.5; line(left, AXIS, left, height - 22); pen.lineWidth = 1;
   const top = lane < 0 ? height - 30 : top0 + lane * ROW + 17;
-  pen.fillStyle = COLOURS.bad; pen.beginPath(); pen.arc(left, top, 7, 0, 7); pen.fill();
+  pen.fillStyle = COLORS.bad; pen.beginPath(); pen.arc(left, top, 7, 0, 7); pen.fill();
   pen.fillStyle = "#fff"; pen.textAlign = "center"; pen.fillText("!", left, top);
   hit(left - 8, top - 8, 16, 16, { kind: "violation", at: violation.at_ms, violation });
 }
@@ -238,39 +238,39 @@ function show(what) {
   };
   if (what.kind === "violation") {
     const v = what.violation, check = DATA.checks[v.check];
-    title("Broken: " + v.check + " (" + check.promise + ")");
-    say("What must hold: " + check.about + ".");
-    list([["seen", when(v.at_ms)], ["at", v.who], ["what was seen", v.what]]);
-    const going = marks.strikes.filter((s) => s.from_ms <= v.at_ms && (s.to_ms ?? end) >= v.at_ms - 2000);
+    title("Violation: " + v.check + " (" + check.guarantee + ")");
+    say("Invariant: " + check.description + ".");
+    list([["seen", when(v.at_ms)], ["at", v.source], ["details", v.message]]);
+    const going = marks.faults.filter((s) => s.from_ms <= v.at_ms && (s.to_ms ?? end) >= v.at_ms - 2000);
     if (going.length) {
-      say("Going on then, or just before:");
-      for (const strike of going) linkTo(strikeTitle(strike), { kind: "strike", at: strike.from_ms, strike });
+      say("Faults active at or just before this time:");
+      for (const fault of going) linkTo(faultTitle(fault), { kind: "fault", at: fault.from_ms, fault });
     }
-    say("How every lane stood:");
+    say("Status of each lane:");
     for (const lane of lanes) {
       const [ms, sample] = sampleAt(lane, v.at_ms) || [];
-      if (sample) linkTo(lane + ": " + WORDS[sample.mode] + (sample.leads ? ", leads term " + sample.term : "") +
-        (sample.unshared_sales ? ", " + sample.unshared_sales + " sales not shared" : ""), { kind: "sample", lane, at: ms, sample });
+      if (sample) linkTo(lane + ": " + MODE_LABELS[sample.mode] + (sample.is_leader ? ", leader in term " + sample.term : "") +
+        (sample.unreplicated_sales ? ", " + sample.unreplicated_sales + " unreplicated sales" : ""), { kind: "sample", lane, at: ms, sample });
     }
-  } else if (what.kind === "strike") {
-    const s = what.strike;
-    title(s.what); say(FAULTS[s.what] || "");
+  } else if (what.kind === "fault") {
+    const s = what.fault;
+    title(s.kind); say(FAULTS[s.kind] || "");
     list([["from", when(s.from_ms)], ["to", s.to_ms === null ? "the end of the run" : when(s.to_ms)],
-      ["lasts", s.to_ms === null ? "" : seconds(s.to_ms - s.from_ms)], ["lanes", s.lanes.map((n) => "lane-" + n).join(", ")],
-      [isCut(s) ? "cut" : "between", s.links.length ? linkWords(s) + (isCut(s) ? " (↮ both ways, ↛ one way)" : "") : ""],
-      ["clock set by", s.by_ms === null ? "" : s.by_ms + " ms"]]);
+      ["duration", s.to_ms === null ? "" : seconds(s.to_ms - s.from_ms)], ["lanes", s.lanes.map((n) => "lane-" + n).join(", ")],
+      [isCut(s) ? "cut" : "between", s.links.length ? describeLinks(s) + (isCut(s) ? " (↮ both ways, ↛ one way)" : "") : ""],
+      ["clock jump", s.by_ms === null ? "" : s.by_ms + " ms"]]);
   } else if (what.kind === "sale") {
     const s = what.sale;
     title("Sale " + s.receipt);
     list([["printed", when(s.at_ms)], ["lane", s.lane], ["lines", s.lines], ["total", s.total]]);
-    say("Its way through the lanes (looked at every 250 ms):");
+    say("Replication to each lane (polled every 250 ms):");
     list(lanes.filter((lane) => lane !== s.lane).map((lane) => [lane, arrival(s, lane)]));
-    const shared = s.things.filter((thing) => receiptsOf(thing).length > 1);
-    if (shared.length) say("It shares these with other receipts:");
-    for (const thing of shared) linkTo(thing, { kind: "thing", at: s.at_ms, thing });
-  } else if (what.kind === "thing") {
-    title(what.thing);
-    const sales = receiptsOf(what.thing);
+    const shared = s.resources.filter((resource) => receiptsOf(resource).length > 1);
+    if (shared.length) say("Resources that other receipts also use:");
+    for (const resource of shared) linkTo(resource, { kind: "resource", at: s.at_ms, resource });
+  } else if (what.kind === "resource") {
+    title(what.resource);
+    const sales = receiptsOf(what.resource);
     sales.forEach((sale, i) => {
       linkTo(seconds(sale.at_ms) + ": receipt " + sale.receipt + " at " + sale.lane, { kind: "sale", at: sale.at_ms, sale });
       for (const earlier of sales.slice(0, i).filter((other) => !(other.known_ms[sale.lane] <= sale.at_ms)))
@@ -278,11 +278,11 @@ function show(what) {
     });
   } else {
     const s = what.sample;
-    title(what.lane + ": " + WORDS[s.mode]);
+    title(what.lane + ": " + MODE_LABELS[s.mode]);
     list([["from", when(what.at)], ["to", what.until === undefined ? "" : when(what.until)],
-      ["term", s.term], ["leads", s.leads ? "yes" : "no"], ["applied up to", s.applied],
-      ["sales not shared yet", s.unshared_sales], ["entries not applied yet", s.unshared_entries],
-      ["entries that head office lacks", s.hq_lag]]);
+      ["term", s.term], ["leader", s.is_leader ? "yes" : "no"], ["applied up to", s.applied],
+      ["unreplicated sales", s.unreplicated_sales], ["unreplicated entries", s.unreplicated_entries],
+      ["head office backlog", s.hq_lag]]);
   }
   function linkTo(text, target) {
     const link = element("a", text), item = element("div");
@@ -290,20 +290,20 @@ function show(what) {
   }
 }
 
-function receiptsOf(thing) { return marks.sales.filter((sale) => sale.things.includes(thing)); }
+function receiptsOf(resource) { return marks.sales.filter((sale) => sale.resources.includes(resource)); }
 
-// When a receipt reached a lane, and the faults that stood in its way.
+// Describes when a receipt reached a lane, and which faults delayed it.
 function arrival(sale, lane) {
   const ms = sale.known_ms[lane], [a, b] = [number(sale.lane), number(lane)];
-  if (ms === undefined) return "never as a copy";
+  if (ms === undefined) return "never";
   const between = (s) => s.links.some(([p, q]) => p === a && q === b) || s.lanes.includes(a) || s.lanes.includes(b);
-  const faults = marks.strikes.filter((s) => between(s) && s.from_ms < ms && (s.to_ms ?? end) > sale.at_ms);
+  const faults = marks.faults.filter((s) => between(s) && s.from_ms < ms && (s.to_ms ?? end) > sale.at_ms);
   const isLate = ms - sale.at_ms > 500 && faults.length;
-  return "by " + seconds(ms) + (isLate ? ", held up by " + [...new Set(faults.map((s) => s.what))].join(", ") : "");
+  return "by " + seconds(ms) + (isLate ? ", delayed by " + [...new Set(faults.map((s) => s.kind))].join(", ") : "");
 }
 
-function strikeTitle(strike) {
-  return strike.what + " " + (strike.links.length ? linkWords(strike) : strike.lanes.map((n) => "lane-" + n).join(", "));
+function faultTitle(fault) {
+  return fault.kind + " " + (fault.links.length ? describeLinks(fault) : fault.lanes.map((n) => "lane-" + n).join(", "));
 }
 
 function sampleAt(lane, ms) {
@@ -371,57 +371,57 @@ function begin() {
   const report = DATA.report;
   document.title = DATA.scenario + " " + DATA.seed;
   $("title").textContent = DATA.scenario + ", seed " + DATA.seed;
-  $("about").textContent = DATA.about;
-  const settled = report.settled_after_ms === null ? "did not come to rest" : "at rest " + seconds(report.settled_after_ms) + " after the last fault";
+  $("about").textContent = DATA.description;
+  const settled = report.settled_after_ms === null ? "did not settle" : "settled " + seconds(report.settled_after_ms) + " after the last fault";
   $("sums").textContent = lanes.length + " lanes, " + report.sales + " sales, " + report.kills + " kills, " +
-    seconds(report.virtual_ms) + " of virtual time" + (DATA.faster > 1 ? " (" + DATA.faster + " times faster than the story)" : "") + ", " + settled + ".";
+    seconds(report.virtual_ms) + " of virtual time" + (DATA.time_scale > 1 ? " (time scale " + DATA.time_scale + "x)" : "") + ", " + settled + ".";
   const verdict = $("verdict");
   const money = (minor) => (minor / 100).toFixed(2);
   if (report.violations.length) {
     verdict.className = "bad";
-    const words = report.violations.length === 1 ? "A promise was broken." : report.violations.length + " times a promise was broken; the first one matters most.";
+    const words = report.violations.length === 1 ? "A guarantee was violated." : report.violations.length + " violations were found. The first one matters most.";
     verdict.append(element("strong", words));
     const items = element("ul");
     for (const violation of report.violations.slice(0, 8)) {
-      const item = element("li"), link = element("a", violation.check + ", " + violation.who + ", " + seconds(violation.at_ms));
+      const item = element("li"), link = element("a", violation.check + ", " + violation.source + ", " + seconds(violation.at_ms));
       link.onclick = () => {
         const span = Math.min(end, 20000);
         from = Math.min(Math.max(0, violation.at_ms - span / 2), end - span); to = from + span;
         show({ kind: "violation", at: violation.at_ms, violation });
       };
-      item.append(link, document.createTextNode(": " + DATA.checks[violation.check].about + ". Seen: " + violation.what.slice(0, 300)));
+      item.append(link, document.createTextNode(": " + DATA.checks[violation.check].description + ". Seen: " + violation.message.slice(0, 300)));
       items.append(item);
     }
-    const again = element("p"); again.append("Run it again: ", element("code", DATA.replay));
+    const again = element("p"); again.append("Replay: ", element("code", DATA.replay));
     verdict.append(items, again);
   } else {
-    verdict.append(element("strong", "Every promise held."), " " + Object.keys(DATA.checks).length + " checks looked; nothing was lost" +
-      (report.overpaid_minor ? "." : ", and nothing was given twice."));
+    verdict.append(element("strong", "All guarantees held."), " " + Object.keys(DATA.checks).length + " checks passed; nothing was lost" +
+      (report.overpaid_minor ? "." : ", and nothing was overpaid."));
   }
   if (report.overpaid_minor) {
     const items = element("ul");
     for (const overpaid of report.overpaid) {
-      const item = element("li", money(overpaid.minor) + " too much: " + overpaid.thing + ", given ");
-      overpaid.given.forEach((given, i) => {
-        const link = element("a", money(given.minor) + " at " + given.lane + ", " + seconds(given.at_ms));
-        link.onclick = () => show({ kind: "thing", at: given.at_ms, thing: overpaid.thing });
-        item.append(i ? ", " : "", link, " (" + given.paper + ")");
+      const item = element("li", money(overpaid.minor) + " overpaid on " + overpaid.resource + ", paid out ");
+      overpaid.payouts.forEach((payout, i) => {
+        const link = element("a", money(payout.minor) + " at " + payout.lane + ", " + seconds(payout.at_ms));
+        link.onclick = () => show({ kind: "resource", at: payout.at_ms, resource: overpaid.resource });
+        item.append(i ? ", " : "", link, " (" + payout.document + ")");
       });
       items.append(item);
     }
-    verdict.append(element("p", "Overpaid: " + money(report.overpaid_minor) + "; the scenario accepts " + DATA.overpaid_max + "."), items);
+    verdict.append(element("p", "Overpaid: " + money(report.overpaid_minor) + "; the scenario allows " + DATA.overpaid_max + "."), items);
   }
-  for (const [name, colour] of [["together", COLOURS.together], ["partial", COLOURS.partial], ["alone", COLOURS.alone],
-    ["not running", COLOURS.down], ["leads", COLOURS.leader], ["sale", COLOURS.sale], ["entries not shared", COLOURS.unshared],
-    ["fault", COLOURS.fault], ["links cut, violation", COLOURS.bad]]) {
-    const item = element("span"), swatch = element("i"); swatch.style.background = colour;
+  for (const [name, color] of [["connected", COLORS.connected], ["partial", COLORS.partial], ["offline", COLORS.offline],
+    ["not running", COLORS.down], ["leader", COLORS.leader], ["sale", COLORS.sale], ["unreplicated entries", COLORS.unreplicated],
+    ["fault", COLORS.fault], ["links cut, violation", COLORS.bad]]) {
+    const item = element("span"), swatch = element("i"); swatch.style.background = color;
     item.append(swatch, name); $("legend").append(item);
   }
-  for (const happening of DATA.happenings) {
-    const text = seconds(happening.at_ms).padStart(11) + "  " + happening.who.padEnd(8) + "  " + happening.what;
-    const item = element("li", text, happening.what.startsWith("VIOLATION") ? "bad" : "");
-    item.dataset.at = happening.at_ms;
-    item.onclick = () => { picked = { at: happening.at_ms }; draw(); nearLines(happening.at_ms); };
+  for (const entry of DATA.events) {
+    const text = seconds(entry.at_ms).padStart(11) + "  " + entry.source.padEnd(8) + "  " + entry.message;
+    const item = element("li", text, entry.message.startsWith("VIOLATION") ? "bad" : "");
+    item.dataset.at = entry.at_ms;
+    item.onclick = () => { picked = { at: entry.at_ms }; draw(); nearLines(entry.at_ms); };
     $("lines").append(item);
   }
   listen(); draw();

@@ -1,11 +1,11 @@
-//! Money as a scenario file writes it: `"12.50"`.
+//! Amounts of money in scenario files, such as `"12.50"`.
 
 use std::fmt;
 
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 
-/// So many cents, not below zero.
+/// A non-negative amount in cents.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cents(pub i64);
 
@@ -31,7 +31,11 @@ impl<'de> Deserialize<'de> for Cents {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Cents, D::Error> {
         let text = String::deserialize(deserializer)?;
         let amount = Cents::parse(&text);
-        amount.ok_or_else(|| D::Error::custom(format!("'{text}' is no amount: write \"12.50\"")))
+        amount.ok_or_else(|| {
+            D::Error::custom(format!(
+                "'{text}' is not an amount: expected a value such as \"12.50\""
+            ))
+        })
     }
 }
 
@@ -40,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_amount_is_read_with_its_cents() {
+    fn an_amount_requires_two_decimal_places() {
         let check = |text: &str, expected: Option<i64>| {
             let amount = Cents::parse(text);
             assert_eq!(amount, expected.map(Cents), "{text}");

@@ -1,46 +1,46 @@
-//! Scripted customers, who present one thing at several lanes at nearly the same moment.
+//! Scripted customers, who try to spend the same resource at several lanes at nearly the same moment.
 
 use std::fmt;
 
 use serde::Deserialize;
 
-use super::{Range, Scenario, When};
+use super::{Range, Scenario, StartTime};
 
-/// What a scripted customer does.
+/// The action that a scripted customer takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Deed {
-    /// Pays with a gift card of 20.00.
+pub enum ScriptedAction {
+    /// Pays with a gift card worth 20.00.
     Redeem,
-    /// The same with a card that has just paid part of a sale, which was then put aside.
+    /// Pays with a gift card that has already paid for part of a suspended sale.
     Reuse,
-    /// Brings the goods of a receipt back.
+    /// Returns the items on a receipt.
     Refund,
     /// Pays with a customer's points.
     Points,
-    /// Hands a single-use coupon over.
+    /// Presents a single-use coupon.
     Coupon,
-    /// Resumes a sale that is partly paid.
+    /// Resumes a partly paid sale.
     Resume,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct CustomerPart {
-    pub at: When,
+pub struct CustomerSpec {
+    pub at: StartTime,
     pub lanes: Vec<usize>,
-    pub does: Deed,
-    /// Any name. The thing is bought at the first of the lanes when the store opens.
-    pub what: String,
-    /// Between one lane and the next.
+    pub action: ScriptedAction,
+    /// An arbitrary name for the resource, which is bought at the first listed lane when the store opens.
+    pub resource: String,
+    /// The delay between consecutive lanes.
     #[serde(default)]
-    pub apart_ms: Range,
-    /// At how many of the lanes it must work.
-    pub gets: Option<usize>,
+    pub interval_ms: Range,
+    /// The number of lanes at which the action must succeed.
+    pub successes: Option<usize>,
 }
 
-impl CustomerPart {
-    pub fn senseless(&self, scenario: &Scenario) -> Option<String> {
+impl CustomerSpec {
+    pub fn validation_error(&self, scenario: &Scenario) -> Option<String> {
         let fewest = scenario.lanes().0;
         if let Some(lane) = self
             .lanes
@@ -49,60 +49,61 @@ impl CustomerPart {
         {
             return Some(format!("there is no lane {lane} in a store of {fewest}"));
         }
-        let is_name = (1..=20).contains(&self.what.len())
+        let is_name = (1..=20).contains(&self.resource.len())
             && self
-                .what
+                .resource
                 .chars()
                 .all(|c| c.is_ascii_alphanumeric() || c == '-');
         let faults = [
             (
                 self.lanes.is_empty(),
-                "a customer goes to one lane at least",
+                "a customer must visit at least one lane",
             ),
             (
                 !is_name,
-                "`what` is a name of up to 20 letters, digits and hyphens",
+                "`resource` must be 1 to 20 letters, digits and hyphens",
             ),
             (
-                self.apart_ms.0 > self.apart_ms.1,
-                "the range of apart_ms ends before it begins",
+                self.interval_ms.0 > self.interval_ms.1,
+                "the range of interval_ms ends before it begins",
             ),
             (
-                self.does == Deed::Coupon && !scenario.every_tender,
-                "coupons need every_tender = true",
+                self.action == ScriptedAction::Coupon && !scenario.all_tenders,
+                "coupons require all_tenders = true",
             ),
             (
-                scenario.first_ms(self.at).1 >= scenario.virtual_ms(scenario.sells_for),
-                "the customer comes after the store has closed",
+                scenario.start_ms(self.at).1 >= scenario.virtual_ms(scenario.duration),
+                "the customer arrives after the store has closed",
             ),
         ];
         let fault = faults
             .into_iter()
             .find_map(|(is_so, reason)| is_so.then_some(reason));
         self.at
-            .senseless(scenario.opens_at())
+            .validation_error(scenario.opening_minute())
             .or(fault)
             .map(str::to_owned)
     }
 }
 
-impl fmt::Display for CustomerPart {
+impl fmt::Display for CustomerSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let CustomerPart {
+        let CustomerSpec {
             at,
             lanes,
-            does,
-            what,
-            apart_ms: (low, high),
-            gets,
+            action,
+            resource,
+            interval_ms: (low, high),
+            successes,
         } = self;
-        let does = format!("{does:?}").to_lowercase();
+        let action = format!("{action:?}").to_lowercase();
         writeln!(
             f,
-            "[[customer]]\nat = {at}\nlanes = {lanes:?}\ndoes = {does:?}"
+            "[[customer]]\nat = {at}\nlanes = {lanes:?}\naction = {action:?}"
         )?;
-        writeln!(f, "what = {what:?}\napart_ms = [{low}, {high}]")?;
-        gets.iter()
-            .try_for_each(|gets| writeln!(f, "gets = {gets}"))
+        writeln!(f, "resource = {resource:?}\ninterval_ms = [{low}, {high}]")?;
+        successes
+            .iter()
+            .try_for_each(|successes| writeln!(f, "successes = {successes}"))
     }
 }

@@ -1,20 +1,23 @@
-//! What is wrong with a scenario file, said so that its writer can mend it.
+//! Errors in scenario files, with line numbers and suggestions.
 
-/// Edits between two words that still count as a slip.
-const SLIP_EDITS_MAX: usize = 3;
+/// The maximum edit distance at which a word counts as a typo.
+const TYPO_DISTANCE_MAX: usize = 3;
 
 #[derive(Debug, thiserror::Error)]
 pub enum ScenarioError {
-    #[error("there is no scenario '{name}'{hint}; there are: {known}; a file's name ends in .toml")]
+    #[error(
+        "unknown scenario '{name}'{hint}; built-in scenarios: {known}; a scenario file name \
+     must end in .toml"
+    )]
     Unknown {
         name: String,
         hint: String,
         known: String,
     },
-    #[error("{file} cannot be read: {reason}")]
-    NotRead { file: String, reason: String },
+    #[error("cannot read {file}: {reason}")]
+    Unreadable { file: String, reason: String },
     #[error("{file}, line {line}: {reason}{hint}")]
-    Wrong {
+    Invalid {
         file: String,
         line: usize,
         reason: String,
@@ -31,9 +34,9 @@ impl ScenarioError {
         }
     }
 
-    /// `at` is an offset into the file's text.
+    /// Creates an error for byte offset `at` in the file's text.
     pub fn at(file: &str, text: &str, at: usize, reason: String) -> ScenarioError {
-        ScenarioError::Wrong {
+        ScenarioError::Invalid {
             file: file.to_owned(),
             line: line_at(text, at),
             reason,
@@ -43,13 +46,13 @@ impl ScenarioError {
 
     pub fn from_toml(file: &str, text: &str, error: &toml::de::Error) -> ScenarioError {
         let message = error.message();
-        // Words that are not known are named first, and then the known ones, between backticks.
+        // The message quotes the unknown word in backticks first, followed by the valid ones.
         let words: Vec<&str> = message.split('`').skip(1).step_by(2).collect();
         let hint = match words.split_first() {
             Some((unknown, known)) if message.starts_with("unknown") => hint(unknown, known),
             _ => String::new(),
         };
-        ScenarioError::Wrong {
+        ScenarioError::Invalid {
             file: file.to_owned(),
             line: error.span().map_or(1, |span| line_at(text, span.start)),
             reason: message.trim().to_owned(),
@@ -64,15 +67,17 @@ fn line_at(text: &str, at: usize) -> usize {
 }
 
 fn hint(word: &str, known: &[&str]) -> String {
-    let nearest = known.iter().min_by_key(|known| edits(word, known));
+    let nearest = known.iter().min_by_key(|known| edit_distance(word, known));
     match nearest {
-        Some(known) if edits(word, known) <= SLIP_EDITS_MAX => format!("; did you mean `{known}`?"),
+        Some(known) if edit_distance(word, known) <= TYPO_DISTANCE_MAX => {
+            format!("; did you mean `{known}`?")
+        }
         _ => String::new(),
     }
 }
 
-/// Letters to change, add or take away to turn one word into the other (Levenshtein).
-fn edits(one: &str, other: &str) -> usize {
+/// Returns the Levenshtein distance between two words.
+fn edit_distance(one: &str, other: &str) -> usize {
     let other: Vec<char> = other.chars().collect();
     let mut row: Vec<usize> = (0..=other.len()).collect();
     for (i, a) in one.chars().enumerate() {
@@ -92,8 +97,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn slips_are_counted() {
-        let check = |one, other, expected| assert_eq!(edits(one, other), expected, "{one} {other}");
+    fn computes_the_edit_distance() {
+        let check =
+            |one, other, expected| assert_eq!(edit_distance(one, other), expected, "{one} {other}");
         check("split", "split", 0);
         check("spilt", "split", 2);
         check("last", "lasts", 1);

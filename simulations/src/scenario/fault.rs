@@ -1,279 +1,285 @@
-//! What can go wrong in a scenario, and whom it hits.
+//! The faults that a scenario can specify, and their targets.
 
 use std::fmt;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Range, Scenario, SpanRange, When};
+use super::{Range, Scenario, SpanRange, StartTime};
 
-/// What goes wrong, or what somebody does.
+/// A kind of fault or operator action. The `swarm` scenario derives its RNG from these names, so renaming a
+/// kind that it uses changes its runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum What {
-    /// The lanes fall into two groups that do not hear each other.
+pub enum FaultKind {
+    /// The network is partitioned into two groups of lanes.
     Split,
-    /// No lane hears any other.
-    AloneAll,
+    /// Every lane is partitioned from every other lane.
+    IsolateAll,
     /// One direction between two lanes is cut.
     OneWay,
-    /// A lane hears nobody and is heard by nobody.
-    Cut,
-    /// A lane's process is killed; it is started again at the end of the fault.
+    /// One lane is partitioned from all the others.
+    Isolate,
+    /// A lane's process is killed, then restarted when the fault ends.
     Crash,
-    /// A lane's process is killed at whatever await or disk operation comes after a while.
+    /// A lane's process is killed at a random await point or disk operation.
     CrashMidway,
-    /// A lane loses its power, and with it what its disk had not made durable.
+    /// A lane loses power, and may lose unsynced data.
     PowerCut,
-    /// A power cut in the middle of writing: of what was not durable, each write is torn, sector by
-    /// sector.
+    /// A lane loses power while writing, so every unsynced write is torn at sector boundaries.
     PowerCutTorn,
-    /// Every lane loses its power at the same moment; all start again at the end.
+    /// All lanes lose power at once, then restart when the fault ends.
     PowerCutAll,
-    /// A lane's process stands still, and goes on as if nothing had been.
+    /// A lane's process is paused, then resumes without noticing.
     Freeze,
-    /// A lane's disk takes its time over every sync.
+    /// Every sync on a lane's disk is slow.
     SlowDisk,
-    /// Some of what a lane asks of its disk fails (EIO); afterwards the lane is started again.
+    /// Some operations on a lane's disk fail with EIO. The lane is restarted afterward.
     DiskErrors,
-    /// A lane's disk has no room for a single byte more, and then has again.
+    /// A lane's disk is temporarily full.
     DiskFull,
-    /// A bit flips in what a lane's disk has held for long of the store's state.
+    /// A bit flips in the store's state on a lane's disk.
     BitRot,
-    /// A lane's process takes its time to start: it stands still somewhere on the way.
+    /// A lane's process stalls during startup.
     SlowStart,
-    /// A lane's machine sleeps: cut off, its monotonic clock stands still; and it wakes up.
+    /// A lane's machine sleeps and later wakes up. While asleep, it is disconnected and its monotonic clock
+    /// stops.
     Suspend,
-    /// Frames between two lanes, both ways, take their time.
+    /// The link between two lanes has high latency in both directions.
     SlowLink,
-    /// Most frames between two lanes are as quick as ever, and a few take very long, as over the air.
-    UnevenLink,
-    /// Two lanes share a line that carries little, so that bulk and heartbeats compete.
-    NarrowLink,
-    /// Between two lanes frames are lost and sent again, so that streams overtake each other.
+    /// Most frames between two lanes are fast but a few are very slow, as on Wi-Fi.
+    JitteryLink,
+    /// The link between two lanes has low bandwidth, so bulk transfers compete with heartbeats.
+    ThrottledLink,
+    /// Frames between two lanes are lost and retransmitted, so streams overtake each other.
     LossyLink,
-    /// A lane is closed in good order and started again.
+    /// A lane shuts down cleanly and restarts.
     Restart,
-    /// Each lane in turn is closed for as long as `lasts` says and started again.
+    /// Each lane in turn shuts down for `duration` and restarts.
     RollingRestart,
-    /// Head office cannot be reached.
+    /// Head office is unreachable.
     WanDown,
-    /// Head office's process is killed, or its machine loses its power; it is started again.
+    /// Head office is killed or loses power, then restarts.
     HqCrash,
-    /// Head office answers late.
-    HqLate,
-    /// A lane's wall clock is set forward or back, by an hour at most.
+    /// Head office responds slowly.
+    HqSlow,
+    /// A lane's wall clock jumps forward or back by up to an hour.
     ClockJump,
     /// A lane's wall clock runs too fast or too slow.
     ClockDrift,
-    /// Head office's wall clock is a day ahead of the lanes' or a day behind.
+    /// Head office's wall clock is a day ahead of or behind the lanes' clocks.
     WrongDay,
     /// A new lane joins.
     Join,
-    /// A manager changes prices on some lane and looks at what is in force.
+    /// A manager changes prices at a lane and reads them back.
     NewPrices,
     /// Head office publishes new prices to its stores.
     HqPublishes,
-    /// Another machine begins to work with a copy of a lane's disk; a cashier sells there, too.
-    CopiedDisk,
-    /// The same; once that machine is told, it joins as a lane of its own with what it sold.
-    CopyJoins,
-    /// The same; but that machine sells cut off from everyone at first, and then meets the store.
-    CopyAlone,
-    /// A lane's machine fails, and another one works in its place with an image of its disk; at the
-    /// end that is put away, and the first one comes back, is told, and joins as a lane of its own.
+    /// A second machine starts with a clone of a lane's disk, and a cashier sells on it.
+    ClonedDisk,
+    /// Like `ClonedDisk`, but once the clone is detected it joins as a new lane with its sales.
+    CloneJoins,
+    /// Like `CloneJoins`, but the clone first sells offline and only later connects to the store.
+    CloneOffline,
+    /// A lane's machine fails and a spare runs in its place with an image of its disk. When the fault ends,
+    /// the spare is removed, and the original returns, detects the fork and joins as a new lane.
     SpareMachine,
-    /// A lane's disk is lost; the lane is replaced by one that joins, and taken out of the store.
+    /// A lane's disk is lost. The lane is retired and a new one joins in its place.
     WipedDisk,
-    /// A lane that votes dies and is away for so long that another one has to vote in its place.
+    /// A voter stays down for so long that another lane must replace it.
     DeadVoter,
-    /// The leader's process is killed while the store changes its members or voters.
-    CrashChanging,
-    /// All lanes are closed in turn for the night, and opened in turn in the morning.
+    /// The leader is killed during a membership or voter change.
+    CrashDuringReconfig,
+    /// All lanes shut down in turn for the night and start in turn in the morning.
     NightShutdown,
-    /// The majority is lost, the store goes on with one lane in a new epoch, and what was lost comes
-    /// back.
+    /// The store loses its majority and recovers on one lane in a new epoch. The lost lanes return later.
     MajorityLost,
 }
 
-impl What {
-    pub const ALL: [What; 40] = [
-        What::Split,
-        What::AloneAll,
-        What::OneWay,
-        What::Cut,
-        What::Crash,
-        What::CrashMidway,
-        What::PowerCut,
-        What::PowerCutTorn,
-        What::PowerCutAll,
-        What::Freeze,
-        What::SlowDisk,
-        What::DiskErrors,
-        What::DiskFull,
-        What::BitRot,
-        What::SlowStart,
-        What::Suspend,
-        What::SlowLink,
-        What::NarrowLink,
-        What::UnevenLink,
-        What::LossyLink,
-        What::Restart,
-        What::RollingRestart,
-        What::WanDown,
-        What::HqCrash,
-        What::HqLate,
-        What::ClockJump,
-        What::ClockDrift,
-        What::WrongDay,
-        What::Join,
-        What::NewPrices,
-        What::HqPublishes,
-        What::CopiedDisk,
-        What::CopyJoins,
-        What::CopyAlone,
-        What::SpareMachine,
-        What::WipedDisk,
-        What::DeadVoter,
-        What::CrashChanging,
-        What::NightShutdown,
-        What::MajorityLost,
+impl FaultKind {
+    pub const ALL: [FaultKind; 40] = [
+        FaultKind::Split,
+        FaultKind::IsolateAll,
+        FaultKind::OneWay,
+        FaultKind::Isolate,
+        FaultKind::Crash,
+        FaultKind::CrashMidway,
+        FaultKind::PowerCut,
+        FaultKind::PowerCutTorn,
+        FaultKind::PowerCutAll,
+        FaultKind::Freeze,
+        FaultKind::SlowDisk,
+        FaultKind::DiskErrors,
+        FaultKind::DiskFull,
+        FaultKind::BitRot,
+        FaultKind::SlowStart,
+        FaultKind::Suspend,
+        FaultKind::SlowLink,
+        FaultKind::ThrottledLink,
+        FaultKind::JitteryLink,
+        FaultKind::LossyLink,
+        FaultKind::Restart,
+        FaultKind::RollingRestart,
+        FaultKind::WanDown,
+        FaultKind::HqCrash,
+        FaultKind::HqSlow,
+        FaultKind::ClockJump,
+        FaultKind::ClockDrift,
+        FaultKind::WrongDay,
+        FaultKind::Join,
+        FaultKind::NewPrices,
+        FaultKind::HqPublishes,
+        FaultKind::ClonedDisk,
+        FaultKind::CloneJoins,
+        FaultKind::CloneOffline,
+        FaultKind::SpareMachine,
+        FaultKind::WipedDisk,
+        FaultKind::DeadVoter,
+        FaultKind::CrashDuringReconfig,
+        FaultKind::NightShutdown,
+        FaultKind::MajorityLost,
     ];
 
-    /// The word that a scenario file uses.
-    pub fn word(self) -> String {
+    /// Returns the name used in scenario files.
+    pub fn name(self) -> String {
         match serde_json::to_value(self) {
             Ok(serde_json::Value::String(word)) => word,
             _ => format!("{self:?}"),
         }
     }
 
-    /// Whether a lane with a new number comes of it.
+    /// Returns whether this fault adds a lane with a new number.
     pub fn adds_a_lane(self) -> bool {
         matches!(
             self,
-            What::Join
-                | What::WipedDisk
-                | What::CopyJoins
-                | What::CopyAlone
-                | What::SpareMachine
-                | What::MajorityLost
+            FaultKind::Join
+                | FaultKind::WipedDisk
+                | FaultKind::CloneJoins
+                | FaultKind::CloneOffline
+                | FaultKind::SpareMachine
+                | FaultKind::MajorityLost
         )
     }
 
-    pub fn hits_one_lane(self) -> bool {
+    pub fn targets_one_lane(self) -> bool {
         match self {
-            What::Cut
-            | What::Crash
-            | What::CrashMidway
-            | What::PowerCut
-            | What::PowerCutTorn
-            | What::Freeze
-            | What::SlowDisk
-            | What::DiskErrors
-            | What::DiskFull
-            | What::BitRot
-            | What::SlowStart
-            | What::Suspend
-            | What::Restart
-            | What::ClockJump
-            | What::CopiedDisk
-            | What::CopyJoins
-            | What::CopyAlone
-            | What::SpareMachine
-            | What::WipedDisk
-            | What::DeadVoter
-            | What::MajorityLost
-            | What::ClockDrift
-            | What::NewPrices => true,
-            What::Split
-            | What::AloneAll
-            | What::OneWay
-            | What::SlowLink
-            | What::NarrowLink
-            | What::LossyLink
-            | What::UnevenLink
-            | What::PowerCutAll
-            | What::RollingRestart
-            | What::WanDown
-            | What::HqCrash
-            | What::HqLate
-            | What::HqPublishes
-            | What::WrongDay
-            | What::CrashChanging
-            | What::NightShutdown
-            | What::Join => false,
+            FaultKind::Isolate
+            | FaultKind::Crash
+            | FaultKind::CrashMidway
+            | FaultKind::PowerCut
+            | FaultKind::PowerCutTorn
+            | FaultKind::Freeze
+            | FaultKind::SlowDisk
+            | FaultKind::DiskErrors
+            | FaultKind::DiskFull
+            | FaultKind::BitRot
+            | FaultKind::SlowStart
+            | FaultKind::Suspend
+            | FaultKind::Restart
+            | FaultKind::ClockJump
+            | FaultKind::ClonedDisk
+            | FaultKind::CloneJoins
+            | FaultKind::CloneOffline
+            | FaultKind::SpareMachine
+            | FaultKind::WipedDisk
+            | FaultKind::DeadVoter
+            | FaultKind::MajorityLost
+            | FaultKind::ClockDrift
+            | FaultKind::NewPrices => true,
+            FaultKind::Split
+            | FaultKind::IsolateAll
+            | FaultKind::OneWay
+            | FaultKind::SlowLink
+            | FaultKind::ThrottledLink
+            | FaultKind::LossyLink
+            | FaultKind::JitteryLink
+            | FaultKind::PowerCutAll
+            | FaultKind::RollingRestart
+            | FaultKind::WanDown
+            | FaultKind::HqCrash
+            | FaultKind::HqSlow
+            | FaultKind::HqPublishes
+            | FaultKind::WrongDay
+            | FaultKind::CrashDuringReconfig
+            | FaultKind::NightShutdown
+            | FaultKind::Join => false,
         }
     }
 
-    fn takes_links(self) -> bool {
+    fn accepts_links(self) -> bool {
         matches!(
             self,
-            What::Split
-                | What::OneWay
-                | What::Cut
-                | What::SlowLink
-                | What::NarrowLink
-                | What::LossyLink
-                | What::UnevenLink
+            FaultKind::Split
+                | FaultKind::OneWay
+                | FaultKind::Isolate
+                | FaultKind::SlowLink
+                | FaultKind::ThrottledLink
+                | FaultKind::LossyLink
+                | FaultKind::JitteryLink
         )
     }
 
-    /// Whether the word takes this setting, one of the optional ones of [`FaultPart`].
-    fn takes(self, setting: &str) -> bool {
+    /// Returns whether this kind accepts the named optional setting of [`FaultSpec`].
+    fn accepts_setting(self, setting: &str) -> bool {
         match setting {
-            "by_ms" => matches!(self, What::ClockJump | What::Suspend | What::WrongDay),
-            "ppm" => self == What::ClockDrift,
-            "fails_permille" | "syncs_permille" => self == What::DiskErrors,
-            "delay_ms" => matches!(self, What::SlowLink | What::UnevenLink | What::HqLate),
-            "bytes_per_s" => self == What::NarrowLink,
-            "lost_permille" => self == What::LossyLink,
+            "by_ms" => matches!(
+                self,
+                FaultKind::ClockJump | FaultKind::Suspend | FaultKind::WrongDay
+            ),
+            "ppm" => self == FaultKind::ClockDrift,
+            "io_errors_permille" | "sync_errors_permille" => self == FaultKind::DiskErrors,
+            "delay_ms" => matches!(
+                self,
+                FaultKind::SlowLink | FaultKind::JitteryLink | FaultKind::HqSlow
+            ),
+            "bytes_per_s" => self == FaultKind::ThrottledLink,
+            "lost_permille" => self == FaultKind::LossyLink,
             _ => false,
         }
     }
 }
 
-/// Whom a fault hits.
+/// The lane that a fault targets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Who {
-    /// Whichever lane the seed draws.
+pub enum FaultTarget {
+    /// A randomly chosen lane.
     #[default]
     Any,
-    /// Whichever leads when it begins.
+    /// The lane that is the leader when the fault starts.
     Leader,
-    /// The lane of that number, from 1.
+    /// The lane with this number, starting from 1.
     Lane(usize),
 }
 
-impl<'de> Deserialize<'de> for Who {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Who, D::Error> {
-        struct AsWho;
-        impl Visitor<'_> for AsWho {
-            type Value = Who;
+impl<'de> Deserialize<'de> for FaultTarget {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<FaultTarget, D::Error> {
+        struct TargetVisitor;
+        impl Visitor<'_> for TargetVisitor {
+            type Value = FaultTarget;
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("`any`, `leader` or a lane's number")
+                f.write_str("`any`, `leader` or a lane number")
             }
-            fn visit_str<E: Error>(self, text: &str) -> Result<Who, E> {
+            fn visit_str<E: Error>(self, text: &str) -> Result<FaultTarget, E> {
                 match text {
-                    "any" => Ok(Who::Any),
-                    "leader" => Ok(Who::Leader),
+                    "any" => Ok(FaultTarget::Any),
+                    "leader" => Ok(FaultTarget::Leader),
                     _ => Err(E::custom(format!(
-                        "'{text}' is no lane: write `any`, `leader` or its number"
+                        "'{text}' is not a lane: expected `any`, `leader` or a lane number"
                     ))),
                 }
             }
-            fn visit_i64<E: Error>(self, number: i64) -> Result<Who, E> {
+            fn visit_i64<E: Error>(self, number: i64) -> Result<FaultTarget, E> {
                 match usize::try_from(number) {
-                    Ok(number) if number > 0 => Ok(Who::Lane(number)),
+                    Ok(number) if number > 0 => Ok(FaultTarget::Lane(number)),
                     _ => Err(E::custom("lanes are numbered from 1")),
                 }
             }
         }
-        deserializer.deserialize_any(AsWho)
+        deserializer.deserialize_any(TargetVisitor)
     }
 }
 
-/// One direction between two lanes, by their numbers: `1>2`.
+/// A directed link between two lane numbers, written as `1>2`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Link {
     pub from: usize,
@@ -297,51 +303,54 @@ impl<'de> Deserialize<'de> for Link {
                     to: lane(to)?,
                 })
             })
-            .ok_or_else(|| D::Error::custom(format!("'{text}' is no link: write it like 1>2")))
+            .ok_or_else(|| {
+                D::Error::custom(format!("'{text}' is not a link: expected a value like 1>2"))
+            })
     }
 }
 
-/// One kind of fault over the selling time.
+/// A `[[fault]]` section of a scenario file.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct FaultPart {
-    pub what: What,
-    /// When it first begins.
-    pub at: When,
-    /// How long it lasts, for what has a length.
+pub struct FaultSpec {
+    pub kind: FaultKind,
+    /// When the fault first starts.
+    pub at: StartTime,
+    /// How long the fault lasts. Instantaneous faults ignore this.
     #[serde(default)]
-    pub lasts: SpanRange,
-    /// After its end, when it begins again; left out: once.
-    pub again: Option<SpanRange>,
+    pub duration: SpanRange,
+    /// The delay between the end of the fault and its next occurrence. If absent, the fault occurs once.
+    pub repeat_after: Option<SpanRange>,
     #[serde(default)]
-    pub lane: Who,
-    /// Exactly which directions are cut, where the seed is not to draw them.
+    pub lane: FaultTarget,
+    /// The exact links to affect. If empty, they are chosen randomly.
     #[serde(default)]
     pub links: Vec<Link>,
-    /// The lanes that stay together in a split, group by group.
+    /// The groups of lanes that stay connected during a split.
     #[serde(default)]
     pub groups: Vec<Vec<usize>>,
-    /// By how much a clock is set forward, or back if negative, in milliseconds of its own.
+    /// The size of a clock jump in milliseconds, unaffected by the time scale. Negative values set the clock
+    /// back.
     pub by_ms: Option<i64>,
-    /// By how many millionths a clock runs too fast, or too slow if negative.
+    /// The clock drift in parts per million. Negative values make the clock run slow.
     pub ppm: Option<i64>,
-    /// What a disk fails, of a thousand reads and writes.
-    pub fails_permille: Option<u64>,
-    /// What a disk fails, of a thousand syncs; what one should have made durable never becomes so.
-    pub syncs_permille: Option<u64>,
-    /// How long a frame, or an answer, takes; in milliseconds.
+    /// The fraction of disk reads and writes that fail, per thousand.
+    pub io_errors_permille: Option<u64>,
+    /// The fraction of syncs that fail, per thousand. Data covered by a failed sync never becomes durable.
+    pub sync_errors_permille: Option<u64>,
+    /// The latency of a frame or response, in milliseconds.
     pub delay_ms: Option<Range>,
-    /// What a direction carries.
+    /// The bandwidth in each direction.
     pub bytes_per_s: Option<u64>,
-    /// Frames of a thousand that have to be sent again.
+    /// The fraction of frames that must be retransmitted, per thousand.
     pub lost_permille: Option<u64>,
 }
 
-impl FaultPart {
-    /// Why this fault makes no sense in its scenario, if so.
-    pub fn senseless(&self, scenario: &Scenario) -> Option<String> {
-        let word = self.what.word();
-        if let Some(reason) = self.at.senseless(scenario.opens_at()) {
+impl FaultSpec {
+    /// Returns the reason why this fault is invalid in the scenario, if it is.
+    pub fn validation_error(&self, scenario: &Scenario) -> Option<String> {
+        let word = self.kind.name();
+        if let Some(reason) = self.at.validation_error(scenario.opening_minute()) {
             return Some(reason.to_owned());
         }
         let named = self
@@ -349,41 +358,51 @@ impl FaultPart {
             .into_iter()
             .flat_map(|link| [link.from, link.to]);
         let hit = match self.lane {
-            Who::Lane(number) => number,
-            Who::Any | Who::Leader => 1,
+            FaultTarget::Lane(number) => number,
+            FaultTarget::Any | FaultTarget::Leader => 1,
         };
         if let Some(reason) = named
             .chain([hit])
-            .find_map(|number| scenario.lacks_lane(number))
+            .find_map(|number| scenario.check_lane_number(number))
         {
             return Some(reason);
         }
-        if !self.groups.is_empty() && (self.what != What::Split || self.groups.len() < 2) {
-            return Some("groups are for a split, such as groups = [[1, 2], [3]]".to_owned());
+        if !self.groups.is_empty() && (self.kind != FaultKind::Split || self.groups.len() < 2) {
+            return Some(
+                "`groups` applies only to a split and needs at least two groups, such as groups \
+             = [[1, 2], [3]]"
+                    .to_owned(),
+            );
         }
-        if self.again.is_some_and(|again| again.1 == 0) {
-            return Some("a fault that comes again needs some time in between".to_owned());
+        if self
+            .repeat_after
+            .is_some_and(|repeat_after| repeat_after.1 == 0)
+        {
+            return Some("a repeating fault needs some time in between".to_owned());
         }
-        if !self.links.is_empty() && !self.what.takes_links() {
+        if !self.links.is_empty() && !self.kind.accepts_links() {
             return Some(format!("{word} takes no links"));
         }
-        if self.lane != Who::Any && !self.what.hits_one_lane() {
+        if self.lane != FaultTarget::Any && !self.kind.targets_one_lane() {
             return Some(format!("{word} takes no lane"));
         }
         let settings = self.settings();
-        if let Some((name, _)) = settings.iter().find(|(name, _)| !self.what.takes(name)) {
+        if let Some((name, _)) = settings
+            .iter()
+            .find(|(name, _)| !self.kind.accepts_setting(name))
+        {
             return Some(format!("{word} takes no {name}"));
         }
         if self.delay_ms.is_some_and(|(low, high)| low > high) {
-            return Some("a delay's range ends before it begins".to_owned());
+            return Some("the range of delay_ms ends before it begins".to_owned());
         }
         if self.bytes_per_s == Some(0) {
-            return Some("a line that carries nothing is a `cut`".to_owned());
+            return Some("bytes_per_s must be positive; use `isolate` to cut a link".to_owned());
         }
         None
     }
 
-    /// The directions that `links` and `groups` name.
+    /// Returns the links specified by `links` and `groups`.
     pub fn cut_links(&self) -> Vec<Link> {
         let mut links = self.links.clone();
         for group in &self.groups {
@@ -399,7 +418,7 @@ impl FaultPart {
         links
     }
 
-    /// The optional settings that are made, as the file has them.
+    /// Returns the optional settings that are present, formatted as TOML values.
     fn settings(&self) -> Vec<(&'static str, String)> {
         let mut settings = Vec::new();
         let mut add = |name, value: Option<String>| {
@@ -407,8 +426,14 @@ impl FaultPart {
         };
         add("by_ms", self.by_ms.map(|n| n.to_string()));
         add("ppm", self.ppm.map(|n| n.to_string()));
-        add("fails_permille", self.fails_permille.map(|n| n.to_string()));
-        add("syncs_permille", self.syncs_permille.map(|n| n.to_string()));
+        add(
+            "io_errors_permille",
+            self.io_errors_permille.map(|n| n.to_string()),
+        );
+        add(
+            "sync_errors_permille",
+            self.sync_errors_permille.map(|n| n.to_string()),
+        );
         let delay = self.delay_ms.map(|(low, high)| format!("[{low}, {high}]"));
         add("delay_ms", delay);
         add("bytes_per_s", self.bytes_per_s.map(|n| n.to_string()));
@@ -417,24 +442,24 @@ impl FaultPart {
     }
 }
 
-/// Writes the fault as a scenario file has it.
-impl fmt::Display for FaultPart {
+/// Formats the fault in scenario file syntax.
+impl fmt::Display for FaultSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "[[fault]]\nwhat = \"{}\"", self.what.word())?;
+        writeln!(f, "[[fault]]\nkind = \"{}\"", self.kind.name())?;
         writeln!(f, "at = {}", self.at)?;
         if !self.groups.is_empty() {
             writeln!(f, "groups = {:?}", self.groups)?;
         }
-        if self.lasts != SpanRange::default() {
-            writeln!(f, "lasts = {}", self.lasts)?;
+        if self.duration != SpanRange::default() {
+            writeln!(f, "duration = {}", self.duration)?;
         }
-        if let Some(again) = self.again {
-            writeln!(f, "again = {again}")?;
+        if let Some(repeat_after) = self.repeat_after {
+            writeln!(f, "repeat_after = {repeat_after}")?;
         }
         match self.lane {
-            Who::Any => {}
-            Who::Leader => writeln!(f, "lane = \"leader\"")?,
-            Who::Lane(number) => writeln!(f, "lane = {number}")?,
+            FaultTarget::Any => {}
+            FaultTarget::Leader => writeln!(f, "lane = \"leader\"")?,
+            FaultTarget::Lane(number) => writeln!(f, "lane = {number}")?,
         }
         if !self.links.is_empty() {
             let links: Vec<String> = self

@@ -1,9 +1,9 @@
-//! Scenarios: what a store is like, what goes wrong in it and when, and what must hold besides the
-//! promises that always hold. Each is a readable file, see `scenarios/README.md`; a seed draws the
-//! moments, the lanes and the lengths from the ranges it gives.
+//! Scenarios describe a store, the faults to inject into it and when, and any expectations beyond the
+//! guarantees that always apply. Each scenario is a TOML file (see `scenarios/README.md`), and the seed picks
+//! times, lanes and durations from the ranges in it.
 //!
-//! A file is read strictly: what is not known is an error that names the line and, where a known
-//! word is near, that word.
+//! Parsing is strict. An unknown key or value is an error that gives the line number and suggests a similar
+//! valid word.
 
 mod amount;
 mod customer;
@@ -18,14 +18,14 @@ use lane::LogLimits;
 use serde::Deserialize;
 use toml::Spanned;
 
-use crate::office::Wan;
-use crate::random::Dice;
+use crate::head_office::Wan;
+use crate::random::SimRng;
 pub use amount::Cents;
-pub use customer::{CustomerPart, Deed};
+pub use customer::{CustomerSpec, ScriptedAction};
 pub use error::ScenarioError;
-pub use fault::{FaultPart, Link, What, Who};
+pub use fault::{FaultKind, FaultSpec, FaultTarget, Link};
 use span::minutes_of_day;
-pub use span::{Count, Span, SpanRange, When};
+pub use span::{CountRange, Span, SpanRange, StartTime};
 
 macro_rules! scenario {
     ($file:literal) => {
@@ -36,18 +36,18 @@ macro_rules! scenario {
     };
 }
 
-/// The scenarios that ship with the simulator: name and text.
+/// The name and text of each built-in scenario.
 const FILES: &[(&str, &str)] = &[
     scenario!("calm"),
     scenario!("split-in-two"),
-    scenario!("door-busters"),
-    scenario!("every-tender"),
+    scenario!("doorbusters"),
+    scenario!("all-tenders"),
     scenario!("same-instant"),
-    scenario!("split-spenders"),
-    scenario!("take-over"),
+    scenario!("double-spend"),
+    scenario!("takeover"),
     scenario!("devices"),
-    scenario!("at-risk"),
-    scenario!("full-leader"),
+    scenario!("offline-risk"),
+    scenario!("leader-disk-full"),
     scenario!("swarm"),
     scenario!("last-fifty"),
     scenario!("sold-out"),
@@ -62,15 +62,15 @@ const FILES: &[(&str, &str)] = &[
     scenario!("slow-disk"),
     scenario!("rolling-restart"),
     scenario!("rolling-update"),
-    scenario!("alone-all"),
+    scenario!("isolate-all"),
     scenario!("two-lane-store"),
     scenario!("clock-jump"),
     scenario!("dead-battery"),
     scenario!("late-join"),
     scenario!("short-logs"),
     scenario!("cloned-disk"),
-    scenario!("copy-joins"),
-    scenario!("copy-alone"),
+    scenario!("clone-joins"),
+    scenario!("clone-offline"),
     scenario!("spare-machine"),
     scenario!("wiped-disk"),
     scenario!("voters-change"),
@@ -79,9 +79,9 @@ const FILES: &[(&str, &str)] = &[
     scenario!("wan-flap-sync"),
     scenario!("bad-disks"),
     scenario!("bit-rot"),
-    scenario!("bad-lines"),
+    scenario!("bad-links"),
     scenario!("big-day"),
-    scenario!("sleepers"),
+    scenario!("machine-sleep"),
     scenario!("hq-restarts"),
     scenario!("hq-catalog"),
     scenario!("black-friday"),
@@ -92,285 +92,286 @@ const FILES: &[(&str, &str)] = &[
     scenario!("fifty-lanes"),
 ];
 
-/// From the first to the second, both included.
+/// An inclusive range.
 pub type Range = (u64, u64);
 
-/// The most lanes that a store may have.
+/// The maximum number of lanes in a store.
 const LANES_MAX: u64 = 50;
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scenario {
     pub name: String,
-    pub about: String,
-    /// Lanes at the beginning; more may join.
-    pub lanes: Spanned<Count>,
-    /// It takes long: run only when named, and not among `all`.
+    pub description: String,
+    /// The initial number of lanes. More may join later.
+    pub lanes: Spanned<CountRange>,
+    /// Whether the scenario is too slow to be included in `all`.
     #[serde(default)]
-    pub only_when_named: bool,
-    /// When the store of the story opens, such as `9:40`; `at` may then name hours.
-    pub opens: Option<Spanned<String>>,
-    /// How many times faster than in the story time goes by: an hour of it, at 20, is simulated in
-    /// three minutes. Delays of networks and the pace of cashiers stay as they are.
-    pub faster: Option<Spanned<u64>>,
-    /// Whether every lane begins with an old release, which is made up, and has the newest from its next start
-    /// on.
+    pub long_running: bool,
+    /// The time of day at which the store opens, such as `9:40`. This allows `at` to use times of day.
+    pub opening_time: Option<Spanned<String>>,
+    /// The factor by which the scenario's times are compressed. At 20, an hour is simulated in three minutes.
+    /// Network delays and the pace of cashiers are not affected.
+    pub time_scale: Option<Spanned<u64>>,
+    /// Whether each lane first runs a fictional old release, and upgrades at its next restart.
     #[serde(default)]
-    pub older_release: bool,
-    /// Whether some promotions are given only so often, in the whole store or to a customer.
+    pub starts_on_old_release: bool,
+    /// Whether some promotions have a store-wide or per-customer redemption limit.
     #[serde(default)]
     pub limited_promotions: bool,
-    /// Whether customers also pay by card and with vouchers, have coupons that can be used once, and may owe
-    /// only so much.
+    /// Whether customers also use cards, vouchers and single-use coupons, and have a credit limit.
     #[serde(default)]
-    pub every_tender: bool,
+    pub all_tenders: bool,
     /// Whether lanes have printers and signing devices.
     #[serde(default)]
     pub peripherals: bool,
-    /// Whether lanes that are cut off take risks: by the settings, and on a manager's word.
+    /// Whether offline lanes may risk a double spend, as allowed by the settings or approved by a manager.
     #[serde(default)]
-    pub takes_risks: bool,
-    /// Whether each seed switches off a random half of the faults and of the kinds of work.
+    pub allows_offline_risk: bool,
+    /// Whether each seed disables a random half of the faults and workload features.
     #[serde(default)]
     pub swarm: bool,
-    /// Whether there is a second store, and the only customers are those who spend one balance in both.
+    /// Whether there is a second store. If so, the only customers are those who spend one balance in both
+    /// stores.
     #[serde(default)]
     pub second_store: bool,
     #[serde(default, rename = "customer")]
-    pub customers: Vec<Spanned<CustomerPart>>,
-    /// How long cashiers sell and faults happen.
-    pub sells_for: Span,
-    /// Entries of the log after which a lane builds a snapshot, instead of a store's; half as many stay
-    /// in the log behind it.
+    pub customers: Vec<Spanned<CustomerSpec>>,
+    /// How long cashiers sell and faults are injected.
+    pub duration: Span,
+    /// Overrides the number of log entries after which a lane takes a snapshot. Half that many entries are
+    /// kept afterward.
     pub snapshot_after: Option<u64>,
-    pub expect: ExpectPart,
+    pub expect: ScenarioExpectations,
     #[serde(default)]
-    pub network: NetworkPart,
+    pub network: NetworkSpec,
     #[serde(default)]
-    pub clocks: ClocksPart,
+    pub clocks: ClockSpec,
     #[serde(default)]
-    pub wan: WanPart,
+    pub wan: WanSpec,
     #[serde(default)]
-    pub work: WorkPart,
+    pub workload: WorkloadSpec,
     #[serde(default, rename = "fault")]
-    faults_at: Vec<Spanned<FaultPart>>,
-    /// The faults without their places in the file.
+    spanned_faults: Vec<Spanned<FaultSpec>>,
+    /// The faults without their source positions.
     #[serde(skip)]
-    pub faults: Vec<FaultPart>,
-    /// The file it was read from; `None` for those that ship.
+    pub faults: Vec<FaultSpec>,
+    /// The file that the scenario was read from, or `None` for a built-in scenario.
     #[serde(skip)]
     file: Option<String>,
 }
 
-/// What must hold besides the promises.
+/// Scenario-specific expectations, in addition to the guarantees.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct ExpectPart {
-    /// How long after the last fault anything may still wait.
+pub struct ScenarioExpectations {
+    /// How long the store may take to settle after the last fault.
     pub settles_within: Span,
-    /// The longest that a cashier's command may be held.
-    #[serde(default = "held_max")]
-    pub held_max: Span,
-    /// The longest from the loss of a leader to the next committed fact, where the lanes that are left
-    /// can form a quorum.
+    /// The longest that a cashier's command may take.
+    #[serde(default = "latency_max")]
+    pub latency_max: Span,
+    /// The longest time from losing a leader to the next committed fact, when the remaining lanes can form a
+    /// quorum.
     pub failover_max: Option<Span>,
-    /// The fewest sales that the cashiers must get done.
+    /// The minimum number of completed sales.
     #[serde(default)]
     pub sales_min: u64,
-    /// The fewest sales at machines with a copy of a lane's disk that became lanes of their own.
+    /// The minimum number of sales on clones that later joined as new lanes.
     #[serde(default)]
-    pub sales_at_copies_min: u64,
-    /// The most that may be given beyond what gift cards, credit notes, receipts and the like held.
+    pub clone_sales_min: u64,
+    /// The maximum total overpayment from gift cards, store credit, refunds and other limited resources.
     #[serde(default)]
     pub overpaid_max: Cents,
-    /// Whether every offer with a limit for the store must have been given to the last piece.
+    /// Whether every offer with a store-wide limit must be fully redeemed.
     #[serde(default)]
     pub sells_out: bool,
 }
 
-fn held_max() -> Span {
+fn latency_max() -> Span {
     Span(100)
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct NetworkPart {
-    /// One way between lanes, in milliseconds.
+pub struct NetworkSpec {
+    /// The one-way latency between lanes, in milliseconds.
     pub delay_ms: Range,
 }
 
-impl Default for NetworkPart {
-    fn default() -> NetworkPart {
-        NetworkPart { delay_ms: (1, 4) }
+impl Default for NetworkSpec {
+    fn default() -> NetworkSpec {
+        NetworkSpec { delay_ms: (1, 4) }
     }
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct ClocksPart {
-    /// The most a lane's wall clock is off at the beginning, either way, in milliseconds.
+pub struct ClockSpec {
+    /// The maximum initial offset of a lane's wall clock in either direction, in milliseconds.
     pub offset_ms_max: u64,
-    /// The most it runs too fast or too slow, in millionths.
+    /// The maximum drift of a lane's wall clock in either direction, in parts per million.
     pub drift_ppm_max: u64,
 }
 
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct WanPart {
+pub struct WanSpec {
     pub delay_ms: Range,
-    pub lost_questions_permille: u64,
-    pub lost_answers_permille: u64,
+    pub lost_requests_permille: u64,
+    pub lost_responses_permille: u64,
 }
 
-impl Default for WanPart {
-    fn default() -> WanPart {
-        WanPart {
+impl Default for WanSpec {
+    fn default() -> WanSpec {
+        WanSpec {
             delay_ms: (20, 80),
-            lost_questions_permille: 0,
-            lost_answers_permille: 0,
+            lost_requests_permille: 0,
+            lost_responses_permille: 0,
         }
     }
 }
 
-impl From<&WanPart> for Wan {
-    fn from(part: &WanPart) -> Wan {
+impl From<&WanSpec> for Wan {
+    fn from(part: &WanSpec) -> Wan {
         Wan {
             delay_ms: part.delay_ms,
-            lost_questions_permille: part.lost_questions_permille,
-            lost_answers_permille: part.lost_answers_permille,
+            lost_requests_permille: part.lost_requests_permille,
+            lost_responses_permille: part.lost_responses_permille,
         }
     }
 }
 
-/// How cashiers work.
+/// The behavior of cashiers and customers.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct WorkPart {
-    /// How many times the pace of a normal day, on which a lane has a customer every 45 seconds.
+pub struct WorkloadSpec {
+    /// The load relative to a normal day, on which each lane has a customer every 45 seconds.
     pub rate: f64,
-    /// Scans of a basket.
-    pub scans: Count,
-    /// Customers that leave their basket at the lane.
-    pub walk_aways_permille: u64,
-    /// Scans after which the cashier corrects a quantity or takes a line back.
+    /// The number of scans per cart.
+    pub scans: CountRange,
+    /// The fraction of customers who abandon their cart.
+    pub abandoned_carts_permille: u64,
+    /// The fraction of scans after which the cashier changes a quantity or voids a line.
     pub corrections_permille: u64,
-    /// Answers that get lost between a lane and its window, so that the window asks again.
-    pub lost_answers_permille: u64,
-    /// Baskets that are put aside, of those not yet paid and of those half paid, to be taken up at
-    /// any lane.
+    /// The fraction of responses that are lost between a lane and its window, causing a retry.
+    pub lost_responses_permille: u64,
+    /// The fraction of unpaid or partly paid carts that are suspended, to be resumed at any lane.
     pub suspends_permille: u64,
-    /// Customers who bring goods back, bought at any lane.
+    /// The fraction of customers who return items bought at any lane.
     pub returns_permille: u64,
-    /// Slips and goods that are presented at another lane at the same moment.
-    pub twice_permille: u64,
-    /// Customers after whom something is done at the drawer: it is counted, cash is moved.
+    /// The fraction of suspend tickets and returns that are presented at a second lane at the same time.
+    pub duplicates_permille: u64,
+    /// The fraction of sales that are followed by a drawer operation, such as a count or a cash movement.
     pub drawer_permille: u64,
-    /// Customers after whom another cashier takes over.
-    pub sign_offs_permille: u64,
-    /// Customers whose number the store knows: they earn points, and may pay later.
-    pub customers_permille: u64,
-    /// Customers who have more than cash: points, an account, gift cards, credit notes; and as many who
-    /// want a gift card, or pay what they owe.
+    /// The fraction of sales that are followed by a change of cashier.
+    pub cashier_changes_permille: u64,
+    /// The fraction of customers with a loyalty number. They earn points and may pay on account.
+    pub loyalty_permille: u64,
+    /// The fraction of customers who pay with points, an account, a gift card or store credit. The same
+    /// fraction buy a gift card or pay off their account.
     pub credit_permille: u64,
-    /// Customers whose lane dies or freezes in mid-sale, and who go on at another.
-    pub take_overs_permille: u64,
+    /// The fraction of sales during which the lane crashes or freezes and another lane takes over.
+    pub takeovers_permille: u64,
 }
 
-impl Default for WorkPart {
-    fn default() -> WorkPart {
-        WorkPart {
+impl Default for WorkloadSpec {
+    fn default() -> WorkloadSpec {
+        WorkloadSpec {
             rate: 12.0,
-            scans: Count(1, 12),
-            walk_aways_permille: 40,
+            scans: CountRange(1, 12),
+            abandoned_carts_permille: 40,
             corrections_permille: 100,
-            lost_answers_permille: 20,
+            lost_responses_permille: 20,
             suspends_permille: 60,
             returns_permille: 80,
-            twice_permille: 250,
+            duplicates_permille: 250,
             drawer_permille: 100,
-            sign_offs_permille: 40,
-            customers_permille: 200,
+            cashier_changes_permille: 40,
+            loyalty_permille: 200,
             credit_permille: 150,
-            take_overs_permille: 0,
+            takeovers_permille: 0,
         }
     }
 }
 
 impl Scenario {
-    /// What names it on a command line.
-    pub fn called(&self) -> &str {
+    /// Returns the name or path that selects this scenario on the command line.
+    pub fn cli_name(&self) -> &str {
         self.file.as_deref().unwrap_or(&self.name)
     }
 
-    /// Lanes at the beginning.
+    /// Returns the range of the initial lane count.
     pub fn lanes(&self) -> Range {
-        let Count(low, high) = *self.lanes.get_ref();
+        let CountRange(low, high) = *self.lanes.get_ref();
         (low, high)
     }
 
-    /// How long a lane's Raft log grows.
+    /// Returns the size limits of a lane's Raft log.
     pub fn log_limits(&self) -> LogLimits {
         match self.snapshot_after {
             None => LogLimits::default(),
             Some(entries) => LogLimits {
                 snapshot_after_entries: entries,
-                entries_kept: entries / 2,
+                entries_retained: entries / 2,
             },
         }
     }
 
-    /// Cuts the selling down, in virtual milliseconds.
+    /// Limits the selling period to the given number of virtual milliseconds.
     pub fn shorten(&mut self, sells_ms: u64) {
-        self.sells_for = Span(self.sells_for.0.min(sells_ms * self.faster()));
+        self.duration = Span(self.duration.0.min(sells_ms * self.time_scale()));
         self.expect.sales_min = 0;
         self.expect.sells_out = false;
         let mut customers = std::mem::take(&mut self.customers);
-        customers.retain(|customer| self.first_ms(customer.get_ref().at).1 < sells_ms);
+        customers.retain(|customer| self.start_ms(customer.get_ref().at).1 < sells_ms);
         self.customers = customers;
     }
 
     pub fn set_lanes(&mut self, (low, high): Range) {
-        *self.lanes.get_mut() = Count(low, high);
+        *self.lanes.get_mut() = CountRange(low, high);
     }
 
-    /// The same store with these faults instead, at times that are not those of a story.
-    pub fn with_faults(&self, lanes: u64, faults: Vec<FaultPart>) -> Scenario {
+    /// Returns the same scenario with the given lane count and faults, and with all times converted to
+    /// unscaled offsets from opening.
+    pub fn with_faults(&self, lanes: u64, faults: Vec<FaultSpec>) -> Scenario {
         let mut scenario = self.clone();
-        scenario.sells_for = Span(self.virtual_ms(self.sells_for));
+        scenario.duration = Span(self.virtual_ms(self.duration));
         for customer in &mut scenario.customers {
-            let (low, high) = self.first_ms(customer.get_ref().at);
-            customer.get_mut().at = When::After(SpanRange(low, high));
+            let (low, high) = self.start_ms(customer.get_ref().at);
+            customer.get_mut().at = StartTime::After(SpanRange(low, high));
         }
-        scenario.opens = None;
-        scenario.faster = None;
+        scenario.opening_time = None;
+        scenario.time_scale = None;
         scenario.set_lanes((lanes, lanes));
         scenario.faults = faults;
         scenario
     }
 
-    /// A time of the story, in virtual milliseconds.
-    pub fn virtual_ms(&self, story: Span) -> u64 {
-        story.0 / self.faster()
+    /// Converts a scenario duration to virtual milliseconds by applying the time scale.
+    pub fn virtual_ms(&self, span: Span) -> u64 {
+        span.0 / self.time_scale()
     }
 
-    pub fn faster(&self) -> u64 {
-        self.faster.as_ref().map_or(1, |faster| *faster.get_ref())
+    pub fn time_scale(&self) -> u64 {
+        self.time_scale
+            .as_ref()
+            .map_or(1, |time_scale| *time_scale.get_ref())
     }
 
-    /// Minutes since midnight at which the store of the story opens.
-    pub fn opens_at(&self) -> Option<u64> {
-        self.opens
+    /// Returns the store's opening time in minutes since midnight.
+    pub fn opening_minute(&self) -> Option<u64> {
+        self.opening_time
             .as_ref()
             .and_then(|text| minutes_of_day(text.get_ref()))
     }
 
-    /// When something first begins, in virtual milliseconds after opening.
-    pub fn first_ms(&self, at: When) -> Range {
-        match (at, self.opens_at()) {
-            (When::After(SpanRange(low, high)), _) => {
+    /// Converts a start time to a range of virtual milliseconds after opening.
+    pub fn start_ms(&self, at: StartTime) -> Range {
+        match (at, self.opening_minute()) {
+            (StartTime::After(SpanRange(low, high)), _) => {
                 (self.virtual_ms(Span(low)), self.virtual_ms(Span(high)))
             }
-            (When::At(ms), opens) => {
+            (StartTime::At(ms), opens) => {
                 let ms = self.virtual_ms(Span(
                     opens.map_or(0, |opens| ms.saturating_sub(opens * 60_000)),
                 ));
@@ -379,45 +380,45 @@ impl Scenario {
         }
     }
 
-    /// A range of times of the story, in virtual milliseconds.
+    /// Converts a range of scenario durations to virtual milliseconds.
     pub fn range_ms(&self, SpanRange(low, high): SpanRange) -> Range {
         (self.virtual_ms(Span(low)), self.virtual_ms(Span(high)))
     }
 
-    /// Why a fault cannot name this lane.
-    fn lacks_lane(&self, number: usize) -> Option<String> {
+    /// Returns an error message if a fault cannot refer to this lane number.
+    fn check_lane_number(&self, number: usize) -> Option<String> {
         let (_, most) = self.lanes();
         let grows = self
-            .faults_at
+            .spanned_faults
             .iter()
-            .any(|fault| fault.get_ref().what.adds_a_lane());
+            .any(|fault| fault.get_ref().kind.adds_a_lane());
         (number == 0 || (number as u64 > most && !grows))
             .then(|| format!("there is no lane {number} in a store of {most}"))
     }
 
-    /// What a seed makes of it. With half of all switched off, what is left goes deeper (Groce et al., "Swarm
-    /// Testing", ISSTA 2012).
-    pub(crate) fn drawn(&self, dice: &Dice) -> Scenario {
+    /// Returns the scenario to run for a seed. In swarm mode, this disables a random half of the features so
+    /// that the rest are tested more deeply (Groce et al., "Swarm Testing", ISSTA 2012).
+    pub(crate) fn for_seed(&self, rng: &SimRng) -> Scenario {
         let mut scenario = self.clone();
-        let is_off = |name: String| self.swarm && dice.fork(&format!("swarm {name}")).chance(500);
+        let is_off = |name: String| self.swarm && rng.fork(&format!("swarm {name}")).chance(500);
         for fault in scenario
             .faults
             .iter_mut()
-            .filter(|fault| is_off(fault.what.word()))
+            .filter(|fault| is_off(fault.kind.name()))
         {
-            fault.at = When::After(SpanRange(2 * self.sells_for.0, 2 * self.sells_for.0));
+            fault.at = StartTime::After(SpanRange(2 * self.duration.0, 2 * self.duration.0));
         }
-        let work = &mut scenario.work;
+        let workload = &mut scenario.workload;
         let kinds = [
-            &mut work.walk_aways_permille,
-            &mut work.corrections_permille,
-            &mut work.lost_answers_permille,
-            &mut work.suspends_permille,
-            &mut work.returns_permille,
-            &mut work.drawer_permille,
-            &mut work.sign_offs_permille,
-            &mut work.customers_permille,
-            &mut work.credit_permille,
+            &mut workload.abandoned_carts_permille,
+            &mut workload.corrections_permille,
+            &mut workload.lost_responses_permille,
+            &mut workload.suspends_permille,
+            &mut workload.returns_permille,
+            &mut workload.drawer_permille,
+            &mut workload.cashier_changes_permille,
+            &mut workload.loyalty_permille,
+            &mut workload.credit_permille,
         ];
         for (number, permille) in kinds.into_iter().enumerate() {
             if is_off(number.to_string()) {
@@ -427,75 +428,78 @@ impl Scenario {
         scenario
     }
 
-    /// What serde cannot see is wrong: the place in the file, and why.
-    fn senseless(&self) -> Option<(usize, String)> {
+    /// Checks the constraints that serde cannot, and returns the byte offset and reason of the first error.
+    fn validation_error(&self) -> Option<(usize, String)> {
         let wrong = |at: usize, reason: &str| Some((at, reason.to_owned()));
-        let Count(fewest, most) = *self.lanes.get_ref();
+        let CountRange(fewest, most) = *self.lanes.get_ref();
         if fewest == 0 || most > LANES_MAX {
-            return wrong(self.lanes.span().start, "a store has 1 to 50 lanes");
+            return wrong(self.lanes.span().start, "a store must have 1 to 50 lanes");
         }
-        if let Some(opens) = &self.opens
-            && self.opens_at().is_none()
+        if let Some(opens) = &self.opening_time
+            && self.opening_minute().is_none()
         {
-            return wrong(opens.span().start, "an hour is written like 9:40");
+            return wrong(opens.span().start, "expected a time of day such as 9:40");
         }
-        if let Some(faster) = &self.faster
-            && !(1..=1000).contains(faster.get_ref())
+        if let Some(time_scale) = &self.time_scale
+            && !(1..=1000).contains(time_scale.get_ref())
         {
-            return wrong(faster.span().start, "time goes by 1 to 1000 times faster");
+            return wrong(
+                time_scale.span().start,
+                "time_scale must be between 1 and 1000",
+            );
         }
-        for fault in &self.faults_at {
-            if let Some(reason) = fault.get_ref().senseless(self) {
+        for fault in &self.spanned_faults {
+            if let Some(reason) = fault.get_ref().validation_error(self) {
                 return Some((fault.span().start, reason));
             }
         }
         for customer in &self.customers {
-            if let Some(reason) = customer.get_ref().senseless(self) {
+            if let Some(reason) = customer.get_ref().validation_error(self) {
                 return Some((customer.span().start, reason));
             }
         }
-        if self.work.take_overs_permille > 0 && (fewest < 3 || !self.faults_at.is_empty()) {
+        if self.workload.takeovers_permille > 0 && (fewest < 3 || !self.spanned_faults.is_empty()) {
             return wrong(
                 0,
-                "take-overs need three lanes or more, and no other faults",
+                "takeovers require at least three lanes and no other faults",
             );
         }
         let (low, high) = self.network.delay_ms;
         let (wan_low, wan_high) = self.wan.delay_ms;
         if low > high || wan_low > wan_high {
-            return wrong(0, "a delay's range ends before it begins");
+            return wrong(0, "the range of delay_ms ends before it begins");
         }
-        if !(0.01..=1000.0).contains(&self.work.rate) || self.work.scans.0 == 0 {
+        if !(0.01..=1000.0).contains(&self.workload.rate) || self.workload.scans.0 == 0 {
             return wrong(
                 0,
-                "cashiers work at 0.01 to 1000 times the normal pace, and scan at all",
+                "rate must be between 0.01 and 1000, and scans must be at least 1",
             );
         }
         None
     }
 }
 
-/// Writes the scenario as its file has it.
+/// Formats the scenario in scenario file syntax.
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let quoted = |text: &str| toml::Value::from(text).to_string();
         writeln!(f, "name = {}", quoted(&self.name))?;
-        writeln!(f, "about = {}", quoted(&self.about))?;
+        writeln!(f, "description = {}", quoted(&self.description))?;
         match self.lanes() {
             (low, high) if low == high => writeln!(f, "lanes = {low}")?,
             (low, high) => writeln!(f, "lanes = [{low}, {high}]")?,
         }
-        if self.only_when_named {
-            writeln!(f, "only_when_named = true")?;
+        if self.long_running {
+            writeln!(f, "long_running = true")?;
         }
-        if let Some(opens) = &self.opens {
-            writeln!(f, "opens = {}", quoted(opens.get_ref()))?;
+        if let Some(opens) = &self.opening_time {
+            writeln!(f, "opening_time = {}", quoted(opens.get_ref()))?;
         }
-        if let Some(faster) = &self.faster {
-            writeln!(f, "faster = {}", faster.get_ref())?;
+        if let Some(time_scale) = &self.time_scale {
+            writeln!(f, "time_scale = {}", time_scale.get_ref())?;
         }
-        if self.older_release {
-            writeln!(f, "older_release = true")?;
+        if self.starts_on_old_release {
+            writeln!(f, "starts_on_old_release = true")?;
         }
         if self.limited_promotions {
             writeln!(f, "limited_promotions = true")?;
@@ -503,32 +507,32 @@ impl fmt::Display for Scenario {
         if self.second_store {
             writeln!(f, "second_store = true")?;
         }
-        if self.every_tender {
-            writeln!(f, "every_tender = true")?;
+        if self.all_tenders {
+            writeln!(f, "all_tenders = true")?;
         }
         writeln!(
             f,
-            "peripherals = {}\ntakes_risks = {}\nswarm = {}",
-            self.peripherals, self.takes_risks, self.swarm
+            "peripherals = {}\nallows_offline_risk = {}\nswarm = {}",
+            self.peripherals, self.allows_offline_risk, self.swarm
         )?;
-        writeln!(f, "sells_for = \"{}\"", self.sells_for)?;
+        writeln!(f, "duration = \"{}\"", self.duration)?;
         if let Some(entries) = self.snapshot_after {
             writeln!(f, "snapshot_after = {entries}")?;
         }
-        write!(f, "{}{}", self.expect, self.work)?;
+        write!(f, "{}{}", self.expect, self.workload)?;
         let (low, high) = self.network.delay_ms;
         writeln!(f, "\n[network]\ndelay_ms = [{low}, {high}]")?;
         let (low, high) = self.wan.delay_ms;
         writeln!(f, "\n[wan]\ndelay_ms = [{low}, {high}]")?;
         writeln!(
             f,
-            "lost_questions_permille = {}",
-            self.wan.lost_questions_permille
+            "lost_requests_permille = {}",
+            self.wan.lost_requests_permille
         )?;
         writeln!(
             f,
-            "lost_answers_permille = {}",
-            self.wan.lost_answers_permille
+            "lost_responses_permille = {}",
+            self.wan.lost_responses_permille
         )?;
         let (offset, drift) = (self.clocks.offset_ms_max, self.clocks.drift_ppm_max);
         writeln!(
@@ -544,20 +548,23 @@ impl fmt::Display for Scenario {
     }
 }
 
-impl fmt::Display for ExpectPart {
+impl fmt::Display for ScenarioExpectations {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let ExpectPart {
+        let ScenarioExpectations {
             settles_within,
-            held_max,
+            latency_max,
             failover_max,
             sales_min,
-            sales_at_copies_min,
+            clone_sales_min,
             overpaid_max,
             sells_out,
         } = self;
         writeln!(f, "\n[expect]\nsettles_within = \"{settles_within}\"")?;
-        writeln!(f, "held_max = \"{held_max}\"\nsales_min = {sales_min}")?;
-        writeln!(f, "sales_at_copies_min = {sales_at_copies_min}")?;
+        writeln!(
+            f,
+            "latency_max = \"{latency_max}\"\nsales_min = {sales_min}"
+        )?;
+        writeln!(f, "clone_sales_min = {clone_sales_min}")?;
         writeln!(
             f,
             "overpaid_max = \"{overpaid_max}\"\nsells_out = {sells_out}"
@@ -569,58 +576,58 @@ impl fmt::Display for ExpectPart {
     }
 }
 
-impl fmt::Display for WorkPart {
+impl fmt::Display for WorkloadSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let WorkPart {
+        let WorkloadSpec {
             rate,
             scans,
-            walk_aways_permille,
+            abandoned_carts_permille,
             corrections_permille,
-            lost_answers_permille,
+            lost_responses_permille,
             suspends_permille,
             returns_permille,
-            twice_permille,
+            duplicates_permille,
             drawer_permille,
-            sign_offs_permille,
-            customers_permille,
+            cashier_changes_permille,
+            loyalty_permille,
             credit_permille,
-            take_overs_permille,
+            takeovers_permille,
         } = self;
         writeln!(
             f,
-            "\n[work]\nrate = {rate:?}\nscans = [{}, {}]",
+            "\n[workload]\nrate = {rate:?}\nscans = [{}, {}]",
             scans.0, scans.1
         )?;
-        writeln!(f, "walk_aways_permille = {walk_aways_permille}")?;
+        writeln!(f, "abandoned_carts_permille = {abandoned_carts_permille}")?;
         writeln!(f, "corrections_permille = {corrections_permille}")?;
-        writeln!(f, "lost_answers_permille = {lost_answers_permille}")?;
+        writeln!(f, "lost_responses_permille = {lost_responses_permille}")?;
         writeln!(f, "suspends_permille = {suspends_permille}")?;
         writeln!(f, "returns_permille = {returns_permille}")?;
-        writeln!(f, "twice_permille = {twice_permille}")?;
+        writeln!(f, "duplicates_permille = {duplicates_permille}")?;
         writeln!(f, "drawer_permille = {drawer_permille}")?;
-        writeln!(f, "sign_offs_permille = {sign_offs_permille}")?;
-        writeln!(f, "customers_permille = {customers_permille}")?;
+        writeln!(f, "cashier_changes_permille = {cashier_changes_permille}")?;
+        writeln!(f, "loyalty_permille = {loyalty_permille}")?;
         writeln!(f, "credit_permille = {credit_permille}")?;
-        writeln!(f, "take_overs_permille = {take_overs_permille}")?;
+        writeln!(f, "takeovers_permille = {takeovers_permille}")?;
         Ok(())
     }
 }
 
-/// Every scenario that ships, in the order of the list.
+/// Returns all built-in scenarios, in list order.
 pub fn all() -> Result<Vec<Scenario>, ScenarioError> {
     let parsed = FILES.iter().map(|(name, text)| parse(name, text));
     parsed.collect()
 }
 
-/// The scenarios of that name; `all` for every one that ships but those that are run only when named,
-/// `everything` for those, too, a path that ends in `.toml` for a file.
+/// Returns the scenarios selected by `name`: a built-in scenario, `all` for every built-in scenario except
+/// the long-running ones, `everything` to include those too, or the path of a `.toml` file.
 pub fn named(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
     if name.ends_with(".toml") {
         return read(Path::new(name)).map(|scenario| vec![scenario]);
     }
     let mut scenarios = all()?;
     if name == "all" {
-        scenarios.retain(|scenario| !scenario.only_when_named);
+        scenarios.retain(|scenario| !scenario.long_running);
     }
     if matches!(name, "all" | "everything") {
         return Ok(scenarios);
@@ -636,7 +643,7 @@ pub fn named(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
 
 fn read(path: &Path) -> Result<Scenario, ScenarioError> {
     let file = path.display().to_string();
-    let text = std::fs::read_to_string(path).map_err(|error| ScenarioError::NotRead {
+    let text = std::fs::read_to_string(path).map_err(|error| ScenarioError::Unreadable {
         file: file.clone(),
         reason: error.to_string(),
     })?;
@@ -645,14 +652,14 @@ fn read(path: &Path) -> Result<Scenario, ScenarioError> {
     Ok(scenario)
 }
 
-/// Reads a scenario's text; `file` is what errors call it.
+/// Parses a scenario. `file` is the name used in error messages.
 pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
     let parsed: Result<Scenario, _> = toml::from_str(text);
     let mut scenario = parsed.map_err(|error| ScenarioError::from_toml(file, text, &error))?;
-    if let Some((at, reason)) = scenario.senseless() {
+    if let Some((at, reason)) = scenario.validation_error() {
         return Err(ScenarioError::at(file, text, at, reason));
     }
-    let faults = std::mem::take(&mut scenario.faults_at).into_iter();
+    let faults = std::mem::take(&mut scenario.spanned_faults).into_iter();
     scenario.faults = faults.map(Spanned::into_inner).collect();
     Ok(scenario)
 }
@@ -670,14 +677,14 @@ mod tests {
     }
 
     #[test]
-    fn every_scenario_that_ships_is_sound_and_is_called_like_its_file() {
+    fn built_in_scenarios_are_valid_and_named_after_their_files() {
         for (scenario, (name, _)) in all().unwrap().iter().zip(FILES) {
             assert_eq!(scenario.name, *name);
         }
     }
 
     #[test]
-    fn a_wrong_scenario_is_refused_with_its_line_and_a_hint() {
+    fn an_invalid_scenario_is_rejected_with_a_line_number_and_hint() {
         let check = |change: &str, with: &str, expected: &[&str]| {
             let text = sample().replacen(change, with, 1);
             assert_ne!(text, sample(), "{change}");
@@ -700,58 +707,66 @@ mod tests {
             "lanes = [5, 2]",
             &["ends before it begins"],
         );
-        check("lanes = [2, 5]", "lanes = \"two\"", &["no whole number"]);
+        check("lanes = [2, 5]", "lanes = \"two\"", &["not an integer"]);
         check(
-            "sells_for",
-            "sell_for",
-            &["unknown field", "did you mean `sells_for`?"],
+            "duration",
+            "durtion",
+            &["unknown field", "did you mean `duration`?"],
         );
-        check("\"60s\"", "\"60\"", &["'60' is no time", "3s, 5min or 4h"]);
+        check(
+            "\"60s\"",
+            "\"60\"",
+            &["'60' is not a duration", "3s, 5min or 4h"],
+        );
         check(
             "\"split\"",
             "\"spilt\"",
             &["unknown variant", "did you mean `split`?"],
         );
-        check("lasts", "last", &["did you mean `lasts`?"]);
+        check(
+            "repeat_after",
+            "repeat_afte",
+            &["did you mean `repeat_after`?"],
+        );
     }
 
     #[test]
-    fn a_senseless_fault_is_refused_where_it_stands() {
+    fn an_invalid_fault_is_rejected() {
         let check = |fault: &str, expected: &str| {
             let text = format!("{}\n[[fault]]\n{fault}\n", sample());
             let error = parse("mine.toml", &text).unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");
         };
-        check("what = \"crash\"\nat = \"9:47\"", "opens = ");
+        check("kind = \"crash\"\nat = \"9:47\"", "opening_time = ");
         check(
-            "what = \"crash\"\nat = \"1s\"\nlane = 9",
+            "kind = \"crash\"\nat = \"1s\"\nlane = 9",
             "there is no lane 9 in a store of 5",
         );
         check(
-            "what = \"split\"\nat = \"1s\"\ngroups = [[1], [9]]",
+            "kind = \"split\"\nat = \"1s\"\ngroups = [[1], [9]]",
             "there is no lane 9",
         );
         check(
-            "what = \"crash\"\nat = \"1s\"\nagain = \"0s\"",
+            "kind = \"crash\"\nat = \"1s\"\nrepeat_after = \"0s\"",
             "some time in between",
         );
         check(
-            "what = \"crash\"\nat = \"1s\"\nlinks = [\"1>2\"]",
+            "kind = \"crash\"\nat = \"1s\"\nlinks = [\"1>2\"]",
             "takes no links",
         );
         check(
-            "what = \"split\"\nat = \"1s\"\nlinks = [\"1-2\"]",
+            "kind = \"split\"\nat = \"1s\"\nlinks = [\"1-2\"]",
             "like 1>2",
         );
-        check("what = \"crash\"\nat = \"1s\"\nlane = \"last\"", "`leader`");
+        check("kind = \"crash\"\nat = \"1s\"\nlane = \"last\"", "`leader`");
         check(
-            "what = \"wan-down\"\nat = \"1s\"\nlane = 2",
+            "kind = \"wan-down\"\nat = \"1s\"\nlane = 2",
             "takes no lane",
         );
     }
 
     #[test]
-    fn a_scenario_is_written_as_it_is_read() {
+    fn scenarios_round_trip_through_text() {
         for scenario in all().unwrap() {
             let text = scenario.to_string();
             let back = parse("written.toml", &text).unwrap();
@@ -761,7 +776,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unknown_name_is_answered_with_the_known_ones() {
+    fn an_unknown_name_suggests_a_similar_one() {
         let error = named("split-in-too").unwrap_err().to_string();
         assert!(error.contains("did you mean `split-in-two`?"), "{error}");
     }

@@ -1,38 +1,38 @@
-//! Times as a scenario file writes them: `250ms`, `3s`, `5min`, `4h`, the hour of the day `9:47`,
-//! and ranges of them, `["3s", "10s"]`, from which a seed draws.
+//! Times in scenario files: durations (`250ms`, `3s`, `5min`, `4h`), times of day (`9:47`), and ranges
+//! (`["3s", "10s"]`) from which the seed picks a value.
 
 use std::fmt;
 
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
-/// The longest time that a file may name, in milliseconds: a week.
+/// The longest allowed duration, one week, in milliseconds.
 const MS_MAX: u64 = 7 * 24 * 3_600_000;
 const UNITS: [(&str, u64); 4] = [("ms", 1), ("min", 60_000), ("s", 1_000), ("h", 3_600_000)];
-const HOW: &str = "write a time like 250ms, 3s, 5min or 4h";
+const FORMAT_HINT: &str = "expected a value such as 250ms, 3s, 5min or 4h";
 
-/// A length of time in milliseconds.
+/// A duration in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Span(pub u64);
 
-/// From the first to the second, both included, in milliseconds.
+/// An inclusive range of durations, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct SpanRange(pub u64, pub u64);
 
-/// When something happens: so long after the store opened, or at an hour of the story's day.
+/// When something starts: either an offset from the store's opening or a time of day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum When {
+pub enum StartTime {
     After(SpanRange),
     /// Milliseconds since midnight.
     At(u64),
 }
 
-/// A whole number, or a range of them to draw from.
+/// An inclusive range of integers to pick from. A single number is a range of one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Count(pub u64, pub u64);
+pub struct CountRange(pub u64, pub u64);
 
 impl Span {
-    /// Reads `250ms`, `3s`, `5min` or `4h`; at most a week.
+    /// Parses a duration such as `250ms`, `3s`, `5min` or `4h`, up to one week.
     pub fn parse(text: &str) -> Option<Span> {
         let text = text.trim();
         let digits = text.find(|c: char| !c.is_ascii_digit())?;
@@ -64,7 +64,7 @@ impl fmt::Display for SpanRange {
     }
 }
 
-/// Reads `9:47` as minutes since midnight.
+/// Parses a time such as `9:47` into minutes since midnight.
 pub fn minutes_of_day(text: &str) -> Option<u64> {
     let (hours, minutes) = text.trim().split_once(':')?;
     let (hours, minutes): (u64, u64) = (hours.parse().ok()?, minutes.parse().ok()?);
@@ -74,22 +74,23 @@ pub fn minutes_of_day(text: &str) -> Option<u64> {
 impl<'de> Deserialize<'de> for Span {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Span, D::Error> {
         let text = String::deserialize(deserializer)?;
-        Span::parse(&text).ok_or_else(|| D::Error::custom(format!("'{text}' is no time: {HOW}")))
+        Span::parse(&text)
+            .ok_or_else(|| D::Error::custom(format!("'{text}' is not a duration: {FORMAT_HINT}")))
     }
 }
 
-/// Reads one value or a list of two of the same kind.
+/// A visitor that accepts either a single value or a two-element range.
 struct OneOrTwo<T> {
     parse: fn(&str) -> Result<T, String>,
     range: fn(T, T) -> Result<T, String>,
-    how: &'static str,
+    expected: &'static str,
 }
 
 impl<'de, T> Visitor<'de> for OneOrTwo<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.how)
+        f.write_str(self.expected)
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<T, E> {
@@ -104,18 +105,18 @@ impl<'de, T> Visitor<'de> for OneOrTwo<T> {
         let mut next = || -> Result<T, A::Error> {
             let text: Text = list
                 .next_element()?
-                .ok_or_else(|| A::Error::custom("a range is a list of two"))?;
+                .ok_or_else(|| A::Error::custom("a range must have exactly two elements"))?;
             (self.parse)(&text.0).map_err(A::Error::custom)
         };
         let (low, high) = (next()?, next()?);
         if list.next_element::<Text>()?.is_some() {
-            return Err(A::Error::custom("a range is a list of two"));
+            return Err(A::Error::custom("a range must have exactly two elements"));
         }
         (self.range)(low, high).map_err(A::Error::custom)
     }
 }
 
-/// A text, or a number as text.
+/// A string, or an integer converted to a string.
 struct Text(String);
 
 impl<'de> Deserialize<'de> for Text {
@@ -138,7 +139,8 @@ impl<'de> Deserialize<'de> for Text {
 }
 
 fn span(text: &str) -> Result<SpanRange, String> {
-    let Span(ms) = Span::parse(text).ok_or_else(|| format!("'{text}' is no time: {HOW}"))?;
+    let Span(ms) =
+        Span::parse(text).ok_or_else(|| format!("'{text}' is not a duration: {FORMAT_HINT}"))?;
     Ok(SpanRange(ms, ms))
 }
 
@@ -158,46 +160,48 @@ impl<'de> Deserialize<'de> for SpanRange {
         deserializer.deserialize_any(OneOrTwo {
             parse: span,
             range: span_range,
-            how: "a time such as \"3s\", or a range such as [\"3s\", \"10s\"]",
+            expected: "a duration such as \"3s\", or a range such as [\"3s\", \"10s\"]",
         })
     }
 }
 
-fn when(text: &str) -> Result<When, String> {
+fn when(text: &str) -> Result<StartTime, String> {
     match ms_of_day(text) {
-        Some(ms) => Ok(When::At(ms)),
-        None => span(text).map(When::After),
+        Some(ms) => Ok(StartTime::At(ms)),
+        None => span(text).map(StartTime::After),
     }
 }
 
-fn when_range(low: When, high: When) -> Result<When, String> {
+fn when_range(low: StartTime, high: StartTime) -> Result<StartTime, String> {
     match (low, high) {
-        (When::After(low), When::After(high)) => span_range(low, high).map(When::After),
-        _ => Err("an hour of the day stands alone, not in a range".to_owned()),
+        (StartTime::After(low), StartTime::After(high)) => {
+            span_range(low, high).map(StartTime::After)
+        }
+        _ => Err("a time of day cannot be used in a range".to_owned()),
     }
 }
 
-impl<'de> Deserialize<'de> for When {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<When, D::Error> {
+impl<'de> Deserialize<'de> for StartTime {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<StartTime, D::Error> {
         deserializer.deserialize_any(OneOrTwo {
             parse: when,
             range: when_range,
-            how: "a time after opening such as \"3s\", an hour such as \"9:47\", or a range such as \
-                  [\"3s\", \"10s\"]",
+            expected: "an offset from opening such as \"3s\", a time of day such as \"9:47\", or a \
+             range such as [\"3s\", \"10s\"]",
         })
     }
 }
 
-fn count(text: &str) -> Result<Count, String> {
+fn count(text: &str) -> Result<CountRange, String> {
     let number = text
         .parse()
-        .map_err(|_| format!("'{text}' is no whole number"))?;
-    Ok(Count(number, number))
+        .map_err(|_| format!("'{text}' is not an integer"))?;
+    Ok(CountRange(number, number))
 }
 
-fn count_range(low: Count, high: Count) -> Result<Count, String> {
+fn count_range(low: CountRange, high: CountRange) -> Result<CountRange, String> {
     match low.0 <= high.0 {
-        true => Ok(Count(low.0, high.0)),
+        true => Ok(CountRange(low.0, high.0)),
         false => Err(format!(
             "the range ends before it begins: {} to {}",
             low.0, high.0
@@ -205,17 +209,17 @@ fn count_range(low: Count, high: Count) -> Result<Count, String> {
     }
 }
 
-impl<'de> Deserialize<'de> for Count {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Count, D::Error> {
+impl<'de> Deserialize<'de> for CountRange {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<CountRange, D::Error> {
         deserializer.deserialize_any(OneOrTwo {
             parse: count,
             range: count_range,
-            how: "a whole number such as 5, or a range such as [2, 5]",
+            expected: "an integer such as 5, or a range such as [2, 5]",
         })
     }
 }
 
-/// Reads `9:47` or `9:47:00.2` as milliseconds since midnight.
+/// Parses a time such as `9:47` or `9:47:00.2` into milliseconds since midnight.
 fn ms_of_day(text: &str) -> Option<u64> {
     let (minutes, seconds) = text
         .rsplit_once(':')
@@ -228,26 +232,27 @@ fn ms_of_day(text: &str) -> Option<u64> {
     Some(minutes_of_day(minutes)? * 60_000 + (seconds * 1000.0).round() as u64)
 }
 
-impl When {
-    /// Why it makes no sense in a store that opens this many minutes after midnight.
-    pub fn senseless(self, opens: Option<u64>) -> Option<&'static str> {
+impl StartTime {
+    /// Returns the reason why this time is invalid for a store that opens `opens` minutes after midnight, if
+    /// it is.
+    pub fn validation_error(self, opens: Option<u64>) -> Option<&'static str> {
         match (self, opens) {
-            (When::At(_), None) => Some(
-                "an hour of the day needs to know when the store opens: write opens = \"9:00\" at the top",
+            (StartTime::At(_), None) => Some(
+                "a time of day requires an opening time: add opening_time = \"9:00\" at the top",
             ),
-            (When::At(ms), Some(opens)) if ms < opens * 60_000 => {
-                Some("it begins before the store opens")
+            (StartTime::At(ms), Some(opens)) if ms < opens * 60_000 => {
+                Some("the start time is before the store opens")
             }
             _ => None,
         }
     }
 }
 
-impl fmt::Display for When {
+impl fmt::Display for StartTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            When::After(range) => write!(f, "{range}"),
-            When::At(ms) => write!(
+            StartTime::After(range) => write!(f, "{range}"),
+            StartTime::At(ms) => write!(
                 f,
                 "\"{}:{:02}:{:06.3}\"",
                 ms / 3_600_000,
@@ -263,7 +268,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_read_and_written() {
+    fn parses_and_formats_durations() {
         let check = |text: &str, expected: Option<u64>| {
             assert_eq!(Span::parse(text).map(|span| span.0), expected, "{text}");
             if let Some(ms) = expected {
@@ -284,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn hours_are_read() {
+    fn parses_times_of_day() {
         let check = |text: &str, expected| assert_eq!(minutes_of_day(text), expected, "{text}");
         check("9:47", Some(587));
         check("23:59", Some(1439));

@@ -1,18 +1,18 @@
-//! The sales of a store, as its cashiers were told of them.
+//! The sales that lanes have confirmed to their cashiers.
 
 use ledger::LaneId;
 use sale::Tender;
 
-use super::{Acknowledged, Store};
+use super::{AcknowledgedSale, Store};
 use crate::customers::JournalPosition;
-use crate::random::Dice;
+use crate::random::SimRng;
 
-/// Goods come back of the newest sales, of so many.
-const BACK_WITHIN: usize = 40;
+/// The number of recent sales that returns are chosen from.
+const RETURN_WINDOW: usize = 40;
 
 impl Store {
-    pub fn acknowledge(&self, lane_name: &str, acknowledged: Acknowledged) {
-        self.timeline.sale(
+    pub fn acknowledge(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
+        self.timeline.record_sale(
             lane_name,
             &acknowledged.receipt,
             JournalPosition {
@@ -20,41 +20,42 @@ impl Store {
                 seq: acknowledged.seq,
             },
         );
-        let is_copy = self.copies().iter().any(|copy| copy.name == lane_name);
-        let mut told = self.told();
+        let is_copy = self.clones().iter().any(|copy| copy.name == lane_name);
+        let mut observations = self.observations();
         match is_copy {
-            true => told.at_copies.push(acknowledged),
-            false => told.receipts.push(acknowledged),
+            true => observations.clone_receipts.push(acknowledged),
+            false => observations.receipts.push(acknowledged),
         }
     }
 
-    /// Receipts that cashiers got of copies.
-    pub fn acknowledged_at_copies(&self) -> Vec<Acknowledged> {
-        self.told().at_copies.clone()
+    /// Returns the sales acknowledged by clones.
+    pub fn acknowledged_by_clones(&self) -> Vec<AcknowledgedSale> {
+        self.observations().clone_receipts.clone()
     }
 
-    /// Receipts that cashiers got of a lane's copy must be with all lanes in the end.
-    pub(super) fn take_receipts_of_copy(&self, lane: LaneId) {
-        let mut told = self.told();
-        let at_copies = std::mem::take(&mut told.at_copies);
+    /// Moves the sales of a lane's clone to the set that must eventually reach all lanes.
+    pub(super) fn adopt_clone_receipts(&self, lane: LaneId) {
+        let mut observations = self.observations();
+        let at_copies = std::mem::take(&mut observations.clone_receipts);
         let (taken, left) = at_copies.into_iter().partition(|given| given.lane == lane);
-        told.at_copies = left;
-        let taken: Vec<Acknowledged> = taken;
-        told.counts.sales_at_copies += taken.len() as u64;
-        told.receipts.extend(taken);
+        observations.clone_receipts = left;
+        let taken: Vec<AcknowledgedSale> = taken;
+        observations.counts.clone_sales += taken.len() as u64;
+        observations.receipts.extend(taken);
     }
 
-    /// One of the newest sales.
-    pub fn any_sale(&self, dice: &mut Dice) -> Option<Acknowledged> {
-        let told = self.told();
-        let newest = &told.receipts[told.receipts.len().saturating_sub(BACK_WITHIN)..];
-        (!newest.is_empty()).then(|| dice.pick(newest).clone())
+    /// Picks a random recent sale.
+    pub fn random_recent_sale(&self, rng: &mut SimRng) -> Option<AcknowledgedSale> {
+        let observations = self.observations();
+        let newest =
+            &observations.receipts[observations.receipts.len().saturating_sub(RETURN_WINDOW)..];
+        (!newest.is_empty()).then(|| rng.pick(newest).clone())
     }
 
-    /// The gift card with which a receipt was paid, if it was.
+    /// Returns the number of the gift card that paid for a receipt, if any.
     pub fn card_that_paid(&self, receipt: &str) -> Option<String> {
-        let told = self.told();
-        let mut sold = told.receipts.iter().rev();
+        let observations = self.observations();
+        let mut sold = observations.receipts.iter().rev();
         let sale = sold.find(|sale| sale.receipt.id == receipt)?;
         let mut tenders = sale.receipt.tenders.iter();
         tenders.find_map(|tender| match tender {
@@ -63,10 +64,10 @@ impl Store {
         })
     }
 
-    /// How much of a line was sold, in thousandths; 0 for what was never sold.
+    /// Returns the quantity sold on a line in thousandths, or 0 if there was no such sale.
     pub fn sold_milli(&self, receipt: &str, line: u32) -> i64 {
-        let told = self.told();
-        let sold = told.receipts.iter().rev();
+        let observations = self.observations();
+        let sold = observations.receipts.iter().rev();
         let lines = sold
             .filter(|sale| sale.receipt.id == receipt)
             .flat_map(|sale| &sale.receipt.lines);
@@ -74,7 +75,7 @@ impl Store {
         sold.next().map_or(0, |line| line.quantity.milli())
     }
 
-    pub fn acknowledged(&self) -> Vec<Acknowledged> {
-        self.told().receipts.clone()
+    pub fn acknowledged(&self) -> Vec<AcknowledgedSale> {
+        self.observations().receipts.clone()
     }
 }

@@ -1,8 +1,9 @@
-//! Pictures of the window at work, without a display:
+//! Takes screenshots of the window without a display:
 //!
-//!     cargo run -p ui --example pictures -- FOLDER [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es] [--customer]
+//!     cargo run -p ui --example pictures -- DIR [WIDTHxHEIGHT] [SCREEN …] [--dark|--contrast] [de|fr|es]
+//! [--customer]
 //!
-//! Without names of screens, every one of `scenes.rs` is painted.
+//! If no screens are named, every scene in `scenes.rs` is rendered.
 
 use std::fs::File;
 use std::io::BufWriter;
@@ -15,7 +16,7 @@ use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom;
 use ui::message::Message;
-use ui::model::Look;
+use ui::model::Appearance;
 use ui::theme;
 
 use raster::Raster;
@@ -25,26 +26,26 @@ mod scenes;
 #[path = "../support/mod.rs"]
 mod support;
 
-/// Frames in which fonts are made and everything finds its place.
+/// The number of frames to run so that fonts are loaded and the layout settles.
 const FRAMES: usize = 3;
 
-/// A window that is never shown.
-struct Stage {
+/// An offscreen window.
+struct OffscreenWindow {
     context: Context,
     raster: Raster,
     size: Vec2,
     zoom: f32,
-    /// It shows the customer's display.
+    /// Whether to render the customer display instead of the cashier's screen.
     for_customer: bool,
 }
 
-impl Stage {
-    fn new(size: Vec2, for_customer: bool) -> Stage {
+impl OffscreenWindow {
+    fn new(size: Vec2, for_customer: bool) -> OffscreenWindow {
         let context = Context::default();
         theme::install(&context);
-        let zoom = zoom(size, Look::default());
+        let zoom = zoom(size, Appearance::default());
         context.set_zoom_factor(zoom);
-        Stage {
+        OffscreenWindow {
             context,
             raster: Raster::default(),
             size,
@@ -62,11 +63,11 @@ impl Stage {
             true => ui::view::customer_view(checkout.model(), ui),
             false => checkout.show(ui),
         });
-        self.raster.take(&mut output.textures_delta);
+        self.raster.update_textures(&mut output.textures_delta);
         output
     }
 
-    fn picture(&mut self, mut checkout: Checkout) -> ColorImage {
+    fn screenshot(&mut self, mut checkout: Checkout) -> ColorImage {
         for _ in 1..FRAMES {
             self.frame(&mut checkout);
         }
@@ -85,35 +86,35 @@ impl Stage {
 
 fn main() -> Result<(), Box<dyn error::Error>> {
     let arguments: Vec<String> = env::args().skip(1).collect();
-    let [folder, wishes @ ..] = arguments.as_slice() else {
-        return Err("name the folder for the pictures".into());
+    let [dir, options @ ..] = arguments.as_slice() else {
+        return Err("specify an output directory for the screenshots".into());
     };
-    let (mut size, mut language, mut looks) = (vec2(1280.0, 800.0), Language::English, 0);
+    let (mut size, mut language, mut scheme_steps) = (vec2(1280.0, 800.0), Language::English, 0);
     let mut for_customer = false;
     let mut names = Vec::new();
-    for word in wishes {
+    for word in options {
         let sides = word.split_once('x');
         let sides = sides.and_then(|(x, y)| Some(vec2(x.parse().ok()?, y.parse().ok()?)));
-        let spoken = Language::ALL.into_iter().find(|of| of.code() == word);
-        match (word.as_str(), sides, spoken) {
+        let parsed_language = Language::ALL.into_iter().find(|of| of.code() == word);
+        match (word.as_str(), sides, parsed_language) {
             (_, Some(sides), _) => size = sides,
-            (_, _, Some(spoken)) => language = spoken,
+            (_, _, Some(parsed_language)) => language = parsed_language,
             ("--customer", ..) => for_customer = true,
-            ("--dark", ..) => looks = 1,
-            ("--contrast", ..) => looks = 2,
+            ("--dark", ..) => scheme_steps = 1,
+            ("--contrast", ..) => scheme_steps = 2,
             (name, ..) => names.push(name),
         }
     }
-    fs::create_dir_all(folder)?;
-    let mut stage = Stage::new(size, for_customer);
-    let wished = |name: &str| names.is_empty() || names.contains(&name);
-    for (name, steps) in SCENES.iter().filter(|(name, _)| wished(name)) {
+    fs::create_dir_all(dir)?;
+    let mut stage = OffscreenWindow::new(size, for_customer);
+    let is_selected = |name: &str| names.is_empty() || names.contains(&name);
+    for (name, steps) in SCENES.iter().filter(|(name, _)| is_selected(name)) {
         let (mut checkout, _) = scenes::open(&stage.context, language, steps);
-        for _ in 0..looks {
-            checkout.take(&stage.context, Message::Do(Action::Look));
+        for _ in 0..scheme_steps {
+            checkout.handle(&stage.context, Message::Do(Action::ColorScheme));
         }
-        let picture = stage.picture(checkout);
-        save(&Path::new(folder).join(format!("{name}.png")), &picture)?;
+        let picture = stage.screenshot(checkout);
+        save(&Path::new(dir).join(format!("{name}.png")), &picture)?;
         println!("{name}");
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! How to get to each screen of the window.
+//! The input needed to reach each screen of the window.
 
 use catalog::Language;
 use egui::{Context, Event, Key, Modifiers};
@@ -8,10 +8,11 @@ use ui::sound::Speaker;
 
 use crate::support::{self, Handle};
 
-/// What is sold before.
+/// The items that are scanned before each scene starts.
 pub const ITEMS: [&str; 5] = ["10001", "10004", "10009", "10005", "10012"];
 
-/// The name of a screen, and what is entered to get there after some items were sold: names of keys, or text.
+/// Each scene is a screen name and the steps (key names or text) that reach it after [`ITEMS`] have been
+/// scanned.
 pub const SCENES: &[(&str, &[&str])] = &[
     ("sale", &[]),
     (
@@ -63,10 +64,10 @@ pub const SCENES: &[(&str, &[&str])] = &[
     ("help", &["F1"]),
 ];
 
-/// A window in which a cashier has sold some items and entered the steps of a scene.
+/// Returns a checkout in which a cashier has signed in, scanned [`ITEMS`] and entered the steps of a scene.
 pub fn open(context: &Context, language: Language, steps: &[&str]) -> (Checkout, Handle) {
     let (lane, handle) = support::lane();
-    handle.set(|inside| inside.speak(language));
+    handle.set(|inside| inside.set_language(language));
     let mut checkout = Checkout::new(lane, Speaker::silent());
     checkout.poll(context);
     let items = ITEMS.map(support::barcode);
@@ -75,7 +76,7 @@ pub fn open(context: &Context, language: Language, steps: &[&str]) -> (Checkout,
     for step in begin.chain(steps.iter().copied()) {
         for input in keys::inputs(&event(step)) {
             if let Some(message) = keys::message(input) {
-                checkout.take(context, message);
+                checkout.handle(context, message);
                 checkout.poll(context);
             }
         }

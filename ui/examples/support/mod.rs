@@ -1,7 +1,7 @@
-//! A lane in memory: the real rules and prices over a small made-up store, without journal, network
-//! or siblings. What the example window and the tests show and drive.
+//! An in-memory lane for the examples and tests. It applies the real rules and prices to a small fictional
+//! store, but has no journal, network or peers.
 
-// Each of them uses a part of it.
+// Each example or test uses only part of this module.
 #![allow(dead_code)]
 
 use std::cell::RefCell;
@@ -9,21 +9,21 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use api::{
-    CustomerFound, CustomerKnown, Done, FirstRun, HqStatus, ItemFound, LanePort, LaneStatus,
-    LaneView, Mode, PeerStatus, PrinterStatus, Problem, Query, QueryReply, ReceiptFound, SlipFound,
-    Ticket, Update, price_with_unit,
+    CommandOutput, CustomerMatch, CustomerProfile, FirstRun, HqStatus, ItemMatch, LanePort,
+    LaneProblem, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus, Query, QueryReply,
+    ReceiptLookup, RequestId, SuspendedSaleSummary, Update, price_with_unit,
 };
 use catalog::{
     BookVersion, Customer, CustomerField, CustomerId, Department, DepartmentId, Employee,
-    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, Role, Selling,
+    EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, Role, SellingOptions,
     Settings, TaxCategory, TaxId, Tier,
 };
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    ApprovalAsked, ApprovalOpen, CardAnswer, CardApproval, CardTransaction, Command, Context,
-    Event, LaneId, LocalTime, NoOtherLanes, Pin, Receipt, Refusal, Register, Rights, SoldReceipt,
-    StoreId, Undecided, card_answered, decide, evolve, price, price_check,
+    ApprovalRequest, CardApproval, CardResponse, CardTransaction, Command, Context, DecideError,
+    Event, LaneId, LocalTime, NoOtherLanes, OpenApprovalRequest, Pin, Receipt, Refusal, Register,
+    Reservations, SoldReceipt, StoreId, decide, evolve, handle_card_response, price, price_check,
 };
 
 /// A Friday morning.
@@ -32,7 +32,7 @@ pub const NOW: LocalTime = LocalTime {
     offset_minutes: -300,
 };
 
-/// Identity, description, department, tax, price, unit.
+/// An item's id, description, department, price and unit.
 type Row = (&'static str, &'static str, &'static str, &'static str, Unit);
 
 #[rustfmt::skip]
@@ -111,26 +111,26 @@ items = ["10014"]
 tender = "cash"
 "#;
 
-fn eva_lind() -> CustomerFound {
+fn eva_lind() -> CustomerMatch {
     let fields = [
         (CustomerField::Name, "Eva Lind"),
         (CustomerField::Phone, "555-0123"),
         (CustomerField::Tier, "gold"),
     ];
-    CustomerFound {
+    CustomerMatch {
         customer: "900017".into(),
-        saves: None,
+        savings: None,
         fields: fields.map(|(field, text)| (field, text.to_owned())).into(),
     }
 }
 
-/// The barcode of an item by its number: an own GTIN-13 in the range 20.
+/// Returns an item's barcode: a store-internal GTIN-13 with prefix 20.
 pub fn barcode(item: &str) -> String {
     let digits: u64 = format!("20{:0>10}", item).parse().expect("digits only");
     format!("{digits}{}", Gtin::check_digit(digits))
 }
 
-/// Goods with a number of four digits are sold by it.
+/// Items with a four-digit number are sold by PLU and have no barcode.
 fn has_barcode(item: &str) -> bool {
     item.len() > 4
 }
@@ -182,26 +182,26 @@ fn item((id, description, department, price, unit): &Row) -> Item {
     }
 }
 
-/// What the window has to ask for: a price, a serial number, what goes into a kit.
-fn selling(id: &str) -> Selling {
+/// Returns the extra input that an item requires: a price, a serial number or kit components.
+fn selling(id: &str) -> SellingOptions {
     let choices = vec![KitChoice {
         pieces: 2,
         of: vec!["10004".into(), "10010".into()],
     }];
     match id {
-        "10016" => Selling {
+        "10016" => SellingOptions {
             open_price: true,
-            ..Selling::default()
+            ..SellingOptions::default()
         },
-        "10017" => Selling {
+        "10017" => SellingOptions {
             ask_serial: true,
-            ..Selling::default()
+            ..SellingOptions::default()
         },
-        "10018" => Selling {
+        "10018" => SellingOptions {
             choices,
-            ..Selling::default()
+            ..SellingOptions::default()
         },
-        _ => Selling::default(),
+        _ => SellingOptions::default(),
     }
 }
 
@@ -243,7 +243,7 @@ impl Reference for Store {
     }
 
     fn badge_holder(&self, code: &str) -> Option<Employee> {
-        // Here a badge ends in its holder's number.
+        // In this fake store, a badge code ends in the employee's number.
         self.employee(&code.get(19..)?.into())
     }
 
@@ -278,8 +278,8 @@ impl Reference for Store {
     }
 }
 
-/// The lane's inside, shared by the lane in the window and whoever steers it.
-pub struct Inside {
+/// The lane's state, shared between the window's [`LanePort`] and the controlling [`Handle`].
+pub struct FakeLaneState {
     store: Store,
     book: CompiledBook,
     pub register: Register,
@@ -290,61 +290,62 @@ pub struct Inside {
     pub printed: Vec<String>,
     pub warnings: Vec<String>,
     pub exceptions: u64,
-    /// There is no shop yet.
+    /// Whether the store has yet to be set up.
     is_new: bool,
-    /// While set, commands are kept instead of being answered.
-    pub held: bool,
-    /// While set, every command is answered with it.
-    pub problem: Option<Problem>,
-    pub kept: Vec<(Ticket, Command)>,
-    out: Vec<Update>,
-    /// What was carried out, in order.
-    pub done: Vec<Command>,
-    /// The names of all commands and queries that came, whatever became of them.
-    pub asked_for: Vec<&'static str>,
-    /// Receipts and sales that are put aside, for whoever asks.
+    /// While set, commands are queued in `deferred` instead of being answered.
+    pub is_paused: bool,
+    /// While set, every command fails with this problem.
+    pub problem: Option<LaneProblem>,
+    pub deferred: Vec<(RequestId, Command)>,
+    updates: Vec<Update>,
+    /// The commands that were executed, in order.
+    pub executed: Vec<Command>,
+    /// The names of all commands and queries received, regardless of their outcome.
+    pub received: Vec<&'static str>,
+    /// Completed receipts and suspended sales, used to answer queries.
     receipts: Vec<Receipt>,
-    slips: Vec<SlipFound>,
-    /// A card terminal that answers at once; without one, cards wait until the test answers.
-    pub terminal_answers: bool,
-    /// What the cashier asks others to approve.
-    asked: Option<ApprovalOpen>,
-    /// What cashiers of other lanes ask for.
-    pub asked_elsewhere: Vec<ApprovalAsked>,
+    suspended_sales: Vec<SuspendedSaleSummary>,
+    /// Whether the card terminal approves immediately. Otherwise, a card payment waits until the test answers
+    /// it.
+    pub auto_approve_cards: bool,
+    /// This cashier's pending approval request.
+    pending_approval: Option<OpenApprovalRequest>,
+    /// Pending approval requests from other lanes.
+    pub peer_approval_requests: Vec<ApprovalRequest>,
 }
 
-/// The sale on a slip, as if it were open at a lane that has died.
-fn at_a_dead_lane(slip: &SlipFound) -> SlipFound {
+/// Presents a suspended sale as if it were open on an unreachable lane.
+fn as_open_on_dead_lane(slip: &SuspendedSaleSummary) -> SuspendedSaleSummary {
     let cart = sale::CartId {
         lane: LaneId([2; 16]),
         number: 1,
     };
-    let at = api::OpenAt {
+    let at = api::OpenSaleLocation {
         lane: 2,
         cart,
         lane_name: "Lane 2".to_owned(),
         is_reachable: false,
     };
-    SlipFound {
+    SuspendedSaleSummary {
         open_at: Some(at),
         ..slip.clone()
     }
 }
 
-/// Steers a lane that a window has.
+/// Controls the lane behind a window.
 #[derive(Clone)]
-pub struct Handle(pub Rc<RefCell<Inside>>);
+pub struct Handle(pub Rc<RefCell<FakeLaneState>>);
 
-struct InMemory(Handle);
+struct InMemoryLane(Handle);
 
-/// A lane that is up, with its handle.
+/// Returns a running lane and its handle.
 pub fn lane() -> (Box<dyn LanePort>, Handle) {
-    let file = PromotionFile::parse(PROMOTIONS).expect("the promotions above are sound");
-    let inside = Inside {
+    let file = PromotionFile::parse(PROMOTIONS).expect("the promotions above are valid");
+    let state = FakeLaneState {
         store: Store::new(),
-        book: CompiledBook::compile(&file, Currency::USD).expect("the amounts above are sound"),
+        book: CompiledBook::compile(&file, Currency::USD).expect("the amounts above are valid"),
         register: Register::default(),
-        mode: Mode::Together,
+        mode: Mode::Connected,
         hq: HqStatus {
             configured: true,
             lag_entries: 0,
@@ -356,126 +357,129 @@ pub fn lane() -> (Box<dyn LanePort>, Handle) {
         warnings: Vec::new(),
         exceptions: 0,
         is_new: false,
-        held: false,
+        is_paused: false,
         problem: None,
-        kept: Vec::new(),
-        out: Vec::new(),
-        done: Vec::new(),
-        asked_for: Vec::new(),
+        deferred: Vec::new(),
+        updates: Vec::new(),
+        executed: Vec::new(),
+        received: Vec::new(),
         receipts: Vec::new(),
-        slips: Vec::new(),
-        terminal_answers: false,
-        asked: None,
-        asked_elsewhere: Vec::new(),
+        suspended_sales: Vec::new(),
+        auto_approve_cards: false,
+        pending_approval: None,
+        peer_approval_requests: Vec::new(),
     };
-    let handle = Handle(Rc::new(RefCell::new(inside)));
-    handle.show();
-    (Box::new(InMemory(handle.clone())), handle)
+    let handle = Handle(Rc::new(RefCell::new(state)));
+    handle.publish_view();
+    (Box::new(InMemoryLane(handle.clone())), handle)
 }
 
-/// A register that is no lane yet.
+/// Returns a register that has not been set up yet.
 pub fn new_register() -> (Box<dyn LanePort>, Handle) {
     let (lane, handle) = lane();
-    let mut inside = handle.0.borrow_mut();
-    inside.is_new = true;
-    inside.out = vec![Update::FirstRun(FirstRun::NoLane)];
-    drop(inside);
+    let mut state = handle.0.borrow_mut();
+    state.is_new = true;
+    state.updates = vec![Update::FirstRun(FirstRun::NoLane)];
+    drop(state);
     (lane, handle)
 }
 
-impl LanePort for InMemory {
-    fn submit(&mut self, ticket: Ticket, command: Command) {
+impl LanePort for InMemoryLane {
+    fn submit(&mut self, ticket: RequestId, command: Command) {
         self.0.0.borrow_mut().submit(ticket, command);
     }
 
-    fn ask(&mut self, ticket: Ticket, query: Query) {
+    fn query(&mut self, ticket: RequestId, query: Query) {
         self.0.0.borrow_mut().ask(ticket, query);
     }
 
     fn poll(&mut self) -> Vec<Update> {
-        std::mem::take(&mut self.0.0.borrow_mut().out)
+        std::mem::take(&mut self.0.0.borrow_mut().updates)
     }
 }
 
 impl Handle {
-    /// Changes something and shows it.
-    pub fn set(&self, change: impl FnOnce(&mut Inside)) {
+    /// Changes the lane's state and publishes a new view.
+    pub fn set(&self, change: impl FnOnce(&mut FakeLaneState)) {
         change(&mut self.0.borrow_mut());
-        self.show();
+        self.publish_view();
     }
 
-    pub fn show(&self) {
-        let mut inside = self.0.borrow_mut();
-        let view = inside.view();
-        inside.out.push(Update::View(Arc::new(view)));
+    pub fn publish_view(&self) {
+        let mut state = self.0.borrow_mut();
+        let view = state.view();
+        state.updates.push(Update::View(Arc::new(view)));
     }
 }
 
-impl Inside {
-    /// The store's language from now on.
-    pub fn speak(&mut self, language: Language) {
+impl FakeLaneState {
+    /// Sets the store's language.
+    pub fn set_language(&mut self, language: Language) {
         self.store.settings.language = language;
     }
 
-    /// Carries a command out, or refuses it, or keeps it.
-    pub fn submit(&mut self, ticket: Ticket, command: Command) {
-        self.asked_for.push(command.name());
-        if self.held {
-            return self.kept.push((ticket, command));
+    /// Executes, refuses or defers a command.
+    pub fn submit(&mut self, request_id: RequestId, command: Command) {
+        self.received.push(command.name());
+        if self.is_paused {
+            return self.deferred.push((request_id, command));
         }
         if let Some(problem) = self.problem.clone() {
-            let answer = Err(problem);
-            return self.out.push(Update::Answer { ticket, answer });
+            let result = Err(problem);
+            return self
+                .updates
+                .push(Update::CommandResult { request_id, result });
         }
-        let answer = match self.decide(&command) {
+        let result = match self.decide(&command) {
             Ok(events) => {
-                self.take(&events);
-                self.done.push(command);
-                Ok(Done { seq: 1, events })
+                self.apply(&events);
+                self.executed.push(command);
+                Ok(CommandOutput { seq: 1, events })
             }
             Err(refusal) => {
                 let language = self.store.settings.language;
-                Err(Problem::refused(refusal, language))
+                Err(LaneProblem::refused(refusal, language))
             }
         };
         let view = self.view();
-        self.out.push(Update::View(Arc::new(view)));
-        self.out.push(Update::Answer { ticket, answer });
+        self.updates.push(Update::View(Arc::new(view)));
+        self.updates
+            .push(Update::CommandResult { request_id, result });
     }
 
     fn decide(&self, command: &Command) -> Result<Vec<sale::Event>, sale::Refusal> {
-        decide(&self.register, command, &self.context()).map_err(Undecided::refusal)
+        decide(&self.register, command, &self.context()).map_err(DecideError::refusal)
     }
 
-    fn take(&mut self, events: &[Event]) {
+    fn apply(&mut self, events: &[Event]) {
         for event in events {
             evolve(&mut self.register, event);
             match event {
                 Event::Completed { receipt, .. } => self.receipts.push(receipt.as_ref().clone()),
-                Event::Suspended { slip, open, .. } => {
-                    self.slips.push(SlipFound::of(slip.clone(), open))
-                }
+                Event::Suspended { ticket, open, .. } => self
+                    .suspended_sales
+                    .push(SuspendedSaleSummary::of(ticket.clone(), open)),
                 _ => {}
             }
         }
-        if self.terminal_answers && self.register.cards.open.is_some() {
+        if self.auto_approve_cards && self.register.cards.in_flight.is_some() {
             self.answer_card(true);
         }
     }
 
-    /// The card terminal says what became of what it was asked, and it is shown.
+    /// Simulates the card terminal's response to the pending request.
     pub fn answer_card(&mut self, approved: bool) {
         let Some(ask) = self
             .register
             .cards
-            .open
+            .in_flight
             .as_ref()
-            .map(|open| open.ask.clone())
+            .map(|open| open.request.clone())
         else {
             return;
         };
         let approval = CardApproval {
-            amount: ask.work.amount(),
+            amount: ask.operation.amount(),
             tip: None,
             transaction: CardTransaction {
                 id: format!("T{}", ask.number),
@@ -492,57 +496,60 @@ impl Inside {
             signature: false,
         };
         let answer = match approved {
-            true => CardAnswer::Approved {
+            true => CardResponse::Approved {
                 approval: Box::new(approval),
             },
-            false => CardAnswer::Declined {
+            false => CardResponse::Declined {
                 reason: "declined".to_owned(),
             },
         };
-        if let Ok(events) = card_answered(&self.register, ask.number, &answer, &self.context()) {
+        if let Ok(events) =
+            handle_card_response(&self.register, ask.number, &answer, &self.context())
+        {
             let answers = events
                 .iter()
-                .filter(|event| matches!(event, Event::CardAnswered { .. }));
+                .filter(|event| matches!(event, Event::CardResponded { .. }));
             let answers: Vec<Update> = answers
-                .map(|event| Update::Happened(Box::new(event.clone())))
+                .map(|event| Update::TerminalEvent(Box::new(event.clone())))
                 .collect();
-            self.take(&events);
-            self.out.extend(answers);
+            self.apply(&events);
+            self.updates.extend(answers);
         }
     }
 
-    fn ask(&mut self, ticket: Ticket, query: Query) {
-        self.asked_for.push(query.name());
-        let reply = self.tell(query);
+    fn ask(&mut self, request_id: RequestId, query: Query) {
+        self.received.push(query.name());
+        let reply = self.run_query(query);
         if !self.is_new {
             let view = self.view();
-            self.out.push(Update::View(Arc::new(view)));
+            self.updates.push(Update::View(Arc::new(view)));
         }
-        self.out.push(Update::Reply { ticket, reply });
+        self.updates.push(Update::Reply { request_id, reply });
     }
 
-    fn tell(&mut self, query: Query) -> Result<QueryReply, Problem> {
+    fn run_query(&mut self, query: Query) -> Result<QueryReply, LaneProblem> {
         let language = self.store.settings.language;
-        let refused = |refusal| Problem::refused(refusal, language);
-        let missing = |what: &str| Problem::Unavailable {
-            message: what.to_owned(),
+        let refused = |refusal| LaneProblem::refused(refusal, language);
+        let missing = |message: &str| LaneProblem::Unavailable {
+            message: message.to_owned(),
         };
         match query {
-            Query::Items { words } => Ok(QueryReply::Items(self.search(&words))),
+            Query::Items { text } => Ok(QueryReply::Items(self.search(&text))),
             Query::Tiles => {
                 let mut items = self.search("");
                 items.retain(|item| !has_barcode(&item.code));
                 Ok(QueryReply::Tiles(items))
             }
-            Query::Customers { words } => {
+            Query::Customers { text } => {
                 let eva = "Eva Lind 900017 5550123"
                     .to_lowercase()
-                    .contains(&words.to_lowercase());
+                    .contains(&text.to_lowercase());
                 let mut found = eva_lind();
-                found.saves = sale::saving_for(&self.register, &found.customer, &self.context());
+                found.savings =
+                    sale::savings_for_customer(&self.register, &found.customer, &self.context());
                 Ok(QueryReply::Customers(Vec::from_iter(eva.then_some(found))))
             }
-            Query::Customer { .. } => Ok(QueryReply::Customer(Box::new(CustomerKnown {
+            Query::Customer { .. } => Ok(QueryReply::Customer(Box::new(CustomerProfile {
                 found: eva_lind(),
                 receipts: 12,
                 spent: usd("412.20"),
@@ -557,13 +564,17 @@ impl Inside {
             }
             Query::Receipt { receipt } => {
                 let found = self.receipts.iter().find(|known| known.id == receipt);
-                let found = found.ok_or_else(|| missing("No lane has printed such a receipt."))?;
+                let found =
+                    found.ok_or_else(|| missing("That receipt was not found at this register."))?;
                 let sold = SoldReceipt::new(found.clone());
-                Ok(QueryReply::Receipt(Box::new(ReceiptFound::from(&sold))))
+                Ok(QueryReply::Receipt(Box::new(ReceiptLookup::from(&sold))))
             }
-            Query::Slips => Ok(QueryReply::Slips(self.slips.clone())),
-            Query::OpenSales => Ok(QueryReply::Slips(
-                self.slips.iter().map(at_a_dead_lane).collect(),
+            Query::SuspendedSales => Ok(QueryReply::SuspendedSales(self.suspended_sales.clone())),
+            Query::OpenSales => Ok(QueryReply::SuspendedSales(
+                self.suspended_sales
+                    .iter()
+                    .map(as_open_on_dead_lane)
+                    .collect(),
             )),
             Query::GiftCard { number } => Err(refused(Refusal::UnknownGiftCard { number })),
             Query::Price { code } => {
@@ -572,8 +583,8 @@ impl Inside {
                     .map(|check| QueryReply::Price(Box::new(check)))
                     .map_err(refused)
             }
-            Query::Why => match &self.register.cart {
-                Some(cart) => Ok(QueryReply::Why(sale::why(
+            Query::ExplainPrice => match &self.register.cart {
+                Some(cart) => Ok(QueryReply::ExplainPrice(sale::explain_promotions(
                     cart,
                     &self.book,
                     NOW,
@@ -585,8 +596,8 @@ impl Inside {
             Query::Exceptions => Ok(QueryReply::Exceptions(vec![api::OpenException {
                 number: 1,
                 headline: "A balance was overspent".to_owned(),
-                about: "Gift card G-1 was overspent.".to_owned(),
-                holds_back: false,
+                details: "Gift card G-1 was overspent.".to_owned(),
+                blocks_publication: false,
             }])),
             Query::Settle { .. } => Ok(QueryReply::Settled),
             Query::Print { receipt, .. } => match self.printer.is_some() {
@@ -594,37 +605,45 @@ impl Inside {
                     self.printed.push(receipt);
                     Ok(QueryReply::Printing)
                 }
-                false => Err(missing("This lane has no printer.")),
+                false => Err(missing("This register has no printer.")),
             },
             Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
-            Query::GoodsFiles => Ok(QueryReply::GoodsFiles(vec![
+            Query::ItemFiles => Ok(QueryReply::ItemFiles(vec![
                 "/media/stick/goods.csv".to_owned(),
             ])),
-            Query::ImportGoods { .. } => Ok(QueryReply::Goods(Box::default())),
-            Query::PrintElsewhere => {
+            Query::ImportItems { .. } => Ok(QueryReply::ItemsImported(Box::default())),
+            Query::RedirectPrintJobs => {
                 if let Some(printer) = &mut self.printer {
                     printer.waiting = 0;
                 }
-                Ok(QueryReply::Sent(
-                    "All papers will come out at Lane 2.".to_owned(),
+                Ok(QueryReply::Redirected(
+                    "All documents will print at Lane 2.".to_owned(),
                 ))
             }
             Query::AskApproval { command, reason } => {
-                let id = format!("q{}", self.asked_for.len());
-                let asked =
-                    ApprovalOpen::ask(&self.register, id, &command, &reason, &self.context());
+                let id = format!("q{}", self.received.len());
+                let asked = OpenApprovalRequest::new(
+                    &self.register,
+                    id,
+                    &command,
+                    &reason,
+                    &self.context(),
+                );
                 let open = asked.map_err(refused)?;
-                let asked = open.asked.clone();
-                self.asked = Some(open);
-                Ok(QueryReply::Asked(Box::new(asked)))
+                let asked = open.request.clone();
+                self.pending_approval = Some(open);
+                Ok(QueryReply::ApprovalRequested(Box::new(asked)))
             }
             Query::Approve { id, employee, pin } => {
-                let open = self.asked.as_ref().filter(|open| open.asked.id == id);
-                let open = open.ok_or_else(|| refused(Refusal::ApprovalGone))?;
+                let open = self
+                    .pending_approval
+                    .as_ref()
+                    .filter(|open| open.request.id == id);
+                let open = open.ok_or_else(|| refused(Refusal::ApprovalWithdrawn))?;
                 let done = open.approve(&self.register, &employee, &pin, &self.context());
                 let events = done.map_err(|why| refused(why.refusal()))?;
-                self.take(&events);
-                self.asked = None;
+                self.apply(&events);
+                self.pending_approval = None;
                 Ok(QueryReply::Approved)
             }
             Query::AddItem {
@@ -656,7 +675,7 @@ impl Inside {
                 self.is_new = false;
                 Ok(QueryReply::Joined)
             }
-            Query::Prove { employee, pin } => match self
+            Query::Unlock { employee, pin } => match self
                 .store
                 .badge_holder(&pin.0)
                 .or_else(|| self.store.employee(&employee))
@@ -665,7 +684,7 @@ impl Inside {
                     if known.pin_hash == pin.0
                         || self.store.badge_holder(&pin.0).as_ref() == Some(&known) =>
                 {
-                    Ok(QueryReply::Proved(known.name))
+                    Ok(QueryReply::Unlocked(known.name))
                 }
                 _ => Err(refused(Refusal::WrongPin)),
             },
@@ -676,7 +695,7 @@ impl Inside {
         Context {
             reference: &self.store,
             book: &self.book,
-            newest: &self.book,
+            latest_book: &self.book,
             in_training: false,
             now: NOW,
             store: StoreId([9; 16]),
@@ -685,9 +704,9 @@ impl Inside {
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,
-            rights: match self.mode {
-                Mode::Together => Rights::SOLE,
-                _ => Rights::of(&[], true),
+            reservations: match self.mode {
+                Mode::Connected => Reservations::UNCONTENDED,
+                _ => Reservations::of(&[], true),
             },
             terminal: Some("T1"),
             keyed_hash: &|_| 0,
@@ -695,13 +714,13 @@ impl Inside {
         }
     }
 
-    fn search(&self, words: &str) -> Vec<ItemFound> {
+    fn search(&self, words: &str) -> Vec<ItemMatch> {
         let words: Vec<String> = words.split_whitespace().map(str::to_lowercase).collect();
         let items = self.store.items.iter().filter(|item| {
             let description = item.description.to_lowercase();
             words.iter().all(|word| description.contains(word.as_str()))
         });
-        let items = items.map(|item| ItemFound {
+        let items = items.map(|item| ItemMatch {
             code: match has_barcode(&item.id.0) {
                 true => barcode(&item.id.0),
                 false => item.id.to_string(),
@@ -717,7 +736,7 @@ impl Inside {
     }
 
     fn view(&self) -> LaneView {
-        let register = self.register.shown();
+        let register = self.register.redacted();
         let cart = register.cart.as_ref();
         LaneView {
             terminal_prompt: None,
@@ -736,8 +755,8 @@ impl Inside {
                 let totals = price(cart, &self.book, NOW, Currency::USD);
                 sale::hints(cart, &self.book, NOW, &totals)
             }),
-            used_up: cart.map_or(Vec::new(), |cart| {
-                sale::used_up(cart, &self.book, NOW, false)
+            unavailable_promotions: cart.map_or(Vec::new(), |cart| {
+                sale::unavailable_promotions(cart, &self.book, NOW, false)
             }),
             newest_total: None,
             foreign_cash: vec![Currency::EUR],
@@ -745,10 +764,10 @@ impl Inside {
                 .map(|(id, name)| (id.into(), name.to_owned()))
                 .into(),
             approvals: {
-                let own = self.asked.iter();
-                let own = own.filter(|open| open.holds(&self.register));
-                let own = own.map(|open| open.asked.clone());
-                own.chain(self.asked_elsewhere.clone()).collect()
+                let own = self.pending_approval.iter();
+                let own = own.filter(|open| open.is_valid_for(&self.register));
+                let own = own.map(|open| open.request.clone());
+                own.chain(self.peer_approval_requests.clone()).collect()
             },
             totals: cart.map(|cart| price(cart, &self.book, NOW, Currency::USD)),
             status: self.status(),
@@ -757,33 +776,33 @@ impl Inside {
     }
 
     fn status(&self) -> LaneStatus {
-        let away = |number| match self.mode {
-            Mode::Together | Mode::Stop { .. } => false,
+        let is_unreachable = |number| match self.mode {
+            Mode::Connected | Mode::Stopped { .. } => false,
             Mode::Partial { .. } => number == 3,
-            Mode::Alone { .. } => number != 1,
+            Mode::Offline { .. } => number != 1,
         };
-        let leader = if away(2) { 1 } else { 2 };
+        let leader = if is_unreachable(2) { 1 } else { 2 };
         let lanes = (1..=3).map(|number| PeerStatus {
             lane: LaneId([u8::try_from(number).unwrap_or(0); 16]),
             number,
             name: format!("Lane {number}"),
             this_lane: number == 1,
-            reachable: !away(number),
-            leader: number == leader && !away(2),
+            reachable: !is_unreachable(number),
+            leader: number == leader && !is_unreachable(2),
             voter: true,
         });
         LaneStatus {
             mode: self.mode.clone(),
             term: 4,
-            leader: (!away(2)).then(|| "Lane 2".to_owned()),
+            leader: (!is_unreachable(2)).then(|| "Lane 2".to_owned()),
             is_leader: false,
             applied_index: 1042,
             committed_index: 1042,
             state_hash: "5e1f0c".to_owned(),
             journal_seq: 311,
-            unshared_entries: 0,
-            unshared_sales: match self.mode {
-                Mode::Alone { unshared, .. } => unshared,
+            unreplicated_entries: 0,
+            unreplicated_sales: match self.mode {
+                Mode::Offline { unreplicated, .. } => unreplicated,
                 _ => 0,
             },
             receipts: self.register.receipts,

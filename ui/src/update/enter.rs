@@ -1,84 +1,85 @@
-//! What Enter does, in each place, and what a touch on something that is offered does.
+//! Handles Enter on each screen, and touches on rows, choices and menu entries.
 
 use api::Query;
 use sale::{Command, Pin};
 
-use super::functions::{await_answer, is_likely, line_touched, set_quantity};
+use super::actions::{await_reply, is_plausible_quantity, select_line, set_quantity};
 use super::{
-    answers, ask, close_panels, first_run, leave_out, lists, notify, open_form, pay, pressed,
-    queue, send, sound, tell,
+    close_panels, first_run, handle_action, lane_updates, lists, notify, open_form, pay,
+    play_sound, queue, send, send_query, show_info, skip_item,
 };
-use crate::commands::{Action, Menu, Situation};
+use crate::commands::{Action, Menu, ScreenState};
 use crate::entry::{ItemEntry, is_barcode, parse};
-use crate::form::{FieldKind, Form, FormResult, Purpose, has_reason};
+use crate::form::{FieldKind, Form, FormKind, FormResult, has_reason};
 use crate::message::{Effect, Sound};
-use crate::model::{Job, Lack, Model, NoticeKind, Question, Queued};
-use crate::numbers::{day, given_back, plain, total};
-use crate::panel::{ListOf, Listing, Panel, Pick};
+use crate::model::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob};
+use crate::numbers::{cash_returned, format_total, normalize_number, parse_date};
+use crate::panel::{ListKind, ListPanel, Panel, RowAction};
 
 pub(super) fn submit(model: &mut Model) {
     if let Some(down) = &mut model.lane_down {
         down.retry_at_ms = 0;
     }
     if Pin(model.entry.text().trim().to_owned()).is_badge() {
-        return badge(model);
+        return handle_badge(model);
     }
-    match model.place() {
-        Situation::Starting => {}
-        Situation::SignIn => sign_in(model),
-        Situation::Locked => unlock(model),
-        Situation::Question => question(model),
-        Situation::Panel | Situation::FirstRun => panel(model),
-        Situation::Change if model.entry.is_empty() => next_customer(model),
-        Situation::Paying => {
-            match plain(model.entry.text()).filter(|_| !is_barcode(model.entry.text())) {
+    match model.screen_state() {
+        ScreenState::Starting => {}
+        ScreenState::SignIn => sign_in(model),
+        ScreenState::Locked => unlock(model),
+        ScreenState::Prompt => submit_to_prompt(model),
+        ScreenState::Panel | ScreenState::FirstRun => submit_to_panel(model),
+        ScreenState::ChangeDue if model.entry.is_empty() => next_customer(model),
+        ScreenState::Paying => {
+            match normalize_number(model.entry.text()).filter(|_| !is_barcode(model.entry.text())) {
                 Some(amount) => {
                     model.entry.clear();
-                    pay::cash(model, Some(amount), false);
+                    pay::tender_cash(model, Some(amount), false);
                 }
-                None => item(model),
+                None => submit_item(model),
             }
         }
-        Situation::Sale if model.entry.is_empty() => {
+        ScreenState::Sale if model.entry.is_empty() => {
             if let Some(line) = model.selected {
-                line_touched(model, line);
+                select_line(model, line);
             }
         }
-        Situation::Sale | Situation::Change => item(model),
+        ScreenState::Sale | ScreenState::ChangeDue => submit_item(model),
     }
 }
 
-/// A badge stands for a number and a PIN. Anywhere else it is dropped, so that its code is never stored.
-fn badge(model: &mut Model) {
-    if model.place() == Situation::Locked {
+/// A badge replaces an employee number and PIN. Where neither is expected, the scan is discarded so that the
+/// badge code is never stored.
+fn handle_badge(model: &mut Model) {
+    if model.screen_state() == ScreenState::Locked {
         return unlock(model);
     }
     let pin = Pin(model.entry.take().trim().to_owned());
-    if model.place() == Situation::SignIn {
+    if model.screen_state() == ScreenState::SignIn {
         model.signing_in = None;
         let employee = "".into();
         return send(model, Command::SignIn { employee, pin });
     }
     if let Some(Panel::Form(form)) = model.panels.last_mut() {
-        let reasons = match &form.purpose {
-            Purpose::Approval { command } => Some(usize::from(!has_reason(command))),
-            Purpose::Vouch { .. } => Some(0),
+        let reasons = match &form.kind {
+            FormKind::Approval { command } => Some(usize::from(!has_reason(command))),
+            FormKind::RemoteApproval { .. } => Some(0),
             _ => None,
         };
         if let Some(reasons) = reasons.filter(|count| *count <= form.values.len()) {
             form.values.truncate(reasons);
             form.values.push(String::new());
-            return fill_in(model, pin.0);
+            return fill_field(model, pin.0);
         }
     }
-    tell(model, "told-no-badge", &[], "");
+    show_info(model, "told-no-badge", &[], "");
 }
 
 fn sign_in(model: &mut Model) {
-    // A cashier who is already recognised may scan before the lane has said so.
+    // The cashier may start scanning before the lane has confirmed the sign-in.
     let is_sign_in = |command: &Command| matches!(command, Command::SignIn { .. });
-    if model.sent.iter().any(|sent| is_sign_in(&sent.command)) {
-        return item(model);
+    if model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
+        return submit_item(model);
     }
     let text = model.entry.take();
     let text = text.trim();
@@ -97,7 +98,7 @@ fn sign_in(model: &mut Model) {
     }
 }
 
-/// Whoever locked the lane goes on with their PIN, a supervisor with their number and PIN.
+/// The cashier who locked the lane unlocks it with their PIN. A supervisor needs both number and PIN.
 fn unlock(model: &mut Model) {
     let pin = Pin(model.entry.take().trim().to_owned());
     let cashier = model
@@ -114,18 +115,18 @@ fn unlock(model: &mut Model) {
         Some(number) if number.is_empty() && !pin.is_badge() => model.signing_in = Some(pin.0),
         number => {
             let employee = number.map_or(employee, catalog::EmployeeId);
-            await_answer(model, Query::Prove { employee, pin });
+            await_reply(model, Query::Unlock { employee, pin });
         }
     }
 }
 
-/// An item was scanned or typed.
-pub(super) fn item(model: &mut Model) {
+/// Handles an item code that was scanned or typed.
+pub(super) fn submit_item(model: &mut Model) {
     match parse(&model.entry.take()) {
-        ItemEntry::Nothing => {}
+        ItemEntry::Empty => {}
         ItemEntry::QuantityOnly { quantity } => {
             model.entry.push(&format!("{quantity}*"));
-            tell(
+            show_info(
                 model,
                 "told-quantity",
                 &[("count", &quantity)],
@@ -137,54 +138,61 @@ pub(super) fn item(model: &mut Model) {
 }
 
 fn scan(model: &mut Model, code: String, quantity: Option<String>) {
-    let unlikely = quantity.clone().filter(|quantity| !is_likely(quantity));
+    let unlikely = quantity
+        .clone()
+        .filter(|quantity| !is_plausible_quantity(quantity));
     let job = Job::Send(Command::Scan { code, quantity });
     if let Some(count) = unlikely {
-        tell(model, "sure-quantity", &[("count", &count)], "sure-again");
+        show_info(model, "sure-quantity", &[("count", &count)], "sure-again");
         model.confirm = Some((Action::Submit, job));
         return;
     }
     queue(model, job);
-    put_receipt_away(model);
+    dismiss_receipt(model);
 }
 
-/// Goods on a tile; a number that was typed before is how many.
-pub(super) fn tile(model: &mut Model, code: String) {
+/// Sells the item on a tile. A number typed beforehand is the quantity.
+pub(super) fn sell_tile(model: &mut Model, code: String) {
     let typed = model.entry.take();
     let quantity = match parse(&typed) {
         ItemEntry::QuantityOnly { quantity } => Some(quantity),
-        _ => plain(&typed),
+        _ => normalize_number(&typed),
     };
     scan(model, code, quantity);
 }
 
-/// An answer to what an item lacks.
-fn question(model: &mut Model) {
+/// Handles the answer to an item prompt.
+fn submit_to_prompt(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
-    let Some(Question { lack, .. }) = &model.question else {
+    let Some(ItemPrompt { missing, .. }) = &model.prompt else {
         return;
     };
-    match lack {
-        Lack::Age { .. } => age(model, &text),
-        // The scale is asked again.
-        Lack::Weight(_) if text.is_empty() => answered(model, None),
-        // Its numbers are scanned; a barcode in place of an amount is the next item.
-        Lack::Price | Lack::Weight(_) => match plain(&text).filter(|_| !is_barcode(&text)) {
-            Some(number) => answered(model, Some(number)),
-            None => item(model),
-        },
+    match missing {
+        MissingInput::Age { .. } => submit_age(model, &text),
+        // Read the scale again.
+        MissingInput::Weight(_) if text.is_empty() => retry_with_input(model, None),
+        // A barcode entered instead of an amount is the next item.
+        MissingInput::Price | MissingInput::Weight(_) => {
+            match normalize_number(&text).filter(|_| !is_barcode(&text)) {
+                Some(number) => retry_with_input(model, Some(number)),
+                None => submit_item(model),
+            }
+        }
         _ if text.is_empty() => {}
-        _ => answered(model, Some(text)),
+        _ => retry_with_input(model, Some(text)),
     }
 }
 
-/// A weight or a price may be typed before the lane has asked for it: no code has a decimal sign.
-pub(super) fn answered_before(model: &mut Model) {
-    let wants_number = model
-        .question
-        .as_ref()
-        .is_some_and(|question| matches!(question.lack, Lack::Weight(_) | Lack::Price));
-    let Some(Queued {
+/// Uses a weight or price that was typed before the prompt appeared. This is unambiguous because no code
+/// contains a decimal separator.
+pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
+    let wants_number = model.prompt.as_ref().is_some_and(|question| {
+        matches!(
+            question.missing,
+            MissingInput::Weight(_) | MissingInput::Price
+        )
+    });
+    let Some(QueuedJob {
         job: Job::Send(Command::Scan {
             code,
             quantity: None,
@@ -194,56 +202,61 @@ pub(super) fn answered_before(model: &mut Model) {
     else {
         return;
     };
-    if let Some(number) = plain(code).filter(|_| code.contains(['.', ','])) {
+    if let Some(number) = normalize_number(code).filter(|_| code.contains(['.', ','])) {
         model.outbox.pop_front();
         let typing = model.entry.take();
-        answered(model, Some(number));
+        retry_with_input(model, Some(number));
         model.entry.push(&typing);
     }
 }
 
-fn age(model: &mut Model, text: &str) {
+fn submit_age(model: &mut Model, text: &str) {
     match text.parse::<usize>() {
         Ok(choice @ 1..=2) => pick(model, choice - 1),
         _ if text.is_empty() => {}
-        _ => match day(text, model.language()) {
-            Some(born) => of_age(model, Command::ConfirmBirth { born }),
-            None => item(model),
+        _ => match parse_date(text, model.language()) {
+            Some(born) => confirm_age(model, Command::ConfirmBirthDate { born }),
+            None => submit_item(model),
         },
     }
 }
 
-/// The item is sold after what its buyer has shown.
-fn of_age(model: &mut Model, shown: Command) {
+/// Sends the age confirmation and then retries the item.
+fn confirm_age(model: &mut Model, confirmation: Command) {
     model.entry.clear();
-    let Some(Question { sell, stamp, .. }) = model.question.take() else {
-        return;
-    };
-    for command in [sell, shown] {
-        answers::first(model, command, stamp);
-    }
-}
-
-/// Tries the item again with what it lacked.
-fn answered(model: &mut Model, text: Option<String>) {
-    model.entry.clear();
-    model.notice = None;
-    let Some(Question {
-        lack,
-        mut sell,
-        stamp,
+    let Some(ItemPrompt {
+        command: sell,
+        input_seq,
         ..
-    }) = model.question.take()
+    }) = model.prompt.take()
     else {
         return;
     };
-    complete(&mut sell, &lack, text);
-    answers::first(model, sell, stamp);
+    for command in [sell, confirmation] {
+        lane_updates::queue_front(model, command, input_seq);
+    }
 }
 
-fn complete(command: &mut Command, lack: &Lack, text: Option<String>) {
+/// Retries the item with the missing input filled in.
+fn retry_with_input(model: &mut Model, text: Option<String>) {
+    model.entry.clear();
+    model.notice = None;
+    let Some(ItemPrompt {
+        missing,
+        mut command,
+        input_seq,
+        ..
+    }) = model.prompt.take()
+    else {
+        return;
+    };
+    fill_missing_input(&mut command, &missing, text);
+    lane_updates::queue_front(model, command, input_seq);
+}
+
+fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Option<String>) {
     match command {
-        Command::Approved { command, .. } => complete(command, lack, text),
+        Command::Approved { command, .. } => fill_missing_input(command, missing, text),
         Command::Scan { quantity, .. } => *quantity = text,
         Command::Return { serial, .. } => *serial = text,
         Command::ReturnUnreceipted {
@@ -251,9 +264,9 @@ fn complete(command: &mut Command, lack: &Lack, text: Option<String>) {
             price,
             serial,
             ..
-        } => match lack {
-            Lack::Price => *price = text,
-            Lack::Weight(_) => *quantity = text,
+        } => match missing {
+            MissingInput::Price => *price = text,
+            MissingInput::Weight(_) => *quantity = text,
             _ => *serial = text,
         },
         Command::Sell {
@@ -263,179 +276,188 @@ fn complete(command: &mut Command, lack: &Lack, text: Option<String>) {
             chosen,
             lot,
             ..
-        } => match lack {
-            Lack::Price => *price = text,
-            Lack::Weight(_) => *quantity = text,
-            Lack::Serial | Lack::GiftCard => *serial = text,
-            Lack::Lot => *lot = text,
-            Lack::Piece { .. } => chosen.extend(text),
-            Lack::Age { .. } => {}
+        } => match missing {
+            MissingInput::Price => *price = text,
+            MissingInput::Weight(_) => *quantity = text,
+            MissingInput::Serial | MissingInput::GiftCard => *serial = text,
+            MissingInput::Lot => *lot = text,
+            MissingInput::KitComponent { .. } => chosen.extend(text),
+            MissingInput::Age { .. } => {}
         },
         _ => {}
     }
 }
 
-fn panel(model: &mut Model) {
+fn submit_to_panel(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
     let receipt = sale::ReceiptCode::parse(&text);
     match model.panels.last().cloned() {
-        // A barcode is checked, wherever it is scanned.
+        // A receipt barcode is always verified, regardless of where it is scanned.
         Some(Panel::Form(Form {
-            purpose: Purpose::Receipt,
+            kind: FormKind::Receipt,
             ..
-        })) if receipt.as_ref().is_some_and(|code| code.secret.is_some()) => over_panel(model),
+        })) if receipt.as_ref().is_some_and(|code| code.secret.is_some()) => {
+            close_panels_and_scan(model)
+        }
         Some(Panel::Menu(Menu::Returns))
             if receipt.as_ref().is_some_and(|code| code.secret.is_none()) =>
         {
-            pressed(model, Action::Returns)
+            handle_action(model, Action::Returns)
         }
-        Some(Panel::Form(form)) => answer_form(model, &form, &text),
-        Some(Panel::List(list)) => answer_list(model, &list, &text),
+        Some(Panel::Form(form)) => submit_to_form(model, &form, &text),
+        Some(Panel::List(list)) => submit_to_list(model, &list, &text),
         Some(Panel::Menu(_)) if !text.is_empty() => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick(model, number - 1),
-            // A receipt to be taken back, or the next item.
-            _ => over_panel(model),
+            // The text is either a receipt for a return or the next item.
+            _ => close_panels_and_scan(model),
         },
         Some(Panel::Receipt(of)) => match text.parse::<usize>() {
             Ok(number @ 1..=99) => pick(model, number - 1),
-            _ if text.is_empty() => take_goods_back(model),
-            _ => match of.place_of(&text) {
+            _ if text.is_empty() => return_items(model),
+            _ => match of.index_of(&text) {
                 Some(place) => pick(model, place),
-                None if sale::is_bearer_code(&text) => over_panel(model),
-                // Goods that come back must not be sold instead.
+                None if sale::is_bearer_code(&text) => close_panels_and_scan(model),
+                // An item scanned for a return must not be sold by mistake.
                 None => {
                     model.entry.clear();
-                    sound(model, Sound::Question);
-                    tell(model, "told-not-on-receipt", &[], "");
+                    play_sound(model, Sound::Prompt);
+                    show_info(model, "told-not-on-receipt", &[], "");
                 }
             },
         },
         Some(Panel::Calibration { width }) if text.is_empty() => {
-            model.look.card_width = Some(width);
+            model.appearance.card_width = Some(width);
             model.panels.pop();
         }
-        Some(Panel::Calibration { .. }) if model.opening.is_some() => model.entry.clear(),
-        Some(Panel::Calibration { .. }) => over_panel(model),
+        Some(Panel::Calibration { .. }) if model.setup.is_some() => model.entry.clear(),
+        Some(Panel::Calibration { .. }) => close_panels_and_scan(model),
         Some(Panel::Menu(_)) | None => {}
-        Some(Panel::Text { .. } | Panel::Code { .. } | Panel::Help) => over_panel(model),
+        Some(Panel::Text { .. } | Panel::Code { .. } | Panel::Help) => close_panels_and_scan(model),
     }
 }
 
-/// A code came while something else was open: that gives way, and the scan counts.
-fn over_panel(model: &mut Model) {
+/// Handles a code that was entered while a panel was open: closes all panels and processes the scan.
+fn close_panels_and_scan(model: &mut Model) {
     model.panels.clear();
-    item(model);
+    submit_item(model);
 }
 
-fn answer_list(model: &mut Model, list: &Listing, text: &str) {
-    if list.of != ListOf::Customers && (is_barcode(text) || sale::is_bearer_code(text)) {
-        return over_panel(model);
+fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
+    if list.kind != ListKind::Customers && (is_barcode(text) || sale::is_bearer_code(text)) {
+        return close_panels_and_scan(model);
     }
     if let Ok(number @ 1..) = text.parse::<usize>()
-        && !list.of.is_search()
+        && !list.kind.is_search()
     {
         return match number <= list.rows.len() {
             true => pick(model, number - 1),
-            false => over_panel(model),
+            false => close_panels_and_scan(model),
         };
     }
-    let chosen = list.rows.get(list.chosen).map(|row| row.pick.clone());
-    match (&list.of, chosen) {
-        // What is typed may be a code after all: only where it is none, the goods of that name are meant.
-        (ListOf::Items { as_typed: true, .. }, mut chosen) => {
-            // The rows are those of fewer letters: only one that has them all is meant.
+    let chosen = list.rows.get(list.selected).map(|row| row.action.clone());
+    match (&list.kind, chosen) {
+        // Try the text as a code first. The matching item is used only if the text is not a code.
+        (
+            ListKind::Items {
+                auto_opened: true, ..
+            },
+            mut chosen,
+        ) => {
+            // The rows are results for a shorter prefix, so accept only a row that contains the full text.
             if let (Some(_), ItemEntry::Code { code, .. }) = (list.ticket, parse(text)) {
                 let mut rows = list.rows.iter();
                 let row = rows.find(|row| row.title.to_lowercase().contains(&code.to_lowercase()));
-                chosen = row.map(|row| row.pick.clone());
+                chosen = row.map(|row| row.action.clone());
             }
-            if let (ItemEntry::Code { code, .. }, Some(Pick::Sell(meant))) = (parse(text), chosen) {
-                model.meant = Some((code, meant));
+            if let (ItemEntry::Code { code, .. }, Some(RowAction::Sell(matched_code))) =
+                (parse(text), chosen)
+            {
+                model.name_match = Some((code, matched_code));
             }
-            over_panel(model);
+            close_panels_and_scan(model);
         }
-        // The list is not there yet; a number is good without it.
-        (ListOf::Customers, _)
+        // The results have not arrived yet, but a customer number can be used without them.
+        (ListKind::Customers, _)
             if list.ticket.is_some() && text.bytes().all(|b| b.is_ascii_digit()) =>
         {
             close_panels(model);
             let customer = text.into();
             send(model, Command::SetCustomer { customer });
         }
-        (_, Some(_)) if list.ticket.is_none() => pick(model, list.chosen),
+        (_, Some(_)) if list.ticket.is_none() => pick(model, list.selected),
         _ => {}
     }
 }
 
-fn answer_form(model: &mut Model, form: &Form, text: &str) {
-    let Some(field) = form.field(model.language()) else {
+fn submit_to_form(model: &mut Model, form: &Form, text: &str) {
+    let Some(field) = form.current_field(model.language()) else {
         return;
     };
-    let is_code = is_barcode(text) && field.ask != FieldKind::Secret;
-    if is_code && !form.purpose.takes_codes() {
-        return over_panel(model);
+    let is_code = is_barcode(text) && field.kind != FieldKind::Secret;
+    if is_code && !form.kind.accepts_scans() {
+        return close_panels_and_scan(model);
     }
-    let value = match &field.ask {
-        FieldKind::Choice(_) if text.is_empty() && form.purpose.wants_choice() => None,
-        FieldKind::Choice(_) if text.is_empty() => return pick(model, form.chosen),
+    let value = match &field.kind {
+        FieldKind::Choice(_) if text.is_empty() && form.kind.requires_explicit_choice() => None,
+        FieldKind::Choice(_) if text.is_empty() => return pick(model, form.selected),
         FieldKind::Choice(choices) => match text.parse::<usize>() {
             Ok(number) if (1..=choices.len()).contains(&number) => return pick(model, number - 1),
             _ => None,
         },
         _ if text.is_empty() => field.optional.then(String::new),
-        FieldKind::Number => plain(text),
+        FieldKind::Number => normalize_number(text),
         FieldKind::Count => text.parse::<u32>().ok().map(|count| count.to_string()),
-        FieldKind::Off => match text.strip_suffix('%') {
-            Some(percent) => plain(percent).map(|percent| format!("{percent}%")),
-            None => plain(text),
+        FieldKind::AmountOrPercent => match text.strip_suffix('%') {
+            Some(percent) => normalize_number(percent).map(|percent| format!("{percent}%")),
+            None => normalize_number(text),
         },
         FieldKind::Text | FieldKind::Secret => Some(text.to_owned()),
     };
-    let value = value.filter(|value| first_run::is_good(form, value));
+    let value = value.filter(|value| first_run::is_valid_value(form, value));
     match value {
-        Some(value) => fill_in(model, value),
+        Some(value) => fill_field(model, value),
         None if text.is_empty() => {}
         None => {
-            sound(model, Sound::Refused);
+            play_sound(model, Sound::Refused);
             model.entry.clear();
-            let message = model.say("not-an-answer");
+            let message = model.localize("not-an-answer");
             notify(model, NoticeKind::Refused, message, "");
         }
     }
 }
 
-/// Takes an answer of a form; after the last one it is done.
-fn fill_in(model: &mut Model, value: String) {
+/// Stores a value in the current form field, and submits the form after the last field.
+fn fill_field(model: &mut Model, value: String) {
     model.entry.clear();
     model.notice = None;
     let Some(Panel::Form(form)) = model.panels.last_mut() else {
         return;
     };
     form.values.push(value);
-    form.chosen = 0;
-    first_run::on_the_way(model);
+    form.selected = 0;
+    first_run::apply_partial_input(model);
     let language = model.language();
     let Some(Panel::Form(form)) = model.panels.last() else {
         return;
     };
-    if form.field(language).is_some() {
+    if form.current_field(language).is_some() {
         let form = form.clone();
-        return on_the_way(model, &form);
+        return after_first_field(model, &form);
     }
     let form = form.clone();
-    match &form.purpose {
-        Purpose::Approval { command } => super::close_approval(model, command),
+    match &form.kind {
+        FormKind::Approval { command } => super::close_approval(model, command),
         _ => close_panels(model),
     }
-    if let Purpose::Quantity { line } = form.purpose
+    if let FormKind::Quantity { line } = form.kind
         && let Some(quantity) = form.values.first()
     {
         return set_quantity(model, line, quantity.clone(), Action::Submit);
     }
-    match form.purpose.given(&form.values, language) {
+    match form.kind.finish(&form.values, language) {
         Some(FormResult::Commands(commands)) => {
-            // Nobody can be erased while they are on the sale.
-            if matches!(form.purpose, Purpose::EraseCustomer { .. }) {
+            // A customer cannot be erased while attached to the sale.
+            if matches!(form.kind, FormKind::EraseCustomer { .. }) {
                 send(model, Command::UnsetCustomer);
             }
             for command in commands {
@@ -443,8 +465,8 @@ fn fill_in(model: &mut Model, value: String) {
             }
         }
         Some(FormResult::Query(query) | FormResult::Show(query)) => {
-            first_run::keep(model, &form, &query);
-            await_answer(model, query);
+            first_run::save_form(model, &form, &query);
+            await_reply(model, query);
         }
         Some(FormResult::Next(purpose)) => open_form(model, purpose),
         Some(FormResult::Close) => model.effects.push(Effect::Close),
@@ -452,57 +474,57 @@ fn fill_in(model: &mut Model, value: String) {
     }
 }
 
-/// What can be done with the first answer while the others are given.
-fn on_the_way(model: &mut Model, form: &Form) {
-    match (&form.purpose, form.values.as_slice()) {
-        (Purpose::Approval { command }, [reason]) if !has_reason(command) => {
-            answers::ask_others(model, command.as_ref().clone(), reason.clone());
+/// Starts any work that needs only the first value, while the remaining fields are being filled in.
+fn after_first_field(model: &mut Model, form: &Form) {
+    match (&form.kind, form.values.as_slice()) {
+        (FormKind::Approval { command }, [reason]) if !has_reason(command) => {
+            lane_updates::request_approval(model, command.as_ref().clone(), reason.clone());
         }
-        (Purpose::NewItem { code, .. }, [_]) => model.naming = Some(code.clone()),
-        (Purpose::GiftCard, [number]) => {
+        (FormKind::NewItem { code, .. }, [_]) => model.new_item_code = Some(code.clone()),
+        (FormKind::GiftCard, [number]) => {
             let number = number.clone();
-            ask(model, Query::GiftCard { number });
+            send_query(model, Query::GiftCard { number });
         }
         _ => {}
     }
 }
 
-/// Something that is offered was chosen, by touch or by its number.
+/// Handles an option that was chosen by touch or by its number.
 pub(super) fn pick(model: &mut Model, place: usize) {
     let typed = parse(&model.entry.take());
-    if let Some(Question {
-        lack: Lack::Age { years, .. },
+    if let Some(ItemPrompt {
+        missing: MissingInput::Age { years, .. },
         ..
-    }) = &model.question
+    }) = &model.prompt
     {
         let years = *years;
         return match place {
-            0 => of_age(model, Command::ConfirmAge { years }),
-            _ => leave_out(model),
+            0 => confirm_age(model, Command::ConfirmAge { years }),
+            _ => skip_item(model),
         };
     }
     match model.panels.last_mut() {
         Some(Panel::Menu(menu)) => {
-            let (of, row) = (*menu, menu.rows().nth(place));
+            let (of, row) = (*menu, menu.entries().nth(place));
             if let Some(row) = row {
                 if of == Menu::Line {
                     close_panels(model);
                 }
-                pressed(model, row.action);
+                handle_action(model, row.action);
             }
         }
-        Some(Panel::Receipt(of)) => of.touch(place),
+        Some(Panel::Receipt(of)) => of.cycle_quantity(place),
         Some(Panel::Form(form)) => {
             let form = form.clone();
             if let Some(FieldKind::Choice(choices)) =
-                form.field(model.language()).map(|field| field.ask)
+                form.current_field(model.language()).map(|field| field.kind)
                 && let Some(choice) = choices.into_iter().nth(place)
             {
-                fill_in(model, choice.value);
+                fill_field(model, choice.value);
             }
         }
         Some(Panel::List(list)) => {
-            let quantity = match (&list.of, typed) {
+            let quantity = match (&list.kind, typed) {
                 (
                     _,
                     ItemEntry::Code {
@@ -510,28 +532,28 @@ pub(super) fn pick(model: &mut Model, place: usize) {
                         ..
                     },
                 ) => Some(typed),
-                (ListOf::Items { quantity, .. }, _) => quantity.clone(),
+                (ListKind::Items { quantity, .. }, _) => quantity.clone(),
                 _ => None,
             };
-            let pick = list.rows.get(place).map(|row| row.pick.clone());
-            pick_row(model, pick.unwrap_or(Pick::Nothing), quantity);
+            let pick = list.rows.get(place).map(|row| row.action.clone());
+            pick_row(model, pick.unwrap_or(RowAction::Nothing), quantity);
         }
         _ => {}
     }
 }
 
-fn pick_row(model: &mut Model, pick: Pick, quantity: Option<String>) {
+fn pick_row(model: &mut Model, pick: RowAction, quantity: Option<String>) {
     match pick {
-        Pick::Nothing => {}
-        Pick::Sell(code) => {
+        RowAction::Nothing => {}
+        RowAction::Sell(code) => {
             close_panels(model);
             scan(model, code, quantity);
         }
-        Pick::Customer(customer) => {
+        RowAction::Customer(customer) => {
             close_panels(model);
             send(model, Command::SetCustomer { customer });
         }
-        Pick::OpenSale(at) => {
+        RowAction::OpenSale(at) => {
             close_panels(model);
             send(
                 model,
@@ -541,59 +563,61 @@ fn pick_row(model: &mut Model, pick: Pick, quantity: Option<String>) {
                 },
             );
         }
-        Pick::Slip(slip) => {
+        RowAction::Resume(ticket) => {
             close_panels(model);
-            send(model, Command::Resume { slip });
+            send(model, Command::Resume { ticket });
         }
-        Pick::Receipt(receipt) => await_answer(model, Query::Receipt { receipt }),
-        Pick::Approve { id, about } => open_form(model, Purpose::Vouch { id, about }),
-        Pick::Settle(open) => open_form(model, Purpose::Settle(open)),
-        Pick::Goods(query) => {
+        RowAction::Receipt(receipt) => await_reply(model, Query::Receipt { receipt }),
+        RowAction::Approve { id, summary } => {
+            open_form(model, FormKind::RemoteApproval { id, about: summary })
+        }
+        RowAction::ResolveException(open) => open_form(model, FormKind::ResolveException(open)),
+        RowAction::Import(query) => {
             close_panels(model);
-            lists::open_list(model, ListOf::Goods, *query);
+            lists::open_list(model, ListKind::ItemImport, *query);
         }
-        Pick::Among(rows) => super::open(
+        RowAction::OpenList(rows) => super::open_panel(
             model,
-            Panel::List(Listing {
+            Panel::List(ListPanel {
                 rows,
-                ..Listing::new(ListOf::Goods)
+                ..ListPanel::new(ListKind::ItemImport)
             }),
         ),
-        Pick::Read(text) => super::open(
+        RowAction::ShowText(text) => super::open_panel(
             model,
             Panel::Text {
                 title: "do-import",
                 text,
             },
         ),
-        Pick::Do(action) => pressed(model, action),
+        RowAction::Do(action) => handle_action(model, action),
     }
 }
 
-/// Asks why the marked goods of a receipt come back, and takes them.
-pub(super) fn take_goods_back(model: &mut Model) {
+/// Opens the form that asks for a reason and returns the selected receipt lines.
+pub(super) fn return_items(model: &mut Model) {
     let Some(Panel::Receipt(of)) = model.panels.last() else {
-        return lists::look(model);
+        return lists::refresh_search(model);
     };
     let (receipt, lines) = (of.found.name.clone(), of.lines());
     match lines.is_empty() {
-        true => tell(model, "told-mark-goods", &[], ""),
-        false => open_form(model, Purpose::Return { receipt, lines }),
+        true => show_info(model, "told-mark-goods", &[], ""),
+        false => open_form(model, FormKind::Return { receipt, lines }),
     }
 }
 
-/// Puts the receipt away.
+/// Dismisses the receipt.
 pub(super) fn next_customer(model: &mut Model) {
     model.receipt = None;
     model.entry.clear();
     model.notice = None;
 }
 
-/// Puts the receipt away because the next sale has begun; the change stays readable.
-pub(super) fn put_receipt_away(model: &mut Model) {
-    let back = model.receipt.take().map(|receipt| given_back(&receipt));
+/// Dismisses the receipt because the next sale has begun. The change due remains visible as a notice.
+pub(super) fn dismiss_receipt(model: &mut Model) {
+    let back = model.receipt.take().map(|receipt| cash_returned(&receipt));
     if let Some(back) = back.filter(|back| !back.is_zero()) {
-        let change = total(back, model.language());
-        tell(model, "told-last-change", &[("change", &change)], "");
+        let change = format_total(back, model.language());
+        show_info(model, "told-last-change", &[("change", &change)], "");
     }
 }

@@ -1,44 +1,45 @@
-//! The first start: what is asked where there is no shop yet, until somebody can sell. Knows no egui.
+//! First-time setup: the forms that are shown until the store exists and someone can sell. This module does
+//! not depend on egui.
 
 use api::{FirstRun, Query};
 use catalog::{Employee, Language};
 use sale::Command;
 
-use super::{close_panels, open_form, send, tell};
+use super::{close_panels, open_form, send, show_info};
 use crate::commands::Action;
-use crate::form::{Form, Purpose};
-use crate::model::{Job, Model, Opening};
+use crate::form::{Form, FormKind};
+use crate::model::{Job, Model, SetupState};
 use crate::panel::Panel;
 
-/// Where a sales tax is added to prices, and its rate depends on the place.
-const WITH_SALES_TAX: [&str; 2] = ["US", "CA"];
+/// The countries where sales tax is added to prices and the rate varies by location.
+const SALES_TAX_COUNTRIES: [&str; 2] = ["US", "CA"];
 
-/// There is no shop here, or nobody who works in it.
+/// Starts setup because there is no store yet, or the store has no employees.
 pub(super) fn begin(model: &mut Model, kind: FirstRun) {
-    model.opening = Some(Opening {
+    model.setup = Some(SetupState {
         kind,
         language: Language::default(),
         form: None,
         pin: None,
-        has_file: false,
+        imports_file: false,
     });
     welcome(model);
 }
 
 fn welcome(model: &mut Model) {
     let can_join = model
-        .opening
+        .setup
         .as_ref()
         .is_some_and(|of| of.kind == FirstRun::NoLane);
-    open_form(model, Purpose::Welcome { can_join });
+    open_form(model, FormKind::Welcome { can_join });
 }
 
-/// One step back; before the first one there is nothing.
+/// Goes back one step, but no further than the welcome form.
 pub(super) fn back(model: &mut Model) {
     if let Some(Panel::Form(form)) = model.panels.last_mut()
         && form.values.pop().is_some()
     {
-        form.chosen = 0;
+        form.selected = 0;
         return;
     }
     model.panels.pop();
@@ -47,86 +48,84 @@ pub(super) fn back(model: &mut Model) {
     }
 }
 
-/// What an answer changes for those that follow.
-pub(super) fn on_the_way(model: &mut Model) {
-    let (Some(Panel::Form(form)), Some(opening)) = (model.panels.last_mut(), &mut model.opening)
-    else {
+/// Applies values that affect the fields after them.
+pub(super) fn apply_partial_input(model: &mut Model) {
+    let (Some(Panel::Form(form)), Some(setup)) = (model.panels.last_mut(), &mut model.setup) else {
         return;
     };
-    match (&form.purpose, form.values.as_slice()) {
-        (Purpose::Welcome { .. }, [code]) => {
-            let spoken = Language::ALL.into_iter().find(|of| of.code() == code);
-            opening.language = spoken.unwrap_or_default();
+    match (&form.kind, form.values.as_slice()) {
+        (FormKind::Welcome { .. }, [code]) => {
+            let chosen_language = Language::ALL.into_iter().find(|of| of.code() == code);
+            setup.language = chosen_language.unwrap_or_default();
         }
-        (Purpose::NewShop { .. }, [_, country]) => {
-            form.purpose = Purpose::NewShop {
-                asks_tax: WITH_SALES_TAX.contains(&country.as_str()),
+        (FormKind::NewStore { .. }, [_, country]) => {
+            form.kind = FormKind::NewStore {
+                asks_tax: SALES_TAX_COUNTRIES.contains(&country.as_str()),
             };
         }
         _ => {}
     }
 }
 
-/// Whether an answer may stand.
-pub(super) fn is_good(form: &Form, value: &str) -> bool {
-    !form.is_new_pin() || Employee::may_have_pin(value)
+/// Returns whether a value is valid for the current field.
+pub(super) fn is_valid_value(form: &Form, value: &str) -> bool {
+    !form.is_new_pin() || Employee::is_valid_pin(value)
 }
 
-/// All is answered: keeps it until it is done, so that nothing has to be typed again.
-pub(super) fn keep(model: &mut Model, form: &Form, query: &Query) {
-    let Some(opening) = &mut model.opening else {
+/// Saves the completed form until setup succeeds, so that nothing has to be retyped after a failure.
+pub(super) fn save_form(model: &mut Model, form: &Form, query: &Query) {
+    let Some(setup) = &mut model.setup else {
         return;
     };
     if let Query::SetUp { pin, .. } = query {
-        opening.pin = Some(pin.clone());
+        setup.pin = Some(pin.clone());
     }
     let mut form = form.clone();
-    opening.has_file = form.values.pop().is_some_and(|goods| goods == "file");
-    opening.form = Some(form);
+    setup.imports_file = form
+        .values
+        .pop()
+        .is_some_and(|item_source| item_source == "file");
+    setup.form = Some(form);
 }
 
-/// It could not be done: the last question is asked again.
-pub(super) fn failed(model: &mut Model) {
-    if let Some(form) = model
-        .opening
-        .as_mut()
-        .and_then(|opening| opening.form.take())
-    {
+/// Reopens the form at its last field after setup has failed.
+pub(super) fn reopen_form(model: &mut Model) {
+    if let Some(form) = model.setup.as_mut().and_then(|setup| setup.form.take()) {
         model.panels.push(Panel::Form(form));
     }
 }
 
-/// It is a lane of a shop now, where people have their numbers.
-pub(super) fn joined(model: &mut Model) {
-    model.opening = None;
+/// Finishes setup after the lane has joined a store, whose employees can now sign in.
+pub(super) fn finish_join(model: &mut Model) {
+    model.setup = None;
     close_panels(model);
 }
 
-/// There is a shop: whoever made it sells at once.
-pub(super) fn done(model: &mut Model, employee: &catalog::EmployeeId) {
-    let opening = model.opening.take();
+/// Finishes setup after the store was created, and signs in its creator.
+pub(super) fn finish_setup(model: &mut Model, employee: &catalog::EmployeeId) {
+    let setup = model.setup.take();
     close_panels(model);
-    if let Some(Opening {
+    if let Some(SetupState {
         pin: Some(pin),
-        has_file,
+        imports_file,
         ..
-    }) = opening
+    }) = setup
     {
         let command = Command::SignIn {
             employee: employee.clone(),
             pin,
         };
         send(model, command);
-        if has_file {
+        if imports_file {
             super::queue(
                 model,
                 Job::Press {
-                    action: Action::ImportGoods,
+                    action: Action::ImportItems,
                     typed: String::new(),
                 },
             );
         }
-        tell(
+        show_info(
             model,
             "told-your-number",
             &[("number", &employee.0)],

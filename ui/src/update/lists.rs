@@ -1,24 +1,30 @@
-//! Lists to choose from, and what is looked for while it is typed.
+//! Selection lists and search-as-you-type.
 
 use api::Query;
 
-use super::{ask, open, tell};
-use crate::commands::{Action, Situation, info};
+use super::{open_panel, send_query, show_info};
+use crate::commands::{Action, ScreenState, info};
 use crate::entry::{ItemEntry, is_barcode, parse};
 use crate::model::Model;
-use crate::panel::{ListOf, ListRow, Listing, Panel, Pick};
-use crate::status::{approval_words, state_rows};
+use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
+use crate::status::{approval_summary, status_rows};
 
-/// Fewer letters find too much to be worth a search.
+/// Shorter search text matches too many items to be useful.
 const SEARCH_CHARS_MIN: usize = 2;
 
-/// What is typed has changed: a name is looked for, in a list that opens by itself.
-pub(super) fn look(model: &mut Model) {
+/// Updates the search after the input has changed. The item list opens automatically when a name is typed.
+pub(super) fn refresh_search(model: &mut Model) {
     let text = model.entry.text().to_owned();
     let is_name = is_name(&text);
     match model.panels.last() {
-        Some(Panel::List(list)) if list.of.is_search() => {
-            let is_over = matches!(&list.of, ListOf::Items { as_typed: true, .. }) && !is_name;
+        Some(Panel::List(list)) if list.kind.is_search() => {
+            let is_over = matches!(
+                &list.kind,
+                ListKind::Items {
+                    auto_opened: true,
+                    ..
+                }
+            ) && !is_name;
             if is_over {
                 model.panels.pop();
                 return;
@@ -26,33 +32,33 @@ pub(super) fn look(model: &mut Model) {
         }
         None if is_name
             && matches!(
-                model.place(),
-                Situation::Sale | Situation::Paying | Situation::Change
+                model.screen_state(),
+                ScreenState::Sale | ScreenState::Paying | ScreenState::ChangeDue
             ) =>
         {
-            super::enter::put_receipt_away(model);
-            let of = ListOf::Items {
+            super::enter::dismiss_receipt(model);
+            let kind = ListKind::Items {
                 quantity: None,
-                as_typed: true,
+                auto_opened: true,
             };
-            model.panels.push(Panel::List(Listing::new(of)));
+            model.panels.push(Panel::List(ListPanel::new(kind)));
         }
         _ => return,
     }
     search(model);
 }
 
-/// Whether letters are typed that begin a name: two of them, behind a quantity or not.
+/// Returns whether the text, after an optional quantity, starts with two letters.
 fn is_name(text: &str) -> bool {
     let ItemEntry::Code { code, .. } = parse(text) else {
         return false;
     };
-    let mut letters = code.chars();
-    let mut is_letter = || letters.next().is_some_and(char::is_alphabetic);
+    let mut chars = code.chars();
+    let mut is_letter = || chars.next().is_some_and(char::is_alphabetic);
     is_letter() && is_letter()
 }
 
-/// Asks the lane for what is typed, one question at a time.
+/// Searches for the typed text, with at most one query in flight.
 pub(super) fn search(model: &mut Model) {
     let typed = match parse(model.entry.text()) {
         ItemEntry::Code { code, .. } => code,
@@ -61,134 +67,137 @@ pub(super) fn search(model: &mut Model) {
     let Some(Panel::List(list)) = model.panels.last_mut() else {
         return;
     };
-    if !list.of.is_search() || list.ticket.is_some() || list.words == typed {
+    if !list.kind.is_search() || list.ticket.is_some() || list.search_text == typed {
         return;
     }
-    list.words.clone_from(&typed);
+    list.search_text.clone_from(&typed);
     if typed.chars().count() < SEARCH_CHARS_MIN {
         list.rows.clear();
         return;
     }
-    let query = match list.of {
-        ListOf::Customers => Query::Customers { words: typed },
-        _ => Query::Items { words: typed },
+    let query = match list.kind {
+        ListKind::Customers => Query::Customers { text: typed },
+        _ => Query::Items { text: typed },
     };
-    let ticket = ask(model, query);
+    let ticket = send_query(model, query);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.ticket = Some(ticket);
     }
 }
 
-/// Looks for items, by what is typed already.
-pub(super) fn find(model: &mut Model) {
+/// Opens the item search, starting with any text already typed.
+pub(super) fn open_item_search(model: &mut Model) {
     let (quantity, text) = match parse(model.entry.text()) {
-        ItemEntry::Nothing => (None, String::new()),
+        ItemEntry::Empty => (None, String::new()),
         ItemEntry::QuantityOnly { quantity } => (Some(quantity), String::new()),
         ItemEntry::Code { code, quantity } => (quantity, code),
     };
     model.panels.clear();
-    let of = ListOf::Items {
+    let kind = ListKind::Items {
         quantity,
-        as_typed: false,
+        auto_opened: false,
     };
-    open(model, Panel::List(Listing::new(of)));
+    open_panel(model, Panel::List(ListPanel::new(kind)));
     if !is_barcode(&text) {
         model.entry.push(&text);
     }
     search(model);
 }
 
-/// Looks for customers. `takes_only`: who is found alone is the customer.
-pub(super) fn customers(model: &mut Model, words: &str, takes_only: bool) {
+/// Opens the customer search. If `auto_pick_single` is set, a single match is added to the sale immediately.
+pub(super) fn open_customer_search(model: &mut Model, search_text: &str, auto_pick_single: bool) {
     model.panels.clear();
-    open(
+    open_panel(
         model,
-        Panel::List(Listing {
-            takes_only,
-            ..Listing::new(ListOf::Customers)
+        Panel::List(ListPanel {
+            auto_pick_single,
+            ..ListPanel::new(ListKind::Customers)
         }),
     );
-    model.entry.push(words);
+    model.entry.push(search_text);
     search(model);
 }
 
-/// A list that is asked for once.
-pub(super) fn open_list(model: &mut Model, of: ListOf, query: Query) {
-    open(model, Panel::List(Listing::new(of)));
-    let ticket = ask(model, query);
+/// Opens a list that is filled by a single query.
+pub(super) fn open_list(model: &mut Model, kind: ListKind, query: Query) {
+    open_panel(model, Panel::List(ListPanel::new(kind)));
+    let ticket = send_query(model, query);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
         list.ticket = Some(ticket);
     }
 }
 
-/// Sales that are put aside, at all lanes; a single one is taken up at once.
-pub(super) fn slips(model: &mut Model) {
-    open_list(model, ListOf::Slips, Query::Slips);
+/// Lists the suspended sales of all lanes. If there is only one, it is resumed immediately.
+pub(super) fn open_suspended_sales(model: &mut Model) {
+    open_list(model, ListKind::SuspendedSales, Query::SuspendedSales);
     if let Some(Panel::List(list)) = model.panels.last_mut() {
-        list.takes_only = true;
+        list.auto_pick_single = true;
     }
 }
 
-/// Everybody sees the mark in the bar, but only a manager sees what it stands for.
-pub(super) fn exceptions(model: &mut Model) {
+/// Lists the open exceptions. Everyone sees the indicator in the status bar, but only a manager can see the
+/// details.
+pub(super) fn open_exceptions(model: &mut Model) {
     match model.role() >= Some(info(Action::Exceptions).role) {
-        true => open_list(model, ListOf::Exceptions, Query::Exceptions),
-        false => tell(model, "told-exceptions", &[], "told-exceptions-hint"),
+        true => open_list(model, ListKind::Exceptions, Query::Exceptions),
+        false => show_info(model, "told-exceptions", &[], "told-exceptions-hint"),
     }
 }
 
-/// What cashiers ask others to approve.
-pub(super) fn approvals(model: &mut Model) {
-    let rows = model.approvals().iter().map(|asked| {
-        let about = approval_words(asked);
+/// Lists the pending approval requests.
+pub(super) fn open_approvals(model: &mut Model) {
+    let rows = model.approvals().iter().map(|request| {
+        let summary = approval_summary(request);
         ListRow {
-            title: about.clone(),
-            detail: asked.reason.clone(),
+            title: summary.clone(),
+            detail: request.reason.clone(),
             amount: String::new(),
-            pick: Pick::Approve {
-                id: asked.id.clone(),
-                about,
+            action: RowAction::Approve {
+                id: request.id.clone(),
+                summary,
             },
         }
     });
     let rows: Vec<ListRow> = rows.collect();
     if rows.is_empty() {
-        return super::tell(model, "told-nobody-asks", &[], "");
+        return super::show_info(model, "told-nobody-asks", &[], "");
     }
     model.panels.clear();
-    open(
+    open_panel(
         model,
-        Panel::List(Listing {
+        Panel::List(ListPanel {
             rows,
-            ..Listing::new(ListOf::Approvals)
+            ..ListPanel::new(ListKind::Approvals)
         }),
     );
 }
 
-/// How the lanes, head office and this machine stand.
-pub(super) fn state(model: &mut Model) {
+/// Shows the status of the lanes, head office and this machine.
+pub(super) fn open_status(model: &mut Model) {
     let Some(view) = &model.view else {
         return;
     };
-    let rows = state_rows(view).into_iter().map(|(title, detail)| ListRow {
-        title,
-        detail,
-        amount: String::new(),
-        pick: Pick::Nothing,
-    });
-    let list = Listing {
+    let rows = status_rows(view)
+        .into_iter()
+        .map(|(title, detail)| ListRow {
+            title,
+            detail,
+            amount: String::new(),
+            action: RowAction::Nothing,
+        });
+    let list = ListPanel {
         rows: rows.collect(),
-        ..Listing::new(ListOf::State)
+        ..ListPanel::new(ListKind::Status)
     };
-    open(model, Panel::List(list));
+    open_panel(model, Panel::List(list));
 }
 
-/// The row under a list of customers that makes a new one.
-pub(super) fn new_customer(model: &Model) -> ListRow {
+/// Returns the "New customer" row that ends the customer list.
+pub(super) fn new_customer_row(model: &Model) -> ListRow {
     ListRow {
-        title: model.say("do-new-customer").to_owned(),
+        title: model.localize("do-new-customer").to_owned(),
         detail: String::new(),
         amount: String::new(),
-        pick: Pick::Do(Action::NewCustomer),
+        action: RowAction::Do(Action::NewCustomer),
     }
 }

@@ -1,31 +1,32 @@
-//! Taking money, and giving it back.
+//! Takes and voids payments.
 
 use money::Money;
-use sale::{Command, PayWith, Refusal, Tender};
+use sale::{Command, PaymentMethod, Refusal, Tender};
 
-use super::functions::number;
-use super::{close_panels, notify, queue, refuse, send, sound, tell};
+use super::actions::take_number;
+use super::{close_panels, notify, play_sound, queue, refuse, send, show_info};
 use crate::commands::Action;
-use crate::message::{Part, Sound};
+use crate::message::{Sound, VoidTarget};
 use crate::model::{Job, Model, NoticeKind};
-use crate::numbers::total;
-use crate::words::fill;
+use crate::numbers::format_total;
+use crate::texts::localize_with;
 
-/// Change of more than this, in dollars or the like, is asked about once more.
-const CHANGE_LIKELY_MAX: i64 = 100;
-/// So is half of it, where so many times what is due was typed.
-const TIMES_LIKELY_MAX: i64 = 10;
+/// Change above this amount, in dollars or the equivalent, must be confirmed.
+const PLAUSIBLE_CHANGE_MAX: i64 = 100;
+/// Change above half that limit must also be confirmed if the cash tendered exceeds this multiple of the
+/// amount due.
+const PLAUSIBLE_MULTIPLE_MAX: i64 = 10;
 
-/// The total, and once it is shown the money; or a card.
-pub(super) fn pressed(model: &mut Model, action: Action) {
-    let amount = number(model);
+/// Handles the Total and Card keys. The first press of Total shows the total, and the second takes payment.
+pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
+    let amount = take_number(model);
     if !may_pay(model) {
         return;
     }
     if action == Action::Card {
         close_panels(model);
         model.paying = true;
-        let with = PayWith::Card { tip: None };
+        let with = PaymentMethod::Card { tip: None };
         return send(model, Command::Tender { with, amount });
     }
     if amount.is_none() && !model.is_paying() {
@@ -34,51 +35,54 @@ pub(super) fn pressed(model: &mut Model, action: Action) {
         model.paying = true;
         return;
     }
-    cash(model, amount, false);
+    tender_cash(model, amount, false);
 }
 
-/// Whether there is something to pay. What was not sold is named once before that.
+/// Returns whether payment can start. If there are refused scans, the first attempt only warns about them.
 fn may_pay(model: &mut Model) -> bool {
     if model.lines().is_empty() {
-        // One press too many, after the sale was paid.
+        // Ignore an extra key press right after the sale was paid.
         if model.receipt.is_none() {
             refuse(model, &Refusal::NothingToPay);
         }
         return false;
     }
-    if model.refused.is_empty() || model.warned {
+    if model.refused_scans.is_empty() || model.warned {
         return true;
     }
     model.warned = true;
-    let count = model.refused.len().to_string();
-    let message = fill(model.language(), "not-sold", &[("count", &count)]);
-    let hint = model.say("not-sold-hint");
+    let count = model.refused_scans.len().to_string();
+    let message = localize_with(model.language(), "not-sold", &[("count", &count)]);
+    let hint = model.localize("not-sold-hint");
     notify(model, NoticeKind::Refused, &message, hint);
-    sound(model, Sound::Refused);
+    play_sound(model, Sound::Refused);
     false
 }
 
-/// Takes cash; without an amount, what is due. An amount that is hardly meant has to be entered again.
-pub(super) fn cash(model: &mut Model, amount: Option<String>, sure: bool) {
+/// Tenders cash, or the exact amount due if `amount` is `None`. An implausible amount must be confirmed.
+pub(super) fn tender_cash(model: &mut Model, amount: Option<String>, confirmed: bool) {
     if !may_pay(model) {
         return;
     }
     close_panels(model);
     let unlikely = amount.as_deref().and_then(|amount| {
-        let due = model.rest()?;
-        let given = Money::parse(amount, due.currency()).ok()?;
-        (!sure && !is_likely(given, due)).then_some((given, due))
+        let due = model.balance_due()?;
+        let tendered = Money::parse(amount, due.currency()).ok()?;
+        (!confirmed && !is_plausible_cash(tendered, due)).then_some((tendered, due))
     });
     let command = Command::TenderCash { amount };
     match unlikely {
         None => send(model, command),
-        Some((given, due)) => {
+        Some((tendered, due)) => {
             let language = model.language();
-            let (given, due) = (total(given, language), total(due, language));
-            tell(
+            let (tendered, due) = (
+                format_total(tendered, language),
+                format_total(due, language),
+            );
+            show_info(
                 model,
                 "sure-cash",
-                &[("given", &given), ("due", &due)],
+                &[("given", &tendered), ("due", &due)],
                 "sure-again",
             );
             let again = if model.paying {
@@ -91,17 +95,17 @@ pub(super) fn cash(model: &mut Model, amount: Option<String>, sure: bool) {
     }
 }
 
-fn is_likely(given: Money, due: Money) -> bool {
-    let most = due.currency().like_dollars(CHANGE_LIKELY_MAX);
-    let (given, due) = (given.minor(), due.minor().max(0));
-    let change = given.saturating_sub(due);
-    change <= most && (change <= most / 2 || given <= due.saturating_mul(TIMES_LIKELY_MAX))
+fn is_plausible_cash(tendered: Money, due: Money) -> bool {
+    let most = due.currency().roughly_dollars(PLAUSIBLE_CHANGE_MAX);
+    let (tendered, due) = (tendered.minor(), due.minor().max(0));
+    let change = tendered.saturating_sub(due);
+    change <= most && (change <= most / 2 || tendered <= due.saturating_mul(PLAUSIBLE_MULTIPLE_MAX))
 }
 
-/// A note was touched. Money is taken once, however often that is done before the lane has answered.
-pub(super) fn touched(model: &mut Model, amount: Option<String>) {
+/// Handles a cash button. Repeated touches before the lane responds tender the cash only once.
+pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
     let is_cash = |command: &Command| matches!(command, Command::TenderCash { .. });
-    let is_sent = model.sent.iter().any(|sent| is_cash(&sent.command));
+    let is_sent = model.in_flight.iter().any(|sent| is_cash(&sent.command));
     let waits = model.outbox.iter().any(|queued| match &queued.job {
         Job::Send(command) => is_cash(command),
         Job::Cash { .. } => true,
@@ -113,13 +117,13 @@ pub(super) fn touched(model: &mut Model, amount: Option<String>) {
     }
 }
 
-/// Back to the sale, unless money was taken: that is given back on purpose only.
+/// Goes back to the sale unless it has tenders, which must be voided explicitly.
 pub(super) fn back(model: &mut Model) {
-    if model.card().is_some() {
+    if model.pending_card_request().is_some() {
         return send(model, Command::CancelCard);
     }
-    match model.has_paid() {
-        true => tell(model, "told-paid-parts", &[], "told-paid-parts-hint"),
+    match model.has_tenders() {
+        true => show_info(model, "told-paid-parts", &[], "told-paid-parts-hint"),
         false => {
             model.paying = false;
             let is_begun = model
@@ -132,10 +136,10 @@ pub(super) fn back(model: &mut Model) {
     }
 }
 
-/// The cash that has to be handed back where a command gives up what was paid.
-pub(super) fn cash_back(model: &Model, command: &Command) -> Option<Money> {
+/// Returns the cash to hand back if the command voids any cash tenders.
+pub(super) fn cash_to_return(model: &Model, command: &Command) -> Option<Money> {
     let tenders = &model.cart()?.tenders;
-    let given_up: Vec<&Tender> = match command {
+    let voided: Vec<&Tender> = match command {
         Command::CancelTender => tenders.iter().collect(),
         Command::VoidTender { number } => {
             let place = usize::try_from(*number).ok()?.checked_sub(1)?;
@@ -143,47 +147,47 @@ pub(super) fn cash_back(model: &Model, command: &Command) -> Option<Money> {
         }
         _ => return None,
     };
-    let cash = given_up
+    let cash = voided
         .into_iter()
         .filter(|tender| matches!(tender, Tender::Cash { .. }));
     cash.map(Tender::amount).reduce(|sum, amount| sum + amount)
 }
 
-pub(super) fn take_back(model: &mut Model, part: Part) {
-    // Parts are known by their places, and the others move up.
+pub(super) fn void(model: &mut Model, target: VoidTarget) {
+    // Targets are identified by position, and positions shift after a void, so allow only one void at a time.
     let is_void = |command: &Command| {
         matches!(
             command,
             Command::VoidTender { .. } | Command::VoidCoupon { .. } | Command::VoidDiscount { .. }
         )
     };
-    if model.sent.iter().any(|sent| is_void(&sent.command)) {
+    if model.in_flight.iter().any(|sent| is_void(&sent.command)) {
         return;
     }
-    model.taken_back_ms = model.clock_ms;
+    model.last_void_ms = model.clock_ms;
     send(
         model,
-        match part {
-            Part::Tender(number) => Command::VoidTender { number },
-            Part::Coupon(number) => Command::VoidCoupon { number },
-            Part::Discount(number) => Command::VoidDiscount { number },
+        match target {
+            VoidTarget::Tender(number) => Command::VoidTender { number },
+            VoidTarget::Coupon(number) => Command::VoidCoupon { number },
+            VoidTarget::Discount(number) => Command::VoidDiscount { number },
         },
     );
 }
 
-/// The last part that was paid, or else the last discount, or else the last coupon.
-pub(super) fn take_last_back(model: &mut Model) {
+/// Voids the last tender, or else the last discount, or else the last coupon.
+pub(super) fn void_last(model: &mut Model) {
     let Some(cart) = model.cart() else {
         return refuse(model, &Refusal::NoSale);
     };
     let count = |len: usize| u32::try_from(len).unwrap_or(u32::MAX);
     let (tenders, terms) = (count(cart.tenders.len()), &cart.terms);
     let (discounts, coupons) = (count(terms.discounts.len()), count(terms.coupons.len()));
-    let part = match (tenders, discounts, coupons) {
-        (1.., ..) => Part::Tender(tenders),
-        (0, 1.., _) => Part::Discount(discounts),
-        (0, 0, 1..) => Part::Coupon(coupons),
-        (0, 0, 0) => return tell(model, "told-nothing-to-take-back", &[], ""),
+    let target = match (tenders, discounts, coupons) {
+        (1.., ..) => VoidTarget::Tender(tenders),
+        (0, 1.., _) => VoidTarget::Discount(discounts),
+        (0, 0, 1..) => VoidTarget::Coupon(coupons),
+        (0, 0, 0) => return show_info(model, "told-nothing-to-take-back", &[], ""),
     };
-    take_back(model, part);
+    void(model, target);
 }

@@ -1,37 +1,42 @@
-//! What the lane answers to questions, as rows, texts and words.
+//! Turns the lane's query replies into list rows, text panels and notices.
 
 use std::collections::BTreeMap;
 
-use api::{CustomerFound, ItemFound, Problem, PurchaseSummary, QueryReply, SlipFound, Ticket};
+use api::{
+    CustomerMatch, ItemMatch, LaneProblem, PurchaseSummary, QueryReply, RequestId,
+    SuspendedSaleSummary,
+};
 use catalog::CustomerField;
 use sale::{Command, PriceCheck, PromotionVerdict};
 
-use super::{enter, first_run, lists, notify, open, send, sound, tell};
+use super::{enter, first_run, lists, notify, open_panel, play_sound, send, show_info};
 use crate::message::Sound;
-use crate::model::{FOUND_MAX, Model, NoticeKind};
-use crate::numbers::{amount, total};
-use crate::panel::{ListOf, ListRow, Listing, Panel, Pick, Returning};
-use crate::words::fill;
+use crate::model::{Model, NoticeKind, SEARCH_RESULTS_MAX};
+use crate::numbers::{format_amount, format_total};
+use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use crate::texts::localize_with;
 
-/// Items whose unit needs no word.
+/// One whole unit, in thousandths.
 const WHOLE_MILLI: i64 = 1000;
 
-pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, Problem>) {
+pub(super) fn apply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, LaneProblem>) {
     let is_awaited = model
-        .awaited
+        .awaited_reply
         .take_if(|awaited| *awaited == ticket)
         .is_some();
     match reply {
-        Err(problem) => failed(model, ticket, is_awaited, &problem),
-        Ok(QueryReply::Items(found)) => fill_list(model, ticket, found, |_, item| self::item(item)),
-        Ok(QueryReply::Tiles(items)) => tiles(model, items),
-        Ok(QueryReply::Customers(found)) => {
-            fill_list(model, ticket, found, customer);
+        Err(problem) => handle_failure(model, ticket, is_awaited, &problem),
+        Ok(QueryReply::Items(found)) => {
+            fill_list(model, ticket, found, |_, item| self::item_row(item))
         }
-        Ok(QueryReply::Slips(found)) if found.is_empty() => {
-            let is_open = matches!(model.panels.last(), Some(Panel::List(list)) if list.of == ListOf::OpenSales);
-            drop_list(model, ticket);
-            tell(
+        Ok(QueryReply::Tiles(items)) => set_tiles(model, items),
+        Ok(QueryReply::Customers(found)) => {
+            fill_list(model, ticket, found, customer_row);
+        }
+        Ok(QueryReply::SuspendedSales(found)) if found.is_empty() => {
+            let is_open = matches!(model.panels.last(), Some(Panel::List(list)) if list.kind == ListKind::OpenSales);
+            close_list(model, ticket);
+            show_info(
                 model,
                 if is_open {
                     "told-no-open-sales"
@@ -42,72 +47,77 @@ pub(super) fn take(model: &mut Model, ticket: Ticket, reply: Result<QueryReply, 
                 "",
             );
         }
-        Ok(QueryReply::Slips(found)) => fill_list(model, ticket, found, slip),
-        Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase),
-        Ok(QueryReply::Why(found)) => fill_list(model, ticket, found, why),
+        Ok(QueryReply::SuspendedSales(found)) => {
+            fill_list(model, ticket, found, suspended_sale_row)
+        }
+        Ok(QueryReply::Purchases(found)) => fill_list(model, ticket, found, purchase_row),
+        Ok(QueryReply::ExplainPrice(found)) => fill_list(model, ticket, found, promotion_row),
         Ok(QueryReply::Exceptions(found)) => {
-            fill_list(model, ticket, found, |_, open| exception(open));
+            fill_list(model, ticket, found, |_, open| exception_row(open));
         }
         Ok(QueryReply::Customer(known)) => model.customer = Some(known),
         Ok(QueryReply::Receipt(found)) if is_awaited => {
             model.panels.clear();
-            open(model, Panel::Receipt(Box::new(Returning::new(*found))));
+            open_panel(
+                model,
+                Panel::Receipt(Box::new(ReturnSelection::new(*found))),
+            );
         }
-        Ok(QueryReply::Price(check)) if is_awaited => price(model, &check),
+        Ok(QueryReply::Price(check)) if is_awaited => show_price_check(model, &check),
         Ok(QueryReply::Report(text)) if is_awaited => {
             let title = "do-report-x";
-            open(model, Panel::Text { title, text });
+            open_panel(model, Panel::Text { title, text });
         }
-        Ok(QueryReply::GiftCard { holds, .. }) => {
-            let holds = total(holds, model.language());
-            tell(model, "told-gift-card", &[("holds", &holds)], "");
+        Ok(QueryReply::GiftCard { balance, .. }) => {
+            let balance = format_total(balance, model.language());
+            show_info(model, "told-gift-card", &[("holds", &balance)], "");
         }
-        Ok(reply) => outcome(model, ticket, reply),
+        Ok(reply) => handle_outcome(model, ticket, reply),
     }
 }
 
-/// What became of something that the lane was asked to do.
-fn outcome(model: &mut Model, ticket: Ticket, reply: QueryReply) {
+/// Handles the reply to a query that asked the lane to do something.
+fn handle_outcome(model: &mut Model, ticket: RequestId, reply: QueryReply) {
     match reply {
-        QueryReply::GoodsFiles(files) => {
-            let rows = super::goods::file_rows(model, &files);
+        QueryReply::ItemFiles(files) => {
+            let rows = super::item_import::file_rows(model, &files);
             fill_list(model, ticket, rows, |_, row| row);
         }
-        QueryReply::Goods(goods) if goods.dry_run => {
-            let rows = super::goods::preview_rows(model, &goods);
+        QueryReply::ItemsImported(import) if import.dry_run => {
+            let rows = super::item_import::preview_rows(model, &import);
             fill_list(model, ticket, rows, |_, row| row);
         }
-        QueryReply::Goods(goods) => {
-            drop_list(model, ticket);
-            tell(
+        QueryReply::ItemsImported(import) => {
+            close_list(model, ticket);
+            show_info(
                 model,
                 "told-imported",
-                &[("count", &goods.items.to_string())],
+                &[("count", &import.items.to_string())],
                 "",
             );
         }
-        QueryReply::Printing => tell(model, "told-printing", &[], "told-printing-hint"),
-        QueryReply::Emailing(to) => tell(model, "told-emailing", &[("address", &to)], ""),
-        QueryReply::Sent(where_to) => notify(model, NoticeKind::Info, &where_to, ""),
-        QueryReply::Asked(asked) => {
-            if let Some(pending) = &mut model.pending {
+        QueryReply::Printing => show_info(model, "told-printing", &[], "told-printing-hint"),
+        QueryReply::Emailing(to) => show_info(model, "told-emailing", &[("address", &to)], ""),
+        QueryReply::Redirected(where_to) => notify(model, NoticeKind::Info, &where_to, ""),
+        QueryReply::ApprovalRequested(asked) => {
+            if let Some(pending) = &mut model.pending_approval {
                 pending.id = Some(asked.id);
             }
         }
-        QueryReply::Approved => tell(model, "told-approved", &[], ""),
+        QueryReply::Approved => show_info(model, "told-approved", &[], ""),
         QueryReply::Invited {
             code,
             valid_minutes,
         } => {
             let minutes = valid_minutes.to_string();
-            let about = fill(model.language(), "invited", &[("count", &minutes)]);
-            open(model, Panel::Code { code, about });
+            let explanation = localize_with(model.language(), "invited", &[("count", &minutes)]);
+            open_panel(model, Panel::Code { code, explanation });
         }
-        QueryReply::SetUp { employee } => first_run::done(model, &employee),
-        QueryReply::Joined => first_run::joined(model),
-        QueryReply::Settled => tell(model, "told-done", &[], ""),
-        QueryReply::Added => sell_named(model),
-        QueryReply::Proved(_) => {
+        QueryReply::SetUp { employee } => first_run::finish_setup(model, &employee),
+        QueryReply::Joined => first_run::finish_join(model),
+        QueryReply::Settled => show_info(model, "told-done", &[], ""),
+        QueryReply::Added => sell_added_item(model),
+        QueryReply::Unlocked(_) => {
             model.locked = false;
             model.entry.clear();
         }
@@ -115,47 +125,50 @@ fn outcome(model: &mut Model, ticket: Ticket, reply: QueryReply) {
     }
 }
 
-/// Goods that have just been named are what somebody wants to buy.
-fn sell_named(model: &mut Model) {
-    if let Some(code) = model.naming.take() {
+/// Sells the item that was just added to the catalog.
+fn sell_added_item(model: &mut Model) {
+    if let Some(code) = model.new_item_code.take() {
         let quantity = None;
         send(model, Command::Scan { code, quantity });
     }
 }
 
-/// A question that nobody sees fails without a word, as does one about what is asked of others.
-fn failed(model: &mut Model, ticket: Ticket, is_awaited: bool, problem: &Problem) {
-    let was_listed = drop_list(model, ticket);
+/// Reports a failed query. Background queries and approval requests fail silently.
+fn handle_failure(model: &mut Model, ticket: RequestId, is_awaited: bool, problem: &LaneProblem) {
+    let was_listed = close_list(model, ticket);
     if !is_awaited && !was_listed {
         return;
     }
-    sound(model, Sound::Refused);
-    first_run::failed(model);
+    play_sound(model, Sound::Refused);
+    first_run::reopen_form(model);
     match problem {
-        Problem::Refused { message, hint, .. } => notify(model, NoticeKind::Refused, message, hint),
-        Problem::Stopped { message } | Problem::Unavailable { message } => {
+        LaneProblem::Refused { message, hint, .. } => {
+            notify(model, NoticeKind::Refused, message, hint)
+        }
+        LaneProblem::Stopped { message } | LaneProblem::Unavailable { message } => {
             notify(model, NoticeKind::Failed, message, "");
         }
     }
 }
 
-/// Takes a list away that is not to be had.
-fn drop_list(model: &mut Model, ticket: Ticket) -> bool {
+/// Closes the list that was waiting for this ticket. Returns whether there was one.
+fn close_list(model: &mut Model, ticket: RequestId) -> bool {
     let before = model.panels.len();
-    let is_its = |panel: &Panel| matches!(panel, Panel::List(list) if list.ticket == Some(ticket));
-    model.panels.retain(|panel| !is_its(panel));
+    let is_waiting_list =
+        |panel: &Panel| matches!(panel, Panel::List(list) if list.ticket == Some(ticket));
+    model.panels.retain(|panel| !is_waiting_list(panel));
     before != model.panels.len()
 }
 
 fn fill_list<T>(
     model: &mut Model,
-    ticket: Ticket,
+    ticket: RequestId,
     found: Vec<T>,
     row: impl Fn(&Model, T) -> ListRow,
 ) {
-    let found = found.into_iter().take(FOUND_MAX);
+    let found = found.into_iter().take(SEARCH_RESULTS_MAX);
     let mut rows: Vec<ListRow> = found.map(|found| row(model, found)).collect();
-    let new_customer = lists::new_customer(model);
+    let new_customer = lists::new_customer_row(model);
     let mut lists = model.panels.iter_mut().filter_map(|panel| match panel {
         Panel::List(list) => Some(list),
         _ => None,
@@ -163,39 +176,40 @@ fn fill_list<T>(
     let Some(list) = lists.find(|list| list.ticket == Some(ticket)) else {
         return;
     };
-    if list.of == ListOf::Customers {
+    if list.kind == ListKind::Customers {
         rows.push(new_customer);
     }
     list.ticket = None;
-    list.chosen = 0;
+    list.selected = 0;
     let choices = rows
         .iter()
-        .filter(|row| !matches!(row.pick, Pick::Do(_) | Pick::Nothing));
-    let takes =
-        list.takes_only && choices.count() == 1 && !matches!(rows[0].pick, Pick::OpenSale(_));
-    list.takes_only = false;
+        .filter(|row| !matches!(row.action, RowAction::Do(_) | RowAction::Nothing));
+    let auto_pick = list.auto_pick_single
+        && choices.count() == 1
+        && !matches!(rows[0].action, RowAction::OpenSale(_));
+    list.auto_pick_single = false;
     list.rows = rows;
-    if takes {
+    if auto_pick {
         enter::pick(model, 0);
     } else {
-        // More was typed since it was asked.
+        // More text may have been typed since the query was sent.
         lists::search(model);
     }
 }
 
-/// The row has the first words of the details; all of them are shown once it is chosen.
-fn exception(open: api::OpenException) -> ListRow {
-    const LETTERS_MAX: usize = 56;
-    let mut beyond = open.about.char_indices().skip(LETTERS_MAX);
+/// Builds an exception row with truncated details. The full text is shown when the row is picked.
+fn exception_row(open: api::OpenException) -> ListRow {
+    const DETAIL_CHARS_MAX: usize = 56;
+    let mut beyond = open.details.char_indices().skip(DETAIL_CHARS_MAX);
     let cut = beyond.find(|(_, letter)| *letter == ' ');
     ListRow {
         title: open.headline.clone(),
         detail: cut.map_or_else(
-            || open.about.clone(),
-            |(at, _)| format!("{}…", open.about[..at].trim_end_matches([',', '.', ':'])),
+            || open.details.clone(),
+            |(at, _)| format!("{}…", open.details[..at].trim_end_matches([',', '.', ':'])),
         ),
         amount: String::new(),
-        pick: Pick::Settle(open),
+        action: RowAction::ResolveException(open),
     }
 }
 
@@ -204,20 +218,20 @@ fn plain_row(title: String, amount: String) -> ListRow {
         title,
         detail: String::new(),
         amount,
-        pick: Pick::Nothing,
+        action: RowAction::Nothing,
     }
 }
 
-fn item(item: ItemFound) -> ListRow {
+fn item_row(item: ItemMatch) -> ListRow {
     ListRow {
         title: item.description,
         detail: item.department,
         amount: item.price,
-        pick: Pick::Sell(item.code),
+        action: RowAction::Sell(item.code),
     }
 }
 
-fn customer(model: &Model, found: CustomerFound) -> ListRow {
+fn customer_row(model: &Model, found: CustomerMatch) -> ListRow {
     let details = [
         CustomerField::Phone,
         CustomerField::Email,
@@ -225,11 +239,11 @@ fn customer(model: &Model, found: CustomerFound) -> ListRow {
     ];
     let details = details.map(|field| found.field(field).to_owned());
     let language = model.language();
-    let saves = found.saves.map(|saves| {
-        fill(
+    let saves = found.savings.map(|saves| {
+        localize_with(
             language,
             "would-save",
-            &[("amount", &total(saves, language))],
+            &[("amount", &format_total(saves, language))],
         )
     });
     let details: Vec<String> = saves
@@ -241,18 +255,18 @@ fn customer(model: &Model, found: CustomerFound) -> ListRow {
         title: found.field(CustomerField::Name).to_owned(),
         detail: details.join(" · "),
         amount: found.customer.to_string(),
-        pick: Pick::Customer(found.customer),
+        action: RowAction::Customer(found.customer),
     }
 }
 
-fn slip(model: &Model, found: SlipFound) -> ListRow {
+fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
     let items = found.lines.to_string();
-    let lines = fill(model.language(), "lines", &[("count", &items)]);
+    let lines = localize_with(model.language(), "lines", &[("count", &items)]);
     let kind = match found.kind {
-        Some(sale::DocumentKind::Quote) => Some(model.say("do-keep-quote")),
-        Some(sale::DocumentKind::Order) => Some(model.say("do-keep-order")),
+        Some(sale::DocumentKind::Quote) => Some(model.localize("do-keep-quote")),
+        Some(sale::DocumentKind::Order) => Some(model.localize("do-keep-order")),
         None => found.open_at.as_ref().map(|at| {
-            model.say(if at.is_reachable {
+            model.localize(if at.is_reachable {
                 "sale-at-work"
             } else {
                 "sale-stranded"
@@ -264,66 +278,66 @@ fn slip(model: &Model, found: SlipFound) -> ListRow {
         kind,
         Some(lines.as_str()),
         Some(time.as_str()),
-        found.first.as_deref(),
+        found.first_item.as_deref(),
     ];
     let parts: Vec<&str> = parts.into_iter().flatten().collect();
     if let Some(at) = found.open_at {
         let paid = found.paid.map(|paid| {
-            fill(
+            localize_with(
                 model.language(),
                 "sale-paid",
-                &[("amount", &total(paid, model.language()))],
+                &[("amount", &format_total(paid, model.language()))],
             )
         });
         return ListRow {
             title: at.lane_name.clone(),
             detail: parts.join(" · "),
             amount: paid.unwrap_or_default(),
-            pick: Pick::OpenSale(at),
+            action: RowAction::OpenSale(at),
         };
     }
     ListRow {
-        title: found.customer_name.unwrap_or_else(|| found.slip.clone()),
+        title: found.customer_name.unwrap_or_else(|| found.ticket.clone()),
         detail: parts.join(" · "),
-        amount: found
-            .due
-            .map_or(found.slip.clone(), |due| amount(due, model.language())),
-        pick: Pick::Slip(found.slip),
+        amount: found.due.map_or(found.ticket.clone(), |due| {
+            format_amount(due, model.language())
+        }),
+        action: RowAction::Resume(found.ticket),
     }
 }
 
-fn purchase(model: &Model, found: PurchaseSummary) -> ListRow {
-    let day = model.language().day(&found.day.0);
+fn purchase_row(model: &Model, found: PurchaseSummary) -> ListRow {
+    let day = model.language().format_date(&found.day.0);
     ListRow {
         title: format!("{day} {}", found.at.hour_minute()),
         detail: format!("{} · {}", found.receipt, found.lane_name),
-        amount: amount(found.total, model.language()),
-        pick: Pick::Receipt(found.receipt),
+        amount: format_amount(found.total, model.language()),
+        action: RowAction::Receipt(found.receipt),
     }
 }
 
-/// A promotion, and what became of it in the names of goods and offers.
-fn why(model: &Model, verdict: PromotionVerdict) -> ListRow {
+/// Builds a row that explains whether a promotion applied, using item and promotion names.
+fn promotion_row(model: &Model, verdict: PromotionVerdict) -> ListRow {
     ListRow {
-        detail: named(model, verdict.why.to_string()),
+        detail: with_item_names(model, verdict.why.to_string()),
         title: verdict.name,
         amount: String::new(),
-        pick: Pick::Nothing,
+        action: RowAction::Nothing,
     }
 }
 
-/// Puts the names of goods in place of the numbers of their lines, which nobody sees.
-fn named(model: &Model, words: String) -> String {
+/// Replaces line numbers, which the cashier never sees, with item names.
+fn with_item_names(model: &Model, text: String) -> String {
     let mut lines = model.lines();
-    // The largest number first: `line 1` is a part of `line 12`.
+    // Replace the largest number first, because `line 1` is a prefix of `line 12`.
     lines.sort_by_key(|line| std::cmp::Reverse(line.number));
-    lines.iter().fold(words, |words, line| {
-        words.replace(&format!("line {}", line.number), &line.description)
+    lines.iter().fold(text, |text, line| {
+        text.replace(&format!("line {}", line.number), &line.description)
     })
 }
 
-/// What something costs, what is given off it, and what is there of it.
-fn price(model: &mut Model, check: &PriceCheck) {
+/// Shows a price check: the item's price, its discounts and its stock level.
+fn show_price_check(model: &mut Model, check: &PriceCheck) {
     let language = model.language();
     let code = check
         .lines
@@ -332,12 +346,14 @@ fn price(model: &mut Model, check: &PriceCheck) {
     let unit = api::price_with_unit(check.unit_price, check.quantity.unit());
     let mut rows = vec![ListRow {
         title: check.description.clone(),
-        detail: language.decimal(&unit),
-        amount: total(check.total, language),
-        pick: Pick::Sell(code),
+        detail: language.format_decimal(&unit),
+        amount: format_total(check.total, language),
+        action: RowAction::Sell(code),
     }];
     let offers = check.totals.promotions.iter();
-    rows.extend(offers.map(|offer| plain_row(offer.name.clone(), amount(-offer.amount, language))));
+    rows.extend(
+        offers.map(|offer| plain_row(offer.name.clone(), format_amount(-offer.amount, language))),
+    );
     rows.extend(
         check
             .hints
@@ -347,31 +363,31 @@ fn price(model: &mut Model, check: &PriceCheck) {
     if let Some(milli) = check.stock_milli {
         let count = match milli % WHOLE_MILLI {
             0 => (milli / WHOLE_MILLI).to_string(),
-            _ => language.decimal(&format!("{:.3}", milli as f64 / WHOLE_MILLI as f64)),
+            _ => language.format_decimal(&format!("{:.3}", milli as f64 / WHOLE_MILLI as f64)),
         };
-        rows.push(plain_row(model.say("in-stock").to_owned(), count));
+        rows.push(plain_row(model.localize("in-stock").to_owned(), count));
     }
     if let Some(years) = check.age_min {
-        let words = fill(language, "from-age", &[("years", &years.to_string())]);
-        rows.push(plain_row(words, String::new()));
+        let text = localize_with(language, "from-age", &[("years", &years.to_string())]);
+        rows.push(plain_row(text, String::new()));
     }
     model.panels.clear();
-    open(
+    open_panel(
         model,
-        Panel::List(Listing {
+        Panel::List(ListPanel {
             rows,
-            ..Listing::new(ListOf::Price)
+            ..ListPanel::new(ListKind::Price)
         }),
     );
 }
 
-/// Sorts goods onto the pages of tiles, the department with the most of them first.
-fn tiles(model: &mut Model, items: Vec<ItemFound>) {
-    let mut pages: BTreeMap<String, Vec<ItemFound>> = BTreeMap::new();
+/// Groups items into tile pages by department, largest department first.
+fn set_tiles(model: &mut Model, items: Vec<ItemMatch>) {
+    let mut pages: BTreeMap<String, Vec<ItemMatch>> = BTreeMap::new();
     for item in items {
         pages.entry(item.department.clone()).or_default().push(item);
     }
-    let mut pages: Vec<(String, Vec<ItemFound>)> = pages.into_iter().collect();
+    let mut pages: Vec<(String, Vec<ItemMatch>)> = pages.into_iter().collect();
     pages.sort_by_key(|(_, items)| std::cmp::Reverse(items.len()));
     model.tiles = pages;
 }

@@ -1,4 +1,5 @@
-//! What everything is drawn with. Nothing takes keyboard focus: the keyboard belongs to what is typed alone.
+//! The drawing primitives used by all views. No widget takes keyboard focus, because all keystrokes go to the
+//! input line.
 
 use std::borrow::Cow;
 use std::cell::RefCell;
@@ -14,43 +15,43 @@ use lucide_icons::Icon;
 use money::Money;
 
 use crate::commands::{Action, info};
+use crate::images::{image_for, initials};
 use crate::message::Message;
 use crate::model::Model;
-use crate::numbers::{amount, total};
-use crate::pictures::{initials, picture_of};
+use crate::numbers::{format_amount, format_total};
+use crate::texts::{localize, localize_with};
 use crate::theme::{self, Palette, palette};
-use crate::words::{fill, say};
 
-/// How much smaller words may get before they are cut off.
-const SHRINK: [f32; 4] = [1.0, 0.9, 0.8, 0.7];
+/// The font scale factors to try before truncating text.
+const SHRINK_STEPS: [f32; 4] = [1.0, 0.9, 0.8, 0.7];
 
-/// A button of less than this height has its key beside its words, not above them.
-const FLAT: f32 = 50.0;
+/// A button shorter than this shows its shortcut next to its label instead of above it.
+const COMPACT_BUTTON_HEIGHT: f32 = 50.0;
 
 pub struct Canvas<'a> {
     pub ui: &'a mut Ui,
     pub model: &'a Model,
-    pub look: &'static Palette,
+    pub palette: &'static Palette,
     pub out: &'a mut Vec<Message>,
-    /// Words that had to be cut off, for tests.
-    pub cut: &'a RefCell<Vec<String>>,
+    /// The texts that had to be truncated. Used by tests.
+    pub truncated: &'a RefCell<Vec<String>>,
 }
 
-/// What a button is for, which says its colours.
+/// A button's purpose, which determines its colors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ButtonKind {
     Plain,
-    /// A page or a row that is chosen.
-    Chosen,
-    /// Takes money.
-    Go,
-    /// Money that may be handed over.
+    /// The selected tab or option.
+    Selected,
+    /// The primary payment button.
+    Confirm,
+    /// A suggested cash amount.
     Money,
     Card,
-    /// On the ground of a payment that is done.
-    OnGo,
-    /// Pressed now, it says why it does nothing.
-    Idle,
+    /// A button on the background of the change screen.
+    OnConfirm,
+    /// An inactive button. Pressing it explains why it is unavailable.
+    Inactive,
 }
 
 /// A button to be drawn with [`Canvas::button`].
@@ -101,31 +102,31 @@ impl<'a> Canvas<'a> {
         ui: &'a mut Ui,
         model: &'a Model,
         out: &'a mut Vec<Message>,
-        cut: &'a RefCell<Vec<String>>,
+        truncated: &'a RefCell<Vec<String>>,
     ) -> Canvas<'a> {
         Canvas {
             ui,
             model,
-            look: palette(model.look.scheme),
+            palette: palette(model.appearance.scheme),
             out,
-            cut,
+            truncated,
         }
     }
 
-    pub fn say(&self, id: &'static str) -> &'static str {
-        say(self.model.language(), id)
+    pub fn localize(&self, id: &'static str) -> &'static str {
+        localize(self.model.language(), id)
     }
 
-    pub fn fill_in(&self, id: &'static str, with: &[(&'static str, &str)]) -> String {
-        fill(self.model.language(), id, with)
+    pub fn localize_with(&self, id: &'static str, args: &[(&'static str, &str)]) -> String {
+        localize_with(self.model.language(), id, args)
     }
 
-    pub fn amount(&self, money: Money) -> String {
-        amount(money, self.model.language())
+    pub fn format_amount(&self, money: Money) -> String {
+        format_amount(money, self.model.language())
     }
 
-    pub fn total(&self, money: Money) -> String {
-        total(money, self.model.language())
+    pub fn format_total(&self, money: Money) -> String {
+        format_total(money, self.model.language())
     }
 
     pub fn fill(&self, rect: Rect, radius: f32, color: Color32) {
@@ -139,12 +140,18 @@ impl<'a> Canvas<'a> {
             .rect(rect, theme::RADIUS, color, stroke, StrokeKind::Inside);
     }
 
-    /// A sheet on which something stands.
+    /// Draws a bordered background for content.
     pub fn sheet(&self, rect: Rect) {
-        self.framed(rect, self.look.surface, self.look.hair, self.look.line);
+        self.framed(
+            rect,
+            self.palette.surface,
+            self.palette.divider,
+            self.palette.border_width,
+        );
     }
 
-    /// Text of at most `rows` rows: made smaller to fit, and ended by an ellipsis where that is not enough.
+    /// Lays out text in at most `rows` rows. The text is shrunk to fit, and truncated with an ellipsis if
+    /// that is not enough.
     fn galley(
         &self,
         align: Align2,
@@ -167,29 +174,29 @@ impl<'a> Canvas<'a> {
             self.ui.painter().layout_job(job)
         };
         let mut galley = lay(font.size);
-        for part in &SHRINK[1..] {
+        for part in &SHRINK_STEPS[1..] {
             if !galley.elided && !breaks_word(&galley) {
                 break;
             }
             galley = lay(font.size * part);
         }
         if galley.elided || breaks_word(&galley) {
-            self.cut.borrow_mut().push(text.to_owned());
+            self.truncated.borrow_mut().push(text.to_owned());
         }
         galley
     }
 
-    /// One row of text at the left of a rectangle.
-    pub fn left(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
+    /// Draws one row of left-aligned text.
+    pub fn text_left(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
         self.label(rect, Align2::LEFT_CENTER, text, font, color)
     }
 
-    /// One row of text at the right of a rectangle.
-    pub fn right(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
+    /// Draws one row of right-aligned text.
+    pub fn text_right(&mut self, rect: Rect, text: &str, font: FontId, color: Color32) -> Rect {
         self.label(rect, Align2::RIGHT_CENTER, text, font, color)
     }
 
-    /// One row of text at a place in a rectangle. Read aloud as a label.
+    /// Draws one row of aligned text and exposes it to screen readers as a label.
     pub fn label(
         &mut self,
         rect: Rect,
@@ -201,7 +208,7 @@ impl<'a> Canvas<'a> {
         self.paragraph(rect, align, text, font, color, 1)
     }
 
-    /// Several rows of text at a place in a rectangle. Answers where they are.
+    /// Draws up to `rows` rows of aligned text and returns their bounds.
     pub fn paragraph(
         &mut self,
         rect: Rect,
@@ -213,7 +220,7 @@ impl<'a> Canvas<'a> {
     ) -> Rect {
         let galley = self.galley(align, text, &font, color, rect.width(), rows);
         let place = align.align_size_within_rect(galley.size(), rect);
-        // The place names the widget: two labels are never in one place.
+        // The position serves as the widget id, because no two labels share a position.
         let id = self.ui.scope_id().with((
             place.min.x.to_bits(),
             place.min.y.to_bits(),
@@ -221,11 +228,11 @@ impl<'a> Canvas<'a> {
         ));
         let response = self.ui.interact(place, id, Sense::hover());
         response.widget_info(|| WidgetInfo::labeled(Role::Label, true, text));
-        self.put(place, galley, color);
+        self.paint_galley(place, galley, color);
         place
     }
 
-    /// Has a screen reader say `text` whenever it changes.
+    /// Makes a screen reader announce `text` whenever it changes.
     pub fn announce(&mut self, region: &'static str, rect: Rect, text: &str, live: Live) {
         let id = self.ui.scope_id().with(region);
         let response = self.ui.interact(rect, id, Sense::hover());
@@ -246,8 +253,8 @@ impl<'a> Canvas<'a> {
         );
     }
 
-    /// By how many points what is in a rectangle was pulled down.
-    pub fn pulled(&self, rect: Rect) -> f32 {
+    /// Returns how far the rectangle was dragged or scrolled down, in points.
+    pub fn scroll_delta(&self, rect: Rect) -> f32 {
         let id = self
             .ui
             .scope_id()
@@ -260,43 +267,44 @@ impl<'a> Canvas<'a> {
         response.drag_delta().y + wheel
     }
 
-    /// Something that can be touched, named for whoever cannot see it. True when it was pressed.
-    pub fn touch(&mut self, rect: Rect, name: &str) -> (bool, bool) {
+    /// Registers a touch target with a name for screen readers. Returns whether it was clicked and whether it
+    /// is held down.
+    pub fn touch_target(&mut self, rect: Rect, name: &str) -> (bool, bool) {
         let id = Id::unique((name, rect.min.x.to_bits(), rect.min.y.to_bits()));
         let response = self.ui.interact(rect, id, Sense::CLICK);
         response.widget_info(|| WidgetInfo::labeled(Role::Button, true, name));
         (response.clicked(), response.is_pointer_button_down_on())
     }
 
-    /// The fill, the words, the key and the edge of a button.
+    /// Returns a button's fill, label, shortcut and border colors.
     fn colors(&self, kind: ButtonKind) -> (Color32, Color32, Color32, Color32) {
-        let p = self.look;
+        let p = self.palette;
         match kind {
-            ButtonKind::Plain => (p.surface, p.ink, p.ink_soft, p.edge),
-            ButtonKind::Chosen => (p.ink, p.surface, p.surface, p.ink),
-            ButtonKind::Go => (p.go, p.on_go, p.on_go, p.go),
-            ButtonKind::Money => (p.money_wash, p.money, p.money, p.money),
-            ButtonKind::Card => (p.choice, p.on_choice, p.on_choice, p.choice),
-            ButtonKind::OnGo => (p.on_go, p.go, p.go, p.on_go),
-            ButtonKind::Idle => (p.canvas, p.ink_soft, p.ink_soft, p.edge),
+            ButtonKind::Plain => (p.surface, p.text, p.text_muted, p.border),
+            ButtonKind::Selected => (p.text, p.surface, p.surface, p.text),
+            ButtonKind::Confirm => (p.confirm, p.on_confirm, p.on_confirm, p.confirm),
+            ButtonKind::Money => (p.money_bg, p.money, p.money, p.money),
+            ButtonKind::Card => (p.accent, p.on_accent, p.on_accent, p.accent),
+            ButtonKind::OnConfirm => (p.on_confirm, p.confirm, p.confirm, p.on_confirm),
+            ButtonKind::Inactive => (p.canvas, p.text_muted, p.text_muted, p.border),
         }
     }
 
-    /// Draws a button; true when it was pressed.
+    /// Draws a button and returns whether it was clicked.
     pub fn button(&mut self, rect: Rect, button: &Button<'_>) -> bool {
-        let (clicked, down) = self.touch(rect, button.label);
-        let (fill, words, key, edge) = self.colors(button.kind);
+        let (clicked, down) = self.touch_target(rect, button.label);
+        let (fill, label_color, key, edge) = self.colors(button.kind);
         let fill = match (down, button.kind) {
-            (true, ButtonKind::Plain) => self.look.pressed,
+            (true, ButtonKind::Plain) => self.palette.pressed,
             (true, _) => fill.gamma_multiply(0.85),
             (false, _) => fill,
         };
-        self.framed(rect, fill, edge, self.look.line);
-        let mark = button.key.as_ref();
-        let mark = mark.map(|name| self.key_mark(rect, name, key));
+        self.framed(rect, fill, edge, self.palette.border_width);
+        let shortcut = button.key.as_ref();
+        let shortcut = shortcut.map(|name| self.shortcut_hint(rect, name, key));
         let mut inner = rect.shrink2(vec2(theme::SPACE_S, theme::SPACE_XS));
-        if let Some(mark) = mark.filter(|_| rect.height() < FLAT) {
-            inner.max.x = mark.left() - theme::SPACE_XS;
+        if let Some(shortcut) = shortcut.filter(|_| rect.height() < COMPACT_BUTTON_HEIGHT) {
+            inner.max.x = shortcut.left() - theme::SPACE_XS;
         }
         let font = theme::strong(button.size);
         let rows = if button.label.contains(' ') { 2 } else { 1 };
@@ -305,7 +313,14 @@ impl<'a> Canvas<'a> {
                 let at = Rect::from_min_size(inner.min + vec2(2.0, 2.0), vec2(24.0, 24.0));
                 self.icon(at, icon, 21.0, key);
                 let below = inner.with_min_y(inner.center().y + 2.0);
-                self.words(below, Align2::LEFT_CENTER, button.label, &font, words, 1)
+                self.decorative_text(
+                    below,
+                    Align2::LEFT_CENTER,
+                    button.label,
+                    &font,
+                    label_color,
+                    1,
+                )
             }
             Some(icon) => {
                 let wide = button.size * 1.5;
@@ -318,7 +333,7 @@ impl<'a> Canvas<'a> {
                 );
                 self.icon(at, icon, button.size * 1.25, key);
                 let beside = inner.with_min_x(at.right() + theme::SPACE_S);
-                // Under the key, where both would touch.
+                // Move the label below the shortcut if the two would overlap.
                 let top = if button.key.is_some() && rect.height() < 82.0 {
                     14.0
                 } else {
@@ -326,38 +341,39 @@ impl<'a> Canvas<'a> {
                 };
                 let beside = beside.with_min_y(beside.top() + top);
                 let at = Align2::LEFT_CENTER;
-                self.words(beside, at, button.label, &font, words, rows)
+                self.decorative_text(beside, at, button.label, &font, label_color, rows)
             }
-            None => self.words(
+            None => self.decorative_text(
                 inner,
                 Align2::CENTER_CENTER,
                 button.label,
                 &font,
-                words,
+                label_color,
                 rows,
             ),
         };
-        if mark.is_some_and(|mark| mark.intersect(place).is_positive()) {
-            self.cut.borrow_mut().push(button.label.to_owned());
+        if shortcut.is_some_and(|shortcut| shortcut.intersect(place).is_positive()) {
+            self.truncated.borrow_mut().push(button.label.to_owned());
         }
         clicked
     }
 
-    /// A button with a picture in place of its name.
+    /// Draws a button with an icon instead of a label.
     pub fn icon_button(&mut self, rect: Rect, name: &str, icon: Icon) -> bool {
-        let (clicked, down) = self.touch(rect, name);
+        let (clicked, down) = self.touch_target(rect, name);
         let fill = if down {
-            self.look.pressed
+            self.palette.pressed
         } else {
-            self.look.surface
+            self.palette.surface
         };
-        self.framed(rect, fill, self.look.edge, self.look.line);
-        self.icon(rect, icon, 22.0, self.look.ink);
+        self.framed(rect, fill, self.palette.border, self.palette.border_width);
+        self.icon(rect, icon, 22.0, self.palette.text);
         clicked
     }
 
-    /// Words that are part of something named already. Answers where they are.
-    pub fn words(
+    /// Draws text without a screen reader label, for use inside a widget that already has one. Returns its
+    /// bounds.
+    pub fn decorative_text(
         &self,
         rect: Rect,
         align: Align2,
@@ -368,22 +384,22 @@ impl<'a> Canvas<'a> {
     ) -> Rect {
         let galley = self.galley(align, text, font, color, rect.width(), rows);
         let place = align.align_size_within_rect(galley.size(), rect);
-        self.put(place, galley, color);
+        self.paint_galley(place, galley, color);
         place
     }
 
-    /// Rows that are centred begin left of their own origin.
-    fn put(&self, place: Rect, galley: Arc<Galley>, color: Color32) {
+    /// Paints laid-out text. Centered rows start to the left of their origin, so the origin is adjusted.
+    fn paint_galley(&self, place: Rect, galley: Arc<Galley>, color: Color32) {
         let origin = place.min - galley.rect.min.to_vec2();
         self.ui.painter().galley(origin, galley, color);
     }
 
-    /// The key that does the same, small in the corner. Answers where it is.
-    pub fn key_mark(&self, rect: Rect, name: &str, color: Color32) -> Rect {
+    /// Draws a keyboard shortcut in the corner of a button and returns its bounds.
+    pub fn shortcut_hint(&self, rect: Rect, name: &str, color: Color32) -> Rect {
         let font = theme::strong(theme::SIZE_KEY);
         let galley = self.galley(Align2::LEFT_TOP, name, &font, color, 80.0, 1);
         let size = galley.size() + vec2(10.0, 3.0);
-        let top = match rect.height() < FLAT {
+        let top = match rect.height() < COMPACT_BUTTON_HEIGHT {
             true => rect.center().y - size.y / 2.0,
             false => rect.top() + 6.0,
         };
@@ -399,19 +415,21 @@ impl<'a> Canvas<'a> {
         frame
     }
 
-    /// A button of the command table that does its action.
-    pub fn command(&mut self, rect: Rect, action: Action, kind: ButtonKind) {
+    /// Draws the button for an action from the command table and emits the action when it is clicked.
+    pub fn action_button(&mut self, rect: Rect, action: Action, kind: ButtonKind) {
         let row = info(action);
-        let mut button = Button::new(self.say(row.text)).icon(row.icon).kind(kind);
+        let mut button = Button::new(self.localize(row.label_id))
+            .icon(row.icon)
+            .kind(kind);
         button.key = row.key.map(|key| key.name());
         if self.button(rect, &button) {
             self.out.push(Message::Do(action));
         }
     }
 
-    /// Goods as people know them: a picture, or two letters.
-    pub fn picture(&mut self, rect: Rect, name: &str) {
-        match picture_of(name) {
+    /// Draws an item's image, or its initials if it has no image.
+    pub fn item_image(&mut self, rect: Rect, name: &str) {
+        match image_for(name) {
             Some(picture) => {
                 if let Some(texture) = self.texture(picture.name, picture.png) {
                     let whole = Rect::from_min_max(pos2(0.0, 0.0), pos2(1.0, 1.0));
@@ -421,22 +439,22 @@ impl<'a> Canvas<'a> {
                 }
             }
             None => {
-                self.fill(rect, theme::RADIUS, self.look.choice_wash);
+                self.fill(rect, theme::RADIUS, self.palette.accent_bg);
                 let font = theme::strong(rect.height() * 0.42);
                 let letters = initials(name);
-                self.words(
+                self.decorative_text(
                     rect,
                     Align2::CENTER_CENTER,
                     &letters,
                     &font,
-                    self.look.choice_ink,
+                    self.palette.accent_text,
                     1,
                 );
             }
         }
     }
 
-    /// A picture as the screen has it, read once.
+    /// Returns the texture for an image, decoding it on first use.
     fn texture(&self, name: &'static str, png: &[u8]) -> Option<TextureHandle> {
         let id = Id::unique(("picture", name));
         if let Some(known) = self.ui.data(|data| data.get_temp::<TextureHandle>(id)) {
@@ -453,7 +471,7 @@ impl<'a> Canvas<'a> {
     }
 }
 
-/// Whether a row ends in the middle of a word. Scripts without capitals may end a row anywhere.
+/// Returns whether any row ends in the middle of a word. Scripts without letter case may break anywhere.
 fn breaks_word(galley: &Galley) -> bool {
     let ends = galley.rows.iter().filter(|row| !row.ends_with_newline);
     let mut last: Vec<Option<char>> = ends.map(|row| row.text().chars().next_back()).collect();

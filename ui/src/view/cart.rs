@@ -1,4 +1,5 @@
-//! The sale: lines that stack upwards, the newest always in one place and twice as large, and the total.
+//! The sale: a list of lines that grows upward, the newest line in a fixed position at double size, and the
+//! total.
 
 use std::collections::BTreeSet;
 
@@ -6,90 +7,98 @@ use catalog::Tier;
 use egui::accesskit::Live;
 use egui::{Align2, Rect, Stroke, UiBuilder, pos2, vec2};
 use money::{Money, Quantity, Unit};
-use sale::{HandOff, Hint, Lacks, Line, LineTotal, Totals};
+use sale::{DiscountValue, Hint, Line, LineTotal, Shortfall, Totals};
 
 use super::canvas::{Button, Canvas};
 use super::layout::{ScreenLayout, grid, split_right};
 use crate::commands::{Action, info};
-use crate::message::{Message, Part};
+use crate::message::{Message, VoidTarget};
 use crate::theme;
 
 const ROW_HEIGHT: f32 = 58.0;
 const AMOUNT_WIDTH: f32 = 96.0;
 const CHIP_HEIGHT: f32 = 34.0;
-/// An offer that takes something off so many lines is one on the whole sale, and stands once.
-const SHARED_LINES_MIN: usize = 3;
+/// A promotion that discounts at least this many lines is treated as sale-wide and shown only once.
+const SALE_WIDE_LINES_MIN: usize = 3;
 const REFUSED_HEIGHT: f32 = 76.0;
 const REFUSED_SHOWN: usize = 3;
 const LINE_KEY_HEIGHT: f32 = 40.0;
 
-pub fn show(c: &mut Canvas<'_>, places: &ScreenLayout) {
-    c.sheet(places.cart);
-    customer(c, places.customer);
+pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
+    c.sheet(layout.cart);
+    show_customer(c, layout.customer);
     let totals = c.model.view.as_ref().and_then(|view| view.totals.clone());
-    let shared = totals.as_ref().map(shared_offers).unwrap_or_default();
-    let top = offers(c, places.lines, totals.as_ref(), &shared);
-    let bottom = refused(c, places.lines);
-    lines(
+    let sale_wide = totals
+        .as_ref()
+        .map(sale_wide_promotions)
+        .unwrap_or_default();
+    let top = show_promotions(c, layout.lines, totals.as_ref(), &sale_wide);
+    let bottom = show_refused_scans(c, layout.lines);
+    show_lines(
         c,
-        places.lines.with_min_y(top).with_max_y(bottom),
+        layout.lines.with_min_y(top).with_max_y(bottom),
         totals.as_ref(),
-        &shared,
+        &sale_wide,
     );
-    newest(c, places.newest, totals.as_ref(), &shared);
-    total(c, places.total, totals.as_ref());
+    show_newest_line(c, layout.newest, totals.as_ref(), &sale_wide);
+    show_total(c, layout.total, totals.as_ref());
 }
 
-/// The ids of offers on the whole sale.
-fn shared_offers(totals: &Totals) -> Vec<String> {
+/// Returns the ids of the sale-wide promotions.
+fn sale_wide_promotions(totals: &Totals) -> Vec<String> {
     let of_lines = |id: &str| {
         let lines = totals.lines.iter();
         lines
             .filter(|line| line.promotions.iter().any(|part| part.promotion == id))
             .count()
     };
-    let shared = totals
+    let sale_wide = totals
         .promotions
         .iter()
-        .filter(|offer| of_lines(&offer.promotion) >= SHARED_LINES_MIN);
-    shared.map(|offer| offer.promotion.clone()).collect()
+        .filter(|offer| of_lines(&offer.promotion) >= SALE_WIDE_LINES_MIN);
+    sale_wide.map(|offer| offer.promotion.clone()).collect()
 }
 
-/// Who buys, and what they have.
-fn customer(c: &mut Canvas<'_>, rect: Rect) {
-    let name = c.say("do-customer");
+/// Draws the customer's name, tier, points and account balance.
+fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
+    let name = c.localize("do-customer");
     let customer = c.model.cart().and_then(|cart| cart.customer.clone());
-    let (clicked, _) = c.touch(rect, name);
+    let (clicked, _) = c.touch_target(rect, name);
     if clicked {
         c.out.push(Message::Do(Action::Customer));
     }
     let (words, _) = split_right(rect.shrink2(vec2(theme::SPACE_M, 0.0)), 46.0);
     match customer {
         None => {
-            let hint = c.say("no-customer");
-            c.left(words, hint, theme::text(theme::SIZE_SMALL), c.look.ink_soft);
+            let hint = c.localize("no-customer");
+            c.text_left(
+                words,
+                hint,
+                theme::text(theme::SIZE_SMALL),
+                c.palette.text_muted,
+            );
         }
         Some((_, name, tier)) => {
-            c.fill(rect, theme::RADIUS, c.look.choice_wash);
-            let (ink, soft) = (c.look.ink, c.look.ink_soft);
-            let at = c.left(words, &name, theme::strong(theme::SIZE_NAME), ink);
+            c.fill(rect, theme::RADIUS, c.palette.accent_bg);
+            let (ink, soft) = (c.palette.text, c.palette.text_muted);
+            let at = c.text_left(words, &name, theme::strong(theme::SIZE_NAME), ink);
             let known = c.model.customer.clone();
             let mut parts = match tier {
                 Tier::Basic => Vec::new(),
-                Tier::Silver => vec![c.say("tier-silver").to_owned()],
-                Tier::Gold => vec![c.say("tier-gold").to_owned()],
+                Tier::Silver => vec![c.localize("tier-silver").to_owned()],
+                Tier::Gold => vec![c.localize("tier-gold").to_owned()],
             };
             if let Some(known) = known {
                 if known.points != 0 {
-                    parts.push(c.fill_in("points", &[("count", &known.points.to_string())]));
+                    parts.push(c.localize_with("points", &[("count", &known.points.to_string())]));
                 }
                 if !known.owed.is_zero() {
-                    let owed = c.total(known.owed);
-                    parts.push(c.fill_in("owes", &[("amount", &owed)]));
+                    let owed = c.format_total(known.owed);
+                    parts.push(c.localize_with("owes", &[("amount", &owed)]));
                 }
             }
             let rest = words.with_min_x((at.right() + theme::SPACE_M).min(words.right()));
-            c.left(
+            c.text_left(
                 rest,
                 &parts.join(", "),
                 theme::text(theme::SIZE_SMALL),
@@ -97,35 +106,43 @@ fn customer(c: &mut Canvas<'_>, rect: Rect) {
             );
         }
     }
-    c.key_mark(rect, "F5", c.look.ink_soft);
+    c.shortcut_hint(rect, "F5", c.palette.text_muted);
 }
 
-/// Coupons, discounts and offers on the whole sale, each once; what was handed over can be handed back.
-fn offers(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[String]) -> f32 {
+/// Draws the coupons, discounts and sale-wide promotions. Coupons and discounts get a button to void them.
+fn show_promotions(
+    c: &mut Canvas<'_>,
+    rect: Rect,
+    totals: Option<&Totals>,
+    sale_wide: &[String],
+) -> f32 {
     let Some(cart) = c.model.cart() else {
         return rect.top();
     };
     let terms = cart.terms.clone();
-    let mut chips: Vec<(String, Option<Part>)> = Vec::new();
+    let mut chips: Vec<(String, Option<VoidTarget>)> = Vec::new();
     for (number, coupon) in (1..).zip(&terms.coupons) {
-        let words = c.fill_in("coupon", &[("coupon", &coupon.to_string())]);
-        chips.push((words, Some(Part::Coupon(number))));
+        let words = c.localize_with("coupon", &[("coupon", &coupon.to_string())]);
+        chips.push((words, Some(VoidTarget::Coupon(number))));
     }
     for (number, discount) in (1..).zip(&terms.discounts) {
-        let off = match discount.off {
-            HandOff::Percent(rate) => format!("{rate}"),
-            HandOff::Amount(money) => c.total(money),
+        let off = match discount.value {
+            DiscountValue::Percent(rate) => format!("{rate}"),
+            DiscountValue::Amount(money) => c.format_total(money),
         };
-        let words = c.fill_in("discount", &[("off", &off)]);
-        chips.push((words, Some(Part::Discount(number))));
+        let words = c.localize_with("discount", &[("off", &off)]);
+        chips.push((words, Some(VoidTarget::Discount(number))));
     }
     let offers = totals.into_iter().flat_map(|totals| &totals.promotions);
-    for offer in offers.filter(|offer| shared.contains(&offer.promotion)) {
-        chips.push((format!("{} {}", offer.name, c.amount(-offer.amount)), None));
+    for offer in offers.filter(|offer| sale_wide.contains(&offer.promotion)) {
+        chips.push((
+            format!("{} {}", offer.name, c.format_amount(-offer.amount)),
+            None,
+        ));
     }
     let hints = c.model.view.iter().flat_map(|view| view.hints.first());
     for hint in hints {
-        chips.push((hint_words(c, hint), None));
+        chips.push((hint_text(c, hint), None));
     }
     let mut top = rect.top();
     for (words, part) in chips.into_iter().take(3) {
@@ -133,50 +150,55 @@ fn offers(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Str
         c.fill(
             row.shrink2(vec2(0.0, 1.0)),
             theme::RADIUS_SMALL,
-            c.look.money_wash,
+            c.palette.money_bg,
         );
         let (text, cross) = split_right(row.shrink2(vec2(theme::SPACE_S, 0.0)), CHIP_HEIGHT);
-        c.left(text, &words, theme::text(theme::SIZE_SMALL), c.look.money);
+        c.text_left(
+            text,
+            &words,
+            theme::text(theme::SIZE_SMALL),
+            c.palette.money,
+        );
         if let Some(part) = part {
-            take_back(c, cross, &words, part);
+            void_button(c, cross, &words, part);
         }
         top += CHIP_HEIGHT;
     }
     top
 }
 
-/// What the customer could still get for a little more.
-pub fn hint_words(c: &Canvas<'_>, hint: &Hint) -> String {
-    let (id, count) = match hint.lacks {
-        Lacks::Units { units } => ("hint-units", units.to_string()),
-        Lacks::Different { items } => ("hint-different", items.to_string()),
-        Lacks::Amount { amount } => ("hint-amount", c.total(amount)),
+/// Describes the promotion that the customer would qualify for by buying a little more.
+pub fn hint_text(c: &Canvas<'_>, hint: &Hint) -> String {
+    let (id, count) = match hint.shortfall {
+        Shortfall::Units { units } => ("hint-units", units.to_string()),
+        Shortfall::Different { items } => ("hint-different", items.to_string()),
+        Shortfall::Amount { amount } => ("hint-amount", c.format_total(amount)),
     };
-    c.fill_in(id, &[("count", &count), ("offer", &hint.name)])
+    c.localize_with(id, &[("count", &count), ("offer", &hint.name)])
 }
 
-/// A × that hands something back.
-pub fn take_back(c: &mut Canvas<'_>, rect: Rect, what: &str, part: Part) {
-    let name = c.fill_in("take-back", &[("what", what)]);
-    let (clicked, _) = c.touch(rect, &name);
-    c.icon(rect, lucide_icons::Icon::X, 20.0, c.look.ink);
+/// Draws a × button that voids a tender, coupon or discount.
+pub fn void_button(c: &mut Canvas<'_>, rect: Rect, label: &str, part: VoidTarget) {
+    let name = c.localize_with("take-back", &[("what", label)]);
+    let (clicked, _) = c.touch_target(rect, &name);
+    c.icon(rect, lucide_icons::Icon::X, 20.0, c.palette.text);
     if clicked {
-        c.out.push(Message::TakeBack(part));
+        c.out.push(Message::Void(part));
     }
 }
 
-/// All lines but the newest, the last at the bottom; pulled down, older ones come into sight.
-fn lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[String]) {
-    let newest = c.model.newest().map(|line| line.number);
+/// Draws all lines except the newest, with the latest at the bottom. Dragging down reveals older lines.
+fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide: &[String]) {
+    let newest = c.model.newest_line().map(|line| line.number);
     let mut rows = c.model.rows();
     rows.retain(|row| row.iter().all(|line| Some(line.number) != newest));
     let hidden = (rows.len() as f32 * ROW_HEIGHT - rect.height()).max(0.0);
-    let by = c.pulled(rect);
+    let by = c.scroll_delta(rect);
     if by.abs() > 0.0 && hidden > 0.0 {
         c.out.push(Message::Scroll(by));
     }
-    let mut offset = c.model.scrolled.min(hidden);
-    // A line that is marked by keys is always in sight.
+    let mut offset = c.model.scroll_offset.min(hidden);
+    // Keep a line that was selected with the keyboard in view.
     if let Some(at) = rows
         .iter()
         .position(|row| Some(row[0].number) == c.model.selected)
@@ -188,16 +210,16 @@ fn lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Stri
         );
     }
     let builder = UiBuilder::new().id_salt("rows").max_rect(rect);
-    let (model, look, cut) = (c.model, c.look, c.cut);
+    let (model, palette, truncated) = (c.model, c.palette, c.truncated);
     let mut touched = Vec::new();
     c.ui.scope_builder(builder, |ui| {
         ui.set_clip_rect(ui.clip_rect().intersect(rect));
         let mut inner = Canvas {
             ui,
             model,
-            look,
+            palette,
             out: &mut touched,
-            cut,
+            truncated,
         };
         for (back, lines) in rows.iter().rev().enumerate() {
             let bottom = rect.bottom() + offset - back as f32 * ROW_HEIGHT;
@@ -206,16 +228,16 @@ fn lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Stri
                 pos2(rect.right(), bottom),
             );
             if row.bottom() > rect.top() && row.top() < rect.bottom() {
-                let (line, total) = folded(lines, totals);
-                line_row(&mut inner, row, &line, total.as_ref(), shared);
+                let (line, total) = merge_row(lines, totals);
+                line_row(&mut inner, row, &line, total.as_ref(), sale_wide);
             }
         }
     });
     c.out.append(&mut touched);
 }
 
-/// The lines of a row as one, with the sums that a row shows.
-fn folded(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>) {
+/// Merges the lines of a row into one, summing the amounts that a row shows.
+fn merge_row(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>) {
     let mut line = row[row.len() - 1].clone();
     if row.len() > 1 {
         line.quantity = Quantity::each(row.iter().filter_map(|line| line.quantity.pieces()).sum());
@@ -233,12 +255,12 @@ fn folded(row: &[&Line], totals: Option<&Totals>) -> (Line, Option<LineTotal>) {
     (line, total)
 }
 
-/// What a line costs after its own offers, and before them.
-fn costs(total: &LineTotal, shared: &[String]) -> (Money, Option<Money>) {
+/// Returns a line's price after its own promotions, and its original price if that differs.
+fn line_prices(total: &LineTotal, sale_wide: &[String]) -> (Money, Option<Money>) {
     let own = total
         .promotions
         .iter()
-        .filter(|part| !shared.contains(&part.promotion));
+        .filter(|part| !sale_wide.contains(&part.promotion));
     let zero = Money::zero(total.extended.currency());
     let off = own.fold(zero, |sum, part| sum + part.amount);
     (
@@ -247,16 +269,16 @@ fn costs(total: &LineTotal, shared: &[String]) -> (Money, Option<Money>) {
     )
 }
 
-/// What else is to be known of a line, in one row.
+/// Returns the secondary text for a line, and whether that text lists promotions.
 fn detail(
     c: &Canvas<'_>,
     line: &Line,
     total: Option<&LineTotal>,
-    shared: &[String],
+    sale_wide: &[String],
 ) -> (String, bool) {
     let offers = total.into_iter().flat_map(|total| &total.promotions);
     let offers: BTreeSet<&str> = offers
-        .filter(|o| !shared.contains(&o.promotion))
+        .filter(|o| !sale_wide.contains(&o.promotion))
         .map(|o| o.name.as_str())
         .collect();
     if !offers.is_empty() {
@@ -264,11 +286,11 @@ fn detail(
     }
     let mut parts = Vec::new();
     if line.detail.returned.is_some() {
-        parts.push(c.say("comes-back").to_owned());
+        parts.push(c.localize("comes-back").to_owned());
     }
     if let Some(total) = total.filter(|total| !total.deposit.is_zero()) {
-        let deposit = c.amount(total.deposit);
-        parts.push(c.fill_in("deposit", &[("amount", &deposit)]));
+        let deposit = c.format_amount(total.deposit);
+        parts.push(c.localize_with("deposit", &[("amount", &deposit)]));
     }
     if let Some(price) = &line.price_override {
         parts.push(price.reason.clone());
@@ -278,24 +300,28 @@ fn detail(
     (parts.join(" · "), false)
 }
 
-/// `3×` for pieces; the weight and its price for what is weighed.
+/// Returns the quantity badge, such as `3×`, and the unit price text. For a weighed item, the text includes
+/// the weight.
 fn quantity(c: &Canvas<'_>, line: &Line) -> (Option<String>, Option<String>) {
-    let price = c.amount(line.unit_price);
+    let price = c.format_amount(line.unit_price);
     match line.quantity.unit() {
         Unit::Each => {
             let pieces = line.quantity.pieces().unwrap_or(1);
             let many = pieces != 1;
             (
                 many.then(|| format!("{pieces}×")),
-                many.then(|| c.fill_in("each", &[("price", &price)])),
+                many.then(|| c.localize_with("each", &[("price", &price)])),
             )
         }
         unit => {
-            let quantity = c.model.language().decimal(&line.quantity.to_string());
+            let quantity = c
+                .model
+                .language()
+                .format_decimal(&line.quantity.to_string());
             let price = format!("{price} /{}", unit.symbol());
             (
                 None,
-                Some(c.fill_in("at-price", &[("quantity", &quantity), ("price", &price)])),
+                Some(c.localize_with("at-price", &[("quantity", &quantity), ("price", &price)])),
             )
         }
     }
@@ -306,16 +332,21 @@ fn line_row(
     rect: Rect,
     line: &Line,
     total: Option<&LineTotal>,
-    shared: &[String],
+    sale_wide: &[String],
 ) {
-    let (clicked, _) = c.touch(rect, &line.description);
+    let (clicked, _) = c.touch_target(rect, &line.description);
     if clicked {
-        c.out.push(Message::MarkLine(line.number));
+        c.out.push(Message::SelectLine(line.number));
     }
     if c.model.selected == Some(line.number) {
-        c.framed(rect, c.look.choice_wash, c.look.choice, theme::FOCUS);
+        c.framed(
+            rect,
+            c.palette.accent_bg,
+            c.palette.accent,
+            theme::FOCUS_WIDTH,
+        );
     }
-    let hair = Stroke::new(1.0, c.look.hair);
+    let hair = Stroke::new(1.0, c.palette.divider);
     c.ui.painter()
         .hline(rect.left() + 56.0..=rect.right(), rect.bottom(), hair);
     let inner = rect.shrink2(vec2(theme::SPACE_S, 3.0));
@@ -323,10 +354,10 @@ fn line_row(
         pos2(inner.left() + 20.0, inner.center().y),
         vec2(36.0, 36.0),
     );
-    c.picture(picture, &line.description);
+    c.item_image(picture, &line.description);
     let (words, amounts) = split_right(inner.with_min_x(inner.left() + 50.0), AMOUNT_WIDTH);
     let (badge, each) = quantity(c, line);
-    let (mut about, is_offer) = detail(c, line, total, shared);
+    let (mut about, is_offer) = detail(c, line, total, sale_wide);
     if about.is_empty() {
         about = each.unwrap_or_default();
     }
@@ -336,81 +367,85 @@ fn line_row(
     };
     let mut name = name_at;
     if let Some(badge) = badge {
-        let at = c.left(
+        let at = c.text_left(
             name_at,
             &badge,
             theme::strong(theme::SIZE_NAME),
-            c.look.choice_ink,
+            c.palette.accent_text,
         );
         name = name_at.with_min_x(at.right() + theme::SPACE_S);
     }
-    c.left(
+    c.text_left(
         name,
         &line.description,
         theme::strong(theme::SIZE_NAME),
-        c.look.ink,
+        c.palette.text,
     );
     let below = words.with_min_y(name_at.bottom());
     if !about.is_empty() {
         let color = if is_offer {
-            c.look.money
+            c.palette.money
         } else {
-            c.look.ink_soft
+            c.palette.text_muted
         };
         c.label(below, Align2::LEFT_TOP, &about, theme::text(14.0), color);
     }
     if let Some(total) = total {
-        line_costs(c, amounts, total, shared);
+        show_line_prices(c, amounts, total, sale_wide);
     }
 }
 
-fn line_costs(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, shared: &[String]) {
-    let (now, before) = costs(total, shared);
-    let now = c.amount(now);
+fn show_line_prices(c: &mut Canvas<'_>, rect: Rect, total: &LineTotal, sale_wide: &[String]) {
+    let (now, before) = line_prices(total, sale_wide);
+    let now = c.format_amount(now);
     let at = match before {
         None => rect,
         Some(_) => rect.with_max_y(rect.top() + rect.height() * 0.58),
     };
-    c.right(at, &now, theme::strong(theme::SIZE_NAME), c.look.ink);
+    c.text_right(at, &now, theme::strong(theme::SIZE_NAME), c.palette.text);
     if let Some(before) = before {
-        struck(c, rect.with_min_y(at.bottom()), before);
+        show_original_price(c, rect.with_min_y(at.bottom()), before);
     }
 }
 
-/// What it cost before, with a line through it.
-fn struck(c: &mut Canvas<'_>, rect: Rect, before: Money) {
-    let before = c.amount(before);
+/// Draws the original price with a strikethrough.
+fn show_original_price(c: &mut Canvas<'_>, rect: Rect, before: Money) {
+    let before = c.format_amount(before);
     let at = c.label(
         rect,
         Align2::RIGHT_TOP,
         &before,
         theme::text(14.0),
-        c.look.ink_soft,
+        c.palette.text_muted,
     );
-    let line = Stroke::new(1.0, c.look.ink_soft);
+    let line = Stroke::new(1.0, c.palette.text_muted);
     c.ui.painter()
         .hline(at.left() - 2.0..=at.right() + 2.0, at.center().y, line);
 }
 
-/// The line that was rung up last, always in one place and twice as large.
-fn newest(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[String]) {
-    let Some(line) = c.model.newest() else {
+/// Draws the most recently rung-up line in a fixed position at double size.
+fn show_newest_line(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide: &[String]) {
+    let Some(line) = c.model.newest_line() else {
         return;
     };
-    let (line, total) = folded(&c.model.row_of(line.number), totals);
-    let (clicked, _) = c.touch(rect, &line.description);
+    let (line, total) = merge_row(&c.model.row_of(line.number), totals);
+    let (clicked, _) = c.touch_target(rect, &line.description);
     if clicked {
-        c.out.push(Message::MarkLine(line.number));
+        c.out.push(Message::SelectLine(line.number));
     }
-    c.fill(rect, 0.0, c.look.newest);
-    c.fill(rect.with_max_x(rect.left() + 6.0), 0.0, c.look.newest_bar);
+    c.fill(rect, 0.0, c.palette.newest);
+    c.fill(
+        rect.with_max_x(rect.left() + 6.0),
+        0.0,
+        c.palette.newest_bar,
+    );
     let inner = rect.shrink2(vec2(theme::SPACE_XL, theme::SPACE_S));
     let picture = Rect::from_center_size(
         pos2(inner.left() + 34.0, inner.center().y),
         vec2(66.0, 66.0),
     );
-    c.picture(picture, &line.description);
-    // A long name goes on above the price.
+    c.item_image(picture, &line.description);
+    // A long name extends above the price.
     let whole = inner.with_min_x(inner.left() + 86.0);
     let at = whole.with_max_y(whole.top() + 34.0);
     let (words, amounts) = split_right(whole.with_min_y(at.bottom()), 130.0);
@@ -420,53 +455,53 @@ fn newest(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, shared: &[Str
         Some(badge) => format!("{badge} {}", line.description),
         None => line.description.clone(),
     };
-    c.left(at, &name, theme::strong(theme::SIZE_LARGE), c.look.ink);
-    let (about, is_offer) = detail(c, &line, total, shared);
+    c.text_left(at, &name, theme::strong(theme::SIZE_LARGE), c.palette.text);
+    let (about, is_offer) = detail(c, &line, total, sale_wide);
     let about: Vec<String> = [each, Some(about)]
         .into_iter()
         .flatten()
         .filter(|text| !text.is_empty())
         .collect();
     let color = if is_offer {
-        c.look.money
+        c.palette.money
     } else {
-        c.look.ink_soft
+        c.palette.text_muted
     };
     let keys = words.with_min_y(words.bottom() - LINE_KEY_HEIGHT);
     let middle = words.with_max_y(keys.top());
-    c.left(
+    c.text_left(
         middle,
         &about.join(" · "),
         theme::text(theme::SIZE_BODY),
         color,
     );
-    line_keys(c, keys);
+    show_line_buttons(c, keys);
     if let Some(total) = total {
-        let (now, before) = costs(total, shared);
-        let now = c.amount(now);
+        let (now, before) = line_prices(total, sale_wide);
+        let now = c.format_amount(now);
         let at = amounts.with_min_y(keys.top() - theme::SPACE_XS);
-        c.right(at, &now, theme::strong(theme::SIZE_PRICE), c.look.ink);
+        c.text_right(at, &now, theme::strong(theme::SIZE_PRICE), c.palette.text);
         if let Some(before) = before {
-            struck(c, amounts, before);
+            show_original_price(c, amounts, before);
         }
     }
 }
 
-/// What is done with a line most: the same keys as everywhere, where the eye is.
-fn line_keys(c: &mut Canvas<'_>, rect: Rect) {
-    for (place, action) in grid(rect, 2, 1).zip([Action::Quantity, Action::Strike]) {
+/// Draws buttons for the most common line actions on the newest line, where the cashier is already looking.
+fn show_line_buttons(c: &mut Canvas<'_>, rect: Rect) {
+    for (place, action) in grid(rect, 2, 1).zip([Action::Quantity, Action::VoidLine]) {
         let row = info(action);
-        let mut button = Button::new(c.say(row.text)).size(theme::SIZE_SMALL);
+        let mut button = Button::new(c.localize(row.label_id)).size(theme::SIZE_SMALL);
         button.key = row.key.map(|key| key.name());
         if c.button(place, &button) {
-            c.out.push(Message::DoToNewest(action));
+            c.out.push(Message::NewestLineAction(action));
         }
     }
 }
 
-/// Codes that were not sold, over the newest line until somebody has dealt with them. Answers where they begin.
-fn refused(c: &mut Canvas<'_>, rect: Rect) -> f32 {
-    let all = c.model.refused.clone();
+/// Draws the refused scans above the newest line. Returns the y coordinate of their top edge.
+fn show_refused_scans(c: &mut Canvas<'_>, rect: Rect) -> f32 {
+    let all = c.model.refused_scans.clone();
     let mut bottom = rect.bottom();
     for (place, refused) in all.iter().enumerate().rev().take(REFUSED_SHOWN) {
         let row = Rect::from_min_max(
@@ -474,33 +509,38 @@ fn refused(c: &mut Canvas<'_>, rect: Rect) -> f32 {
             pos2(rect.right(), bottom - 3.0),
         );
         bottom = row.top();
-        c.fill(row, theme::RADIUS_SMALL, c.look.stop);
+        c.fill(row, theme::RADIUS_SMALL, c.palette.stop);
         let mut keys = vec![("put-away", Message::Dismiss(place))];
         if refused.is_unknown {
-            keys.insert(0, ("do-name-item", Message::NameItem(refused.code.clone())));
+            keys.insert(0, ("do-name-item", Message::AddItem(refused.code.clone())));
         }
         let width = 104.0 * keys.len() as f32;
         let (words, side) = split_right(row.shrink2(vec2(theme::SPACE_M, 5.0)), width);
-        let title = c.fill_in("not-sold-title", &[("code", &refused.code)]);
+        let id = if refused.is_unknown {
+            "not-found-title"
+        } else {
+            "not-sold-title"
+        };
+        let title = c.localize_with(id, &[("code", &refused.code)]);
         let above = words.with_max_y(words.top() + 24.0);
-        c.left(
+        c.text_left(
             above,
             &title,
             theme::strong(theme::SIZE_NAME),
-            c.look.on_stop,
+            c.palette.on_stop,
         );
         let below = words.with_min_y(above.bottom());
         c.paragraph(
             below,
             Align2::LEFT_CENTER,
-            &refused.why,
+            &refused.reason,
             theme::text(14.0),
-            c.look.on_stop,
+            c.palette.on_stop,
             2,
         );
         let mut buttons = grid(side, keys.len(), 1).zip(&keys);
         let touched = buttons.find(|(place, (label, _))| {
-            let label = c.say(label);
+            let label = c.localize(label);
             c.button(*place, &Button::new(label).size(theme::SIZE_SMALL))
         });
         if let Some((_, (_, message))) = touched {
@@ -510,58 +550,63 @@ fn refused(c: &mut Canvas<'_>, rect: Rect) -> f32 {
     bottom
 }
 
-/// What is to be paid, as the largest thing, and what it is made of.
-fn total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
+/// Draws the amount due in large type, next to its breakdown.
+fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
     let Some(view) = &c.model.view else {
         return;
     };
-    let due = c.model.rest().unwrap_or(Money::zero(view.currency));
+    let due = c.model.balance_due().unwrap_or(Money::zero(view.currency));
     let inner = rect.shrink2(vec2(theme::SPACE_L, theme::SPACE_M));
     let facts = inner.with_max_x(inner.left() + inner.width() * 0.36);
     let amount = inner.with_min_x(facts.right() + theme::SPACE_S);
-    // What is owed to the customer is said beside it.
-    let text = c.total(if due.is_negative() { -due } else { due });
+    // A refund is shown without a minus sign, because the label next to it gives the direction.
+    let text = c.format_total(if due.is_negative() { -due } else { due });
     c.announce("total", amount, &text, Live::Polite);
-    c.right(amount, &text, theme::strong(theme::SIZE_TOTAL), c.look.ink);
+    c.text_right(
+        amount,
+        &text,
+        theme::strong(theme::SIZE_TOTAL),
+        c.palette.text,
+    );
     let lines = c.model.lines();
     let pieces: i64 = lines
         .iter()
         .map(|line| line.quantity.pieces().unwrap_or(1))
         .sum();
     let (large, small) = (theme::SIZE_NAME, theme::SIZE_SMALL);
-    let count = match (due.is_negative(), c.model.has_paid(), lines.is_empty()) {
-        (true, ..) => (c.say("to-give-back").to_owned(), large, c.look.warn),
-        (false, true, _) => (c.say("still-to-pay").to_owned(), large, c.look.ink),
+    let count = match (due.is_negative(), c.model.has_tenders(), lines.is_empty()) {
+        (true, ..) => (c.localize("to-give-back").to_owned(), large, c.palette.warn),
+        (false, true, _) => (c.localize("still-to-pay").to_owned(), large, c.palette.text),
         (false, false, true) => return,
         (false, false, false) => {
             let count = pieces.to_string();
-            let words = c.fill_in("items", &[("count", &count)]);
-            (words, large, c.look.ink_soft)
+            let words = c.localize_with("items", &[("count", &count)]);
+            (words, large, c.palette.text_muted)
         }
     };
     let mut rows = vec![count];
     if let Some(totals) = totals {
         if !totals.discount.is_zero() {
-            let saved = c.total(totals.discount);
-            let words = c.fill_in("saved", &[("amount", &saved)]);
-            rows.push((words, large, c.look.money));
+            let saved = c.format_total(totals.discount);
+            let words = c.localize_with("saved", &[("amount", &saved)]);
+            rows.push((words, large, c.palette.money));
         }
         let mut parts = Vec::new();
         let tax = totals.tax_added + totals.tax_included;
         if !tax.is_zero() {
-            let tax = c.amount(tax);
-            parts.push(c.fill_in("tax", &[("amount", &tax)]));
+            let tax = c.format_amount(tax);
+            parts.push(c.localize_with("tax", &[("amount", &tax)]));
         }
         if !totals.deposits.is_zero() {
-            let deposits = c.amount(totals.deposits);
-            parts.push(c.fill_in("deposit", &[("amount", &deposits)]));
+            let deposits = c.format_amount(totals.deposits);
+            parts.push(c.localize_with("deposit", &[("amount", &deposits)]));
         }
-        rows.push((parts.join(" · "), small, c.look.ink_soft));
+        rows.push((parts.join(" · "), small, c.palette.text_muted));
     }
     let height = facts.height() / 3.0;
     for (i, (words, size, color)) in rows.iter().enumerate() {
         let top = facts.top() + height * i as f32;
         let row = Rect::from_min_size(pos2(facts.left(), top), vec2(facts.width(), height));
-        c.left(row, words, theme::text(*size), *color);
+        c.text_left(row, words, theme::text(*size), *color);
     }
 }

@@ -1,4 +1,4 @@
-//! What the customer sees on a screen of their own: the newest goods, what they save, and what to pay.
+//! The customer display: the most recent items, the savings and the amount due.
 
 use std::cell::RefCell;
 
@@ -8,53 +8,58 @@ use qrcodegen::{QrCode, QrCodeEcc};
 use sale::{Line, Receipt};
 
 use super::canvas::Canvas;
-use super::cart::hint_words;
+use super::cart::hint_text;
 use super::layout::split_bottom;
 use crate::model::Model;
-use crate::numbers::given_back;
+use crate::numbers::cash_returned;
 use crate::theme;
 
 const LINES: usize = 4;
-/// The longest text whose code a phone still reads from this screen.
+/// The longest QR code payload that a phone can still scan from this screen, in bytes.
 const QR_BYTES_MAX: usize = 1_000;
 /// The blank modules around a QR code (ISO/IEC 18004).
 const QUIET_ZONE: i32 = 4;
 
 pub fn view(model: &Model, ui: &mut Ui) {
     let full = ui.max_rect();
-    let (mut out, cut) = (Vec::new(), RefCell::default());
-    let mut canvas = Canvas::new(ui, model, &mut out, &cut);
+    let (mut out, truncated) = (Vec::new(), RefCell::default());
+    let mut canvas = Canvas::new(ui, model, &mut out, &truncated);
     let c = &mut canvas;
-    c.fill(full, 0.0, c.look.surface);
+    c.fill(full, 0.0, c.palette.surface);
     let at = full.left() + full.width() * 0.63;
-    goods(c, full.with_max_x(at).shrink(theme::SPACE_XL));
+    show_items(c, full.with_max_x(at).shrink(theme::SPACE_XL));
     let side = full.with_min_x(at);
-    c.fill(side, 0.0, c.look.ink);
-    to_pay(c, side.shrink(theme::SPACE_XL));
+    c.fill(side, 0.0, c.palette.text);
+    show_amount_due(c, side.shrink(theme::SPACE_XL));
 }
 
-fn goods(c: &mut Canvas<'_>, rect: Rect) {
+fn show_items(c: &mut Canvas<'_>, rect: Rect) {
     let Some(view) = c.model.view.clone() else {
         return;
     };
     let top = rect.with_max_y(rect.top() + 40.0);
-    c.left(top, &view.store_name, theme::text(24.0), c.look.ink_soft);
+    c.text_left(
+        top,
+        &view.store_name,
+        theme::text(24.0),
+        c.palette.text_muted,
+    );
     if let Some(receipt) = &c.model.receipt {
-        return receipt_code(
+        return show_receipt_qr(
             c,
             rect.with_min_y(top.bottom()),
             &qr_text(c.model, receipt, &view.receipt_qr),
         );
     }
-    let newest = c.model.newest().cloned();
+    let newest = c.model.newest_line().cloned();
     let Some(newest) = newest else {
-        let words = c.say("welcome");
+        let words = c.localize("welcome");
         c.label(
             rect,
             Align2::CENTER_CENTER,
             words,
             theme::strong(54.0),
-            c.look.ink,
+            c.palette.text,
         );
         return;
     };
@@ -70,7 +75,7 @@ fn goods(c: &mut Canvas<'_>, rect: Rect) {
         pos2(rect.left(), rect.bottom() - 210.0),
         pos2(rect.right(), rect.bottom() - 90.0),
     );
-    c.fill(large, theme::RADIUS, c.look.newest);
+    c.fill(large, theme::RADIUS, c.palette.newest);
     let others: Vec<_> = c
         .model
         .lines()
@@ -84,39 +89,40 @@ fn goods(c: &mut Canvas<'_>, rect: Rect) {
             break;
         }
         let row = Rect::from_min_max(pos2(rect.left(), bottom - 62.0), pos2(rect.right(), bottom));
-        goods_row(c, row, line, cost(line.number), 26.0);
+        show_item_row(c, row, line, cost(line.number), 26.0);
     }
-    goods_row(
+    show_item_row(
         c,
         large.shrink2(vec2(theme::SPACE_L, 0.0)),
         &newest,
         cost(newest.number),
         38.0,
     );
-    nearest_offer(c, rect, &view);
+    show_promotion_hint(c, rect, &view);
 }
 
-fn nearest_offer(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
+fn show_promotion_hint(c: &mut Canvas<'_>, rect: Rect, view: &api::LaneView) {
     if let Some(hint) = view.hints.first() {
         let place = rect.with_min_y(rect.bottom() - 66.0);
-        c.fill(place, theme::RADIUS, c.look.money_wash);
-        let words = hint_words(c, hint);
-        c.left(
+        c.fill(place, theme::RADIUS, c.palette.money_bg);
+        let words = hint_text(c, hint);
+        c.text_left(
             place.shrink(theme::SPACE_M),
             &words,
             theme::strong(22.0),
-            c.look.money,
+            c.palette.money,
         );
     }
 }
 
-/// The store's link to the receipt. Without one, the receipt's own text, or of a long one what a return needs.
+/// Returns the QR code payload: the store's link to the receipt, or else the receipt text. If that text is
+/// too long, only the details needed for a return are included.
 fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
     if link.contains("{receipt}") && !receipt.detail.training {
         return link.replace("{receipt}", &receipt.barcode());
     }
-    let paper = model.paper(receipt);
-    let rows = paper
+    let receipt_text = model.receipt_text(receipt);
+    let rows = receipt_text
         .lines()
         .filter(|row| row.contains(char::is_alphanumeric));
     let text: String = rows
@@ -133,26 +139,26 @@ fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
     }
 }
 
-fn receipt_code(c: &mut Canvas<'_>, rect: Rect, text: &str) {
+fn show_receipt_qr(c: &mut Canvas<'_>, rect: Rect, text: &str) {
     let Ok(code) = QrCode::encode_text(text, QrCodeEcc::Low) else {
         return;
     };
-    let (room, caption) = split_bottom(rect, 40.0);
-    let words = c.say("scan-receipt");
+    let (area, caption) = split_bottom(rect, 40.0);
+    let words = c.localize("scan-receipt");
     c.label(
         caption,
         Align2::CENTER_CENTER,
         words,
         theme::text(theme::SIZE_LARGE),
-        c.look.ink,
+        c.palette.text,
     );
-    // Whole pixels, and black on white in every theme: it is read by a camera.
+    // Use whole pixels and black on white in every theme, so that a camera can read the code.
     let (modules, pixels) = (
         (code.size() + 2 * QUIET_ZONE) as f32,
         c.ui.ctx().pixels_per_point(),
     );
-    let side = (room.size().min_elem() * pixels / modules).floor() / pixels;
-    let square = Rect::from_center_size(room.center(), vec2(side, side) * modules);
+    let side = (area.size().min_elem() * pixels / modules).floor() / pixels;
+    let square = Rect::from_center_size(area.center(), vec2(side, side) * modules);
     c.fill(square, 0.0, Color32::WHITE);
     for y in 0..code.size() {
         for x in (0..code.size()).filter(|x| code.get_module(*x, y)) {
@@ -166,19 +172,21 @@ fn receipt_code(c: &mut Canvas<'_>, rect: Rect, text: &str) {
     }
 }
 
-fn goods_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, size: f32) {
+fn show_item_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, size: f32) {
     let side = size * 1.7;
     let picture = Rect::from_center_size(
         pos2(rect.left() + side / 2.0, rect.center().y),
         vec2(side, side),
     );
-    c.picture(picture, &line.description);
+    c.item_image(picture, &line.description);
     let name = &match line.quantity.pieces() {
         Some(1) => line.description.clone(),
         Some(pieces) => format!("{pieces}× {}", line.description),
         None => format!(
             "{} {}",
-            c.model.language().decimal(&line.quantity.to_string()),
+            c.model
+                .language()
+                .format_decimal(&line.quantity.to_string()),
             line.description
         ),
     };
@@ -191,36 +199,38 @@ fn goods_row(c: &mut Canvas<'_>, rect: Rect, line: &Line, cost: Option<Money>, s
         Align2::LEFT_CENTER,
         name,
         theme::strong(size),
-        c.look.ink,
+        c.palette.text,
         rows,
     );
     if let Some(cost) = cost {
-        let cost = c.amount(cost);
+        let cost = c.format_amount(cost);
         c.label(
             rect.with_min_x(rect.right() - 126.0),
             Align2::RIGHT_CENTER,
             &cost,
             theme::strong(size),
-            c.look.ink,
+            c.palette.text,
         );
     }
 }
 
-fn to_pay(c: &mut Canvas<'_>, rect: Rect) {
-    let ink = c.look.surface;
-    let (amount, words) = match (&c.model.receipt, c.model.rest()) {
-        (Some(receipt), _) if !given_back(receipt).is_zero() => {
-            (Some(given_back(receipt)), "your-change")
+fn show_amount_due(c: &mut Canvas<'_>, rect: Rect) {
+    let text_color = c.palette.surface;
+    let (amount, words) = match (&c.model.receipt, c.model.balance_due()) {
+        (Some(receipt), _) if !cash_returned(receipt).is_zero() => {
+            (Some(cash_returned(receipt)), "your-change")
         }
         (Some(_), _) => (None, "thank-you"),
-        (None, Some(rest)) if c.model.card().is_some() => (Some(rest), "card-waiting"),
+        (None, Some(rest)) if c.model.pending_card_request().is_some() => {
+            (Some(rest), "card-waiting")
+        }
         (None, Some(rest)) => (Some(rest), "card-or-cash"),
         (None, None) => (None, "welcome"),
     };
     let middle = Rect::from_center_size(rect.center(), vec2(rect.width(), 120.0));
     if let Some(amount) = amount {
-        let amount = c.total(amount);
-        c.right(middle, &amount, theme::strong(96.0), ink);
+        let amount = c.format_total(amount);
+        c.text_right(middle, &amount, theme::strong(96.0), text_color);
     }
     let saved = c
         .model
@@ -228,15 +238,22 @@ fn to_pay(c: &mut Canvas<'_>, rect: Rect) {
         .as_ref()
         .and_then(|view| view.totals.as_ref().map(|totals| totals.discount));
     if let Some(saved) = saved.filter(|saved| !saved.is_zero()) {
-        let saved = c.total(saved);
-        let words = c.fill_in("saved", &[("amount", &saved)]);
+        let saved = c.format_total(saved);
+        let words = c.localize_with("saved", &[("amount", &saved)]);
         let above = middle.translate(vec2(0.0, -90.0));
-        c.right(above, &words, theme::strong(28.0), ink);
+        c.text_right(above, &words, theme::strong(28.0), text_color);
     }
     let below = Rect::from_min_max(
         pos2(rect.left(), middle.bottom() + theme::SPACE_XL),
         rect.max,
     );
-    let words = c.say(words);
-    c.paragraph(below, Align2::RIGHT_TOP, words, theme::text(28.0), ink, 3);
+    let words = c.localize(words);
+    c.paragraph(
+        below,
+        Align2::RIGHT_TOP,
+        words,
+        theme::text(28.0),
+        text_color,
+        3,
+    );
 }

@@ -1,4 +1,4 @@
-//! The first start: what is asked until there is a shop.
+//! The first-time setup screen.
 
 use egui::{Align2, Rect, vec2};
 
@@ -17,9 +17,15 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let size = vec2(WIDTH.min(rect.width()), HEIGHT.min(rect.height()));
     let middle = Rect::from_center_size(rect.center(), size);
     if c.model.panels.is_empty() {
-        let words = c.say("first-wait");
+        let text = c.localize("first-wait");
         let font = theme::text(theme::SIZE_LARGE);
-        c.label(middle, Align2::CENTER_CENTER, words, font, c.look.ink_soft);
+        c.label(
+            middle,
+            Align2::CENTER_CENTER,
+            text,
+            font,
+            c.palette.text_muted,
+        );
         return;
     }
     let (entry, body) = split_top(middle, ENTRY_HEIGHT);
@@ -27,6 +33,6 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     panel::show(c, body);
     if matches!(c.model.panels.last(), Some(Panel::Form(_))) {
         let corner = Align2::RIGHT_BOTTOM.align_size_within_rect(vec2(168.0, 48.0), rect);
-        c.command(corner, Action::Calibrate, ButtonKind::Plain);
+        c.action_button(corner, Action::Calibrate, ButtonKind::Plain);
     }
 }

@@ -1,4 +1,4 @@
-//! Digits and letters for a finger.
+//! The on-screen keypad and keyboard.
 
 use egui::Rect;
 use lucide_icons::Icon;
@@ -9,29 +9,29 @@ use crate::commands::Action;
 use crate::message::Message;
 use crate::theme;
 
-/// Letters in a row.
+/// The number of keys in a keyboard row.
 const COLUMNS: usize = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Pad {
+pub enum KeypadKind {
     /// Codes and quantities, with `×`.
     Sale,
     /// Amounts and weights.
     Amount,
     /// Amounts and percentages.
-    Off,
-    /// Numbers and PINs.
+    AmountOrPercent,
+    /// Employee numbers, counts and PINs.
     Digits,
 }
 
-/// A keypad, with a large key that takes what is typed.
-pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: Pad) {
+/// Draws a numeric keypad with a large Enter key.
+pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: KeypadKind) {
     let (digits, side) = split_right(rect, rect.width() * 0.26);
     let last = match pad {
-        Pad::Sale => ["×", "0", "."],
-        Pad::Amount => ["00", "0", "."],
-        Pad::Off => ["%", "0", "."],
-        Pad::Digits => ["", "0", ""],
+        KeypadKind::Sale => ["×", "0", "."],
+        KeypadKind::Amount => ["00", "0", "."],
+        KeypadKind::AmountOrPercent => ["%", "0", "."],
+        KeypadKind::Digits => ["", "0", ""],
     };
     let keys = ["7", "8", "9", "4", "5", "6", "1", "2", "3"]
         .into_iter()
@@ -43,11 +43,11 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: Pad) {
         }
     }
     let places: Vec<Rect> = grid(side, 1, 4).collect();
-    let erase = c.say("do-erase");
+    let erase = c.localize("do-erase");
     if c.icon_button(places[0], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
     }
-    let enter = c.say("do-submit");
+    let enter = c.localize("do-submit");
     let button = Button::new(enter)
         .kind(ButtonKind::Card)
         .size(theme::SIZE_NAME);
@@ -56,8 +56,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, pad: Pad) {
     }
 }
 
-/// Letters and digits, with what the store's language writes besides.
-pub fn letters(c: &mut Canvas<'_>, rect: Rect) {
+/// Draws a keyboard with letters, digits and the special characters of the store's language.
+pub fn show_keyboard(c: &mut Canvas<'_>, rect: Rect) {
     let shifted = c.model.shifted;
     let more = match c.model.language() {
         catalog::Language::French if shifted => "êâôî",
@@ -90,19 +90,19 @@ pub fn letters(c: &mut Canvas<'_>, rect: Rect) {
             }
         }
     }
-    let erase = c.say("do-erase");
+    let erase = c.localize("do-erase");
     if c.icon_button(places[39], erase, Icon::Delete) {
         c.out.push(Message::Do(Action::Erase));
     }
-    let shift = c.say("shift");
+    let shift = c.localize("shift");
     if c.icon_button(places[44], shift, Icon::ArrowBigUp) {
         c.out.push(Message::Shift);
     }
-    let space = c.say("space");
+    let space = c.localize("space");
     if c.icon_button(places[45].union(places[46]), space, Icon::Space) {
         c.out.push(Message::Typed(" ".to_owned()));
     }
-    let enter = c.say("do-submit");
+    let enter = c.localize("do-submit");
     let button = Button::new(enter)
         .kind(ButtonKind::Card)
         .size(theme::SIZE_NAME);

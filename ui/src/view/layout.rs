@@ -1,4 +1,4 @@
-//! Where everything is, by the size of the window and nothing else.
+//! The screen layout, which depends only on the window size.
 
 use egui::{Rect, pos2, vec2};
 
@@ -13,15 +13,15 @@ const TABS_HEIGHT: f32 = 46.0;
 const FUNCTIONS_HEIGHT: f32 = 64.0;
 const CASH_HEIGHT: f32 = 84.0;
 const CARD_HEIGHT: f32 = 92.0;
-/// The share of the width that the sale takes.
-const CART_SHARE: f32 = 0.46;
-/// The share of the height that it takes on a screen that stands upright.
-const CART_SHARE_UPRIGHT: f32 = 0.42;
+/// The fraction of the width that the cart takes up.
+const CART_FRACTION: f32 = 0.46;
+/// The fraction of the height that the cart takes up in portrait orientation.
+const CART_FRACTION_PORTRAIT: f32 = 0.42;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct ScreenLayout {
     pub bar: Rect,
-    /// All under the bar.
+    /// The whole area below the status bar.
     pub body: Rect,
     pub cart: Rect,
     pub customer: Rect,
@@ -31,16 +31,16 @@ pub struct ScreenLayout {
     pub entry: Rect,
     pub tabs: Rect,
     pub tiles: Rect,
-    /// Tabs and tiles together: where questions are asked.
+    /// The combined area of the tabs and tiles, where panels and prompts appear.
     pub panel: Rect,
     pub functions: Rect,
     pub cash: Rect,
     pub card: Rect,
-    pub other: Rect,
+    pub other_tenders: Rect,
 }
 
 impl ScreenLayout {
-    pub fn of(full: Rect) -> ScreenLayout {
+    pub fn new(full: Rect) -> ScreenLayout {
         let bar = full.with_max_y(full.top() + BAR_HEIGHT);
         let under = full.with_min_y(bar.bottom());
         let body = Rect::from_min_max(
@@ -49,11 +49,11 @@ impl ScreenLayout {
         );
         let (cart, side) = match body.width() > body.height() {
             true => {
-                let at = (body.left() + body.width() * CART_SHARE).round();
+                let at = (body.left() + body.width() * CART_FRACTION).round();
                 (body.with_max_x(at), body.with_min_x(at + SPACE_M))
             }
             false => {
-                let at = (body.top() + body.height() * CART_SHARE_UPRIGHT).round();
+                let at = (body.top() + body.height() * CART_FRACTION_PORTRAIT).round();
                 (body.with_max_y(at), body.with_min_y(at + SPACE_M))
             }
         };
@@ -98,12 +98,12 @@ impl ScreenLayout {
             functions,
             cash,
             card: last.with_max_x(at),
-            other: last.with_min_x(at + SPACE_S),
+            other_tenders: last.with_min_x(at + SPACE_S),
         }
     }
 }
 
-/// The cells of an even grid, row by row.
+/// Returns the cells of a uniform grid, row by row.
 pub fn grid(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item = Rect> {
     let gap = SPACE_S;
     let width = (rect.width() - gap * (columns as f32 - 1.0)) / columns as f32;
@@ -118,7 +118,7 @@ pub fn grid(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item = Rec
     })
 }
 
-/// Cuts `height` off the top, with a space under it.
+/// Splits `height` off the top, leaving a gap. Returns the top and the remainder.
 pub fn split_top(rect: Rect, height: f32) -> (Rect, Rect) {
     let at = (rect.top() + height).min(rect.bottom());
     (
@@ -127,7 +127,7 @@ pub fn split_top(rect: Rect, height: f32) -> (Rect, Rect) {
     )
 }
 
-/// Cuts `height` off the bottom, with a space over it: the rest, then the bottom.
+/// Splits `height` off the bottom, leaving a gap. Returns the remainder and the bottom.
 pub fn split_bottom(rect: Rect, height: f32) -> (Rect, Rect) {
     let at = (rect.bottom() - height).max(rect.top());
     (
@@ -136,7 +136,7 @@ pub fn split_bottom(rect: Rect, height: f32) -> (Rect, Rect) {
     )
 }
 
-/// Cuts `width` off the right, with a space before it: the rest, then the right.
+/// Splits `width` off the right, leaving a gap. Returns the remainder and the right part.
 pub fn split_right(rect: Rect, width: f32) -> (Rect, Rect) {
     let at = (rect.right() - width).max(rect.left());
     (

@@ -1,12 +1,12 @@
-//! Who works here: a touch on a name, or a number, and the PIN.
+//! The sign-in screen: the employee touches their name or types their number, and then enters a PIN.
 
 use egui::{Rect, pos2, vec2};
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::keypad::{self, Pad};
+use super::keypad::{self, KeypadKind};
 use super::keys;
 use super::layout::{grid, split_right, split_top};
-use crate::commands::{Action, Situation};
+use crate::commands::{Action, ScreenState};
 use crate::message::Message;
 use crate::theme;
 
@@ -14,11 +14,11 @@ const WIDTH: f32 = 460.0;
 const HEIGHT: f32 = 560.0;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    let is_locked = c.model.place() == Situation::Locked;
+    let is_locked = c.model.screen_state() == ScreenState::Locked;
     let people = if is_locked {
         Vec::new()
     } else {
-        c.model.people.clone()
+        c.model.recent_employees.clone()
     };
     let width = if people.is_empty() {
         WIDTH
@@ -29,17 +29,17 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     let middle = Rect::from_center_size(rect.center(), size);
     let pad = middle.with_min_x(middle.right() - WIDTH.min(middle.width()));
     let (title, below) = split_top(pad, 84.0);
-    heading(c, title, is_locked);
+    show_heading(c, title, is_locked);
     let (entry, rest) = split_top(below, 58.0);
-    field(c, entry);
-    keypad::show(c, rest, Pad::Digits);
+    show_input(c, entry);
+    keypad::show(c, rest, KeypadKind::Digits);
     let names = Rect::from_min_max(
         middle.min,
         pos2(pad.left() - theme::SPACE_XL, middle.bottom()),
     );
     for (place, (number, name)) in grid(names.with_min_y(below.top()), 1, 6).zip(&people) {
         let kind = match c.model.signing_in.as_ref() == Some(number) {
-            true => ButtonKind::Chosen,
+            true => ButtonKind::Selected,
             false => ButtonKind::Plain,
         };
         if c.button(place, &Button::new(name).size(theme::SIZE_NAME).kind(kind)) {
@@ -48,27 +48,38 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     }
 }
 
-/// What is typed, or what was said. Even the number is hidden: people type their PIN first.
-fn field(c: &mut Canvas<'_>, rect: Rect) {
+/// Draws the input line. The employee number is masked too, because people often type their PIN first by
+/// mistake.
+fn show_input(c: &mut Canvas<'_>, rect: Rect) {
     if c.model.entry.is_empty() {
         return keys::entry(c, rect);
     }
-    c.framed(rect, c.look.surface, c.look.choice, theme::FOCUS);
+    c.framed(
+        rect,
+        c.palette.surface,
+        c.palette.accent,
+        theme::FOCUS_WIDTH,
+    );
     let dots = "•".repeat(c.model.entry.text().chars().count());
     let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
-    c.left(inner, &dots, theme::strong(theme::SIZE_LARGE), c.look.ink);
+    c.text_left(
+        inner,
+        &dots,
+        theme::strong(theme::SIZE_LARGE),
+        c.palette.text,
+    );
 }
 
-/// Who is asked, and for what.
-fn heading(c: &mut Canvas<'_>, title: Rect, is_locked: bool) {
+/// Draws the heading, which names the employee and the expected input.
+fn show_heading(c: &mut Canvas<'_>, title: Rect, is_locked: bool) {
     let cashier = c
         .model
         .view
         .as_ref()
         .and_then(|view| view.register.cashier.clone());
-    let (head, words) = match (is_locked, &c.model.signing_in) {
+    let (head, prompt) = match (is_locked, &c.model.signing_in) {
         (true, Some(number)) => (
-            c.say("supervisor").to_owned(),
+            c.localize("supervisor").to_owned(),
             if number.is_empty() {
                 "ask-employee"
             } else {
@@ -80,19 +91,22 @@ fn heading(c: &mut Canvas<'_>, title: Rect, is_locked: bool) {
             "ask-pin-unlock",
         ),
         (false, Some(number)) => {
-            let known = c.model.people.iter().find(|(of, _)| of == number);
+            let known = c.model.recent_employees.iter().find(|(of, _)| of == number);
             (
-                known.map_or_else(|| c.say("sign-in").to_owned(), |(_, name)| name.clone()),
+                known.map_or_else(
+                    || c.localize("sign-in").to_owned(),
+                    |(_, name)| name.clone(),
+                ),
                 "ask-pin",
             )
         }
-        (false, None) => (c.say("sign-in").to_owned(), "ask-employee"),
+        (false, None) => (c.localize("sign-in").to_owned(), "ask-employee"),
     };
     let mut above = title.with_max_y(title.top() + 44.0);
     if is_locked {
         let other;
         (above, other) = split_right(above, 150.0);
-        let label = c.say(if c.model.signing_in.is_some() {
+        let label = c.localize(if c.model.signing_in.is_some() {
             "do-back"
         } else {
             "supervisor"
@@ -101,8 +115,13 @@ fn heading(c: &mut Canvas<'_>, title: Rect, is_locked: bool) {
             c.out.push(Message::Do(Action::Back));
         }
     }
-    c.left(above, &head, theme::strong(34.0), c.look.ink);
+    c.text_left(above, &head, theme::strong(34.0), c.palette.text);
     let under = title.with_min_y(above.bottom());
-    let words = c.say(words);
-    c.left(under, words, theme::text(theme::SIZE_NAME), c.look.ink_soft);
+    let prompt = c.localize(prompt);
+    c.text_left(
+        under,
+        prompt,
+        theme::text(theme::SIZE_NAME),
+        c.palette.text_muted,
+    );
 }

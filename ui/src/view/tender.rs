@@ -1,42 +1,42 @@
-//! Paying: what was handed over, each part with its own way back, and what the card terminal does.
+//! The payment screen: the tenders so far, each with a void button, and the card terminal's status.
 
 use egui::{Align2, Rect, pos2, vec2};
 use lucide_icons::Icon;
 use sale::Tender;
 
 use super::canvas::{Button, ButtonKind, Canvas};
-use super::cart::take_back;
-use super::keypad::{self, Pad};
+use super::cart::void_button;
+use super::keypad::{self, KeypadKind};
 use super::layout::{grid, split_bottom, split_right, split_top};
-use super::panel::tender_word;
+use super::panel::tender_name;
 use crate::commands::Action;
-use crate::message::{Message, Part};
+use crate::message::{Message, VoidTarget};
 use crate::theme;
 
-const PART_HEIGHT: f32 = 52.0;
-const PARTS_SHOWN: usize = 4;
+const TENDER_HEIGHT: f32 = 52.0;
+const TENDERS_SHOWN: usize = 4;
 
 pub fn show(c: &mut Canvas<'_>, rect: Rect) {
-    if c.model.card().is_some() {
-        return card(c, rect);
+    if c.model.pending_card_request().is_some() {
+        return show_card_request(c, rect);
     }
     let (top, body) = split_top(rect, 50.0);
     let due = c
         .model
-        .rest()
-        .map(|due| c.total(if due.is_negative() { -due } else { due }))
+        .balance_due()
+        .map(|due| c.format_total(if due.is_negative() { -due } else { due }))
         .unwrap_or_default();
-    let owed = c.model.rest().is_some_and(|rest| rest.is_negative());
-    let words = if owed {
-        c.say("to-give-back")
+    let owed = c.model.balance_due().is_some_and(|rest| rest.is_negative());
+    let text = if owed {
+        c.localize("to-give-back")
     } else {
-        c.say("to-pay")
+        c.localize("to-pay")
     };
-    let words = format!("{words} {due}");
-    c.left(top, &words, theme::strong(34.0), c.look.ink);
+    let text = format!("{text} {due}");
+    c.text_left(top, &text, theme::strong(34.0), c.palette.text);
     let back =
         Rect::from_min_max(pos2(top.right() - 118.0, top.top()), top.max).shrink2(vec2(0.0, 3.0));
-    let label = c.say("do-back");
+    let label = c.localize("do-back");
     if c.button(back, &Button::new(label).icon(Icon::ArrowLeft)) {
         c.out.push(Message::Do(Action::Back));
     }
@@ -45,55 +45,55 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         .cart()
         .map(|cart| cart.tenders.clone())
         .unwrap_or_default();
-    // The parts stand beside the keypad, which stays where it is however many there are.
+    // The tenders are listed next to the keypad, so that the keypad never moves.
     let (parts, rest) = split_right(body, body.width() * 0.5);
-    let pages = tenders.len().div_ceil(PARTS_SHOWN).max(1);
-    let end = tenders.len() - c.model.parts_page % pages * PARTS_SHOWN;
+    let pages = tenders.len().div_ceil(TENDERS_SHOWN).max(1);
+    let end = tenders.len() - c.model.tender_page % pages * TENDERS_SHOWN;
     if pages > 1 {
-        let label = c.say("other-parts");
-        if c.button(split_bottom(parts, PART_HEIGHT).1, &Button::new(label)) {
-            c.out.push(Message::OtherParts);
+        let label = c.localize("other-parts");
+        if c.button(split_bottom(parts, TENDER_HEIGHT).1, &Button::new(label)) {
+            c.out.push(Message::NextTenderPage);
         }
     }
     let shown = (1..)
         .zip(&tenders[..end])
-        .skip(end.saturating_sub(PARTS_SHOWN));
+        .skip(end.saturating_sub(TENDERS_SHOWN));
     for (i, (number, tender)) in shown.enumerate() {
-        let at = pos2(parts.left(), parts.top() + PART_HEIGHT * i as f32);
-        part(
+        let at = pos2(parts.left(), parts.top() + TENDER_HEIGHT * i as f32);
+        show_tender(
             c,
-            Rect::from_min_size(at, vec2(parts.width(), PART_HEIGHT - 6.0)),
+            Rect::from_min_size(at, vec2(parts.width(), TENDER_HEIGHT - 6.0)),
             number,
             tender,
         );
     }
-    keypad::show(c, rest, Pad::Amount);
+    keypad::show(c, rest, KeypadKind::Amount);
 }
 
-/// What was handed over, with a × that gives it back.
-fn part(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
+/// Draws a tender with a × button that voids it.
+fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
     let is_card = matches!(tender, Tender::Card { .. });
-    let (fill, ink) = match is_card {
-        true => (c.look.choice_wash, c.look.choice_ink),
-        false => (c.look.money_wash, c.look.money),
+    let (fill, text_color) = match is_card {
+        true => (c.palette.accent_bg, c.palette.accent_text),
+        false => (c.palette.money_bg, c.palette.money),
     };
     c.fill(rect, theme::RADIUS, fill);
     let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
-    let word = tender_word(c, tender.kind());
+    let name = tender_name(c, tender.kind());
     let detail = match tender {
         Tender::Card { card, .. } => {
             let brand = card.approval.brand.clone().unwrap_or_default();
             let digits = card.approval.last_four.clone().unwrap_or_default();
             let later = if card.approval.charge_at.is_some() {
-                c.say("charged-later")
+                c.localize("charged-later")
             } else {
                 ""
             };
             format!("{brand} {digits} {later}")
         }
-        Tender::GiftCard { left, .. } => {
-            let left = c.total(*left);
-            c.fill_in("left-on-card", &[("amount", &left)])
+        Tender::GiftCard { balance, .. } => {
+            let balance = c.format_total(*balance);
+            c.localize_with("left-on-card", &[("amount", &balance)])
         }
         _ => String::new(),
     };
@@ -101,68 +101,85 @@ fn part(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         true => inner,
         false => inner.with_max_y(inner.center().y + 3.0),
     };
-    let amount = c.amount(tender.amount());
-    let at = c.right(line, &amount, theme::strong(theme::SIZE_NAME), ink);
-    c.left(
+    let amount = c.format_amount(tender.amount());
+    let at = c.text_right(line, &amount, theme::strong(theme::SIZE_NAME), text_color);
+    c.text_left(
         line.with_max_x(at.left() - theme::SPACE_S),
-        word,
+        name,
         theme::strong(theme::SIZE_BODY),
-        ink,
+        text_color,
     );
     if !detail.is_empty() {
-        c.left(
+        c.text_left(
             inner.with_min_y(line.bottom()),
             detail.trim(),
             theme::text(theme::SIZE_SMALL),
-            ink,
+            text_color,
         );
     }
-    take_back(c, cross, word, Part::Tender(number));
+    void_button(c, cross, name, VoidTarget::Tender(number));
 }
 
-/// What the terminal is asked, and what can be done about it.
-fn card(c: &mut Canvas<'_>, rect: Rect) {
-    let Some(open) = c.model.card().cloned() else {
+/// Draws the pending card request and the buttons to cancel or abandon it.
+fn show_card_request(c: &mut Canvas<'_>, rect: Rect) {
+    let Some(open) = c.model.pending_card_request().cloned() else {
         return;
     };
     let (body, keys) = split_bottom(rect, 74.0);
-    c.framed(body, c.look.choice_wash, c.look.choice, theme::FOCUS);
+    c.framed(
+        body,
+        c.palette.accent_bg,
+        c.palette.accent,
+        theme::FOCUS_WIDTH,
+    );
     let inner = body.shrink(theme::SPACE_XL);
     let (above, below) = split_top(inner, 96.0);
     let icon = above.with_max_x(above.left() + 76.0);
-    c.icon(icon, Icon::CreditCard, 64.0, c.look.choice_ink);
-    let amount = c.total(open.ask.work.amount());
+    c.icon(icon, Icon::CreditCard, 64.0, c.palette.accent_text);
+    let amount = c.format_total(open.request.operation.amount());
     let at = above.with_min_x(icon.right() + theme::SPACE_L);
-    c.left(at, &amount, theme::strong(theme::SIZE_TOTAL), c.look.ink);
-    let words = match (&open.doubt, open.cancelled) {
+    c.text_left(
+        at,
+        &amount,
+        theme::strong(theme::SIZE_TOTAL),
+        c.palette.text,
+    );
+    let text = match (&open.unknown_reason, open.canceled) {
         (Some(doubt), _) => {
-            let hint = c.say("card-doubt");
+            let hint = c.localize("card-doubt");
             format!("{doubt} {hint}")
         }
-        (None, true) => c.say("card-cancelling").to_owned(),
+        (None, true) => c.localize("card-cancelling").to_owned(),
         (None, false) => {
             let prompt = c
                 .model
                 .view
                 .as_ref()
                 .and_then(|view| view.terminal_prompt.clone());
-            prompt.unwrap_or_else(|| c.say("card-waiting").to_owned())
+            prompt.unwrap_or_else(|| c.localize("card-waiting").to_owned())
         }
     };
     let font = theme::strong(theme::SIZE_LARGE);
-    c.paragraph(below, Align2::LEFT_TOP, &words, font, c.look.choice_ink, 4);
+    c.paragraph(
+        below,
+        Align2::LEFT_TOP,
+        &text,
+        font,
+        c.palette.accent_text,
+        4,
+    );
     let places: Vec<Rect> = grid(keys, 2, 1).collect();
-    let label = c.say("do-cancel-card");
+    let label = c.localize("do-cancel-card");
     if c.button(places[0], &Button::new(label).key("Esc").size(18.0)) {
         c.out.push(Message::Do(Action::CancelCard));
     }
-    let label = c.say("do-leave-card");
-    let kind = if open.doubt.is_some() {
+    let label = c.localize("do-leave-card");
+    let kind = if open.unknown_reason.is_some() {
         ButtonKind::Card
     } else {
         ButtonKind::Plain
     };
     if c.button(places[1], &Button::new(label).size(18.0).kind(kind)) {
-        c.out.push(Message::Do(Action::LeaveCard));
+        c.out.push(Message::Do(Action::AbandonCardPayment));
     }
 }

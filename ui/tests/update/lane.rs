@@ -1,42 +1,49 @@
-//! What comes of a lane that is slow, away, stopped or late.
+//! Tests for a lane that is slow, unavailable or stopped.
 
-use api::{Mode, Problem, QueryReply, Update};
+use api::{LaneProblem, Mode, QueryReply, Update};
 use ui::commands::Action;
 use ui::entry::EntryText;
 use ui::message::{Message, Sound};
-use ui::model::{Model, NoticeKind, OUTBOX_MAX, Question};
+use ui::model::{ItemPrompt, Model, NoticeKind, OUTBOX_MAX};
 use ui::update::update;
 
-use crate::bench::{Bench, sold};
+use crate::harness::{TestCheckout, sold_codes};
 use crate::support;
 
 #[test]
-fn a_pin_is_in_no_debug_output() {
-    let mut bench = Bench::new();
-    bench.run("101 <Enter> 8642");
-    assert_eq!(bench.model.entry.text(), "8642");
-    bench.run("@hold <Enter>");
-    assert!(bench.model.sent.is_some(), "the sign-in is on its way");
-    let debug = format!("{:?}", bench.model);
+fn debug_output_never_contains_a_pin() {
+    let mut checkout = TestCheckout::new();
+    checkout.run("101 <Enter> 8642");
+    assert_eq!(checkout.model.entry.text(), "8642");
+    checkout.run("@hold <Enter>");
+    assert!(
+        checkout.model.in_flight.is_some(),
+        "the sign-in is in flight"
+    );
+    let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
-    let mut bench = Bench::signed_in();
-    bench.run("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
-    let debug = format!("{:?}", bench.model);
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
+    let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
 }
 
 #[test]
 fn a_badge_signs_in_unlocks_and_approves() {
     let [cashier, supervisor, stranger] = [101, 201, 999].map(|number| sale::Pin::badge(number).0);
-    let mut bench = Bench::new();
-    bench.run(&format!(
+    let mut checkout = TestCheckout::new();
+    checkout.run(&format!(
         "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"
     ));
-    assert!(bench.model.locked);
-    bench.run(&format!(
+    assert!(checkout.model.locked);
+    checkout.run(&format!(
         "{cashier} <Enter> 2 <F6> 1 <Enter> {supervisor} <Enter>"
     ));
-    assert!(bench.told().contains("due 2.05"), "{}", bench.told());
+    assert!(
+        checkout.describe().contains("due 2.05"),
+        "{}",
+        checkout.describe()
+    );
 }
 
 #[test]
@@ -44,133 +51,137 @@ fn a_burst_arrives_in_order_and_complete() {
     let items = ["10001", "10002", "10003", "10004", "10012", "10014"];
     let burst: Vec<String> = (0..60).map(|i| items[i % items.len()].to_owned()).collect();
     let script: Vec<String> = burst.iter().map(|i| format!("{{{i}}} <Enter>")).collect();
-    let mut bench = Bench::signed_in();
-    bench.run(&format!("@hold {} @release", script.join(" ")));
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run(&format!("@hold {} @release", script.join(" ")));
     let expected: Vec<String> = burst.iter().map(|item| support::barcode(item)).collect();
-    assert_eq!(sold(&bench.handle), expected);
-    assert_eq!(bench.model.lines().len(), 60);
+    assert_eq!(sold_codes(&checkout.handle), expected);
+    assert_eq!(checkout.model.lines().len(), 60);
 }
 
 #[test]
-fn the_question_may_come_in_the_middle_of_the_next_code() {
+fn a_prompt_may_appear_while_the_next_code_is_being_scanned() {
     let code = support::barcode("10001");
     let (first, rest) = code.split_at(6);
-    for asked in ["{10007}", "4131"] {
-        let mut bench = Bench::signed_in();
-        bench.run(&format!(
-            "@hold {asked} <Enter> {first} @release {rest} <Enter>"
+    for item in ["{10007}", "4131"] {
+        let mut checkout = TestCheckout::signed_in();
+        checkout.run(&format!(
+            "@hold {item} <Enter> {first} @release {rest} <Enter>"
         ));
-        assert!(bench.model.question.is_some(), "{}", bench.told());
-        assert_eq!(bench.model.waiting(), [code.as_str()]);
+        assert!(checkout.model.prompt.is_some(), "{}", checkout.describe());
+        assert_eq!(checkout.model.queued_codes(), [code.as_str()]);
     }
 }
 
 #[test]
-fn the_queue_has_an_end_and_says_so() {
-    let mut bench = Bench::signed_in();
+fn a_full_queue_shows_an_error() {
+    let mut checkout = TestCheckout::signed_in();
     let many = "4011 <Enter> ".repeat(OUTBOX_MAX + 2);
-    bench.run(&format!("@hold {many}"));
-    assert_eq!(bench.model.waiting().len(), OUTBOX_MAX);
+    checkout.run(&format!("@hold {many}"));
+    assert_eq!(checkout.model.queued_codes().len(), OUTBOX_MAX);
     assert_eq!(
-        bench.model.notice.map(|notice| notice.kind),
+        checkout.model.notice.map(|notice| notice.kind),
         Some(NoticeKind::Failed)
     );
 }
 
 #[test]
-fn a_lane_that_is_away_keeps_scans_and_says_so() {
-    let away = || {
-        let mut bench = Bench::signed_in();
+fn scans_stay_queued_while_the_lane_is_unavailable() {
+    let unavailable = || {
+        let mut checkout = TestCheckout::signed_in();
         let message = "The lane is starting.".to_owned();
-        let problem = Problem::Unavailable { message };
-        bench.handle.0.borrow_mut().problem = Some(problem);
-        bench.run("{10001} <Enter> {10002} <Enter>");
-        bench
+        let problem = LaneProblem::Unavailable { message };
+        checkout.handle.0.borrow_mut().problem = Some(problem);
+        checkout.run("{10001} <Enter> {10002} <Enter>");
+        checkout
     };
-    let mut bench = away();
-    assert_eq!(bench.model.waiting().len(), 2);
-    assert!(bench.model.lane_down.is_some());
-    // It is back: everything goes in, in order.
-    bench.handle.0.borrow_mut().problem = None;
-    bench.run("@show");
-    assert_eq!(bench.model.lines().len(), 2);
-    assert!(bench.model.lane_down.is_none());
+    let mut checkout = unavailable();
+    assert_eq!(checkout.model.queued_codes().len(), 2);
+    assert!(checkout.model.lane_down.is_some());
+    // Once the lane is available again, the queued scans are sent in order.
+    checkout.handle.0.borrow_mut().problem = None;
+    checkout.run("@show");
+    assert_eq!(checkout.model.lines().len(), 2);
+    assert!(checkout.model.lane_down.is_none());
 
-    // It is asked again by itself once the time has come.
-    let mut bench = away();
-    bench.handle.0.borrow_mut().problem = None;
-    bench.take(Message::Clock(100));
-    assert_eq!(bench.model.waiting().len(), 2);
-    bench.take(Message::Clock(5_000));
-    assert_eq!(bench.model.lines().len(), 2);
+    // The window retries automatically after the delay.
+    let mut checkout = unavailable();
+    checkout.handle.0.borrow_mut().problem = None;
+    checkout.dispatch(Message::Clock(100));
+    assert_eq!(checkout.model.queued_codes().len(), 2);
+    checkout.dispatch(Message::Clock(5_000));
+    assert_eq!(checkout.model.lines().len(), 2);
 
-    // The cashier may also give up.
-    let mut bench = away();
-    bench.run("<Esc>");
-    assert!(bench.model.waiting().is_empty(), "{}", bench.told());
+    // The cashier can also discard the queued scans.
+    let mut checkout = unavailable();
+    checkout.run("<Esc>");
+    assert!(
+        checkout.model.queued_codes().is_empty(),
+        "{}",
+        checkout.describe()
+    );
 }
 
 #[test]
 fn a_lane_that_has_stopped_sells_nothing() {
-    let mut bench = Bench::signed_in();
+    let mut checkout = TestCheckout::signed_in();
     let message = "The journal could not be written.".to_owned();
-    bench.handle.set(|inside| {
-        inside.mode = Mode::Stop {
+    checkout.handle.set(|state| {
+        state.mode = Mode::Stopped {
             reason: message.clone(),
         };
-        inside.problem = Some(Problem::Stopped { message });
+        state.problem = Some(LaneProblem::Stopped { message });
     });
-    bench.run("{10001} <Enter>");
-    assert!(bench.model.is_stopped());
-    assert!(bench.sounds.contains(&Sound::Stop));
+    checkout.run("{10001} <Enter>");
+    assert!(checkout.model.is_stopped());
+    assert!(checkout.sounds.contains(&Sound::Stop));
     assert_eq!(
-        bench.model.notice.map(|notice| notice.kind),
+        checkout.model.notice.map(|notice| notice.kind),
         Some(NoticeKind::Failed)
     );
 }
 
 #[test]
-fn a_slow_answer_is_said() {
-    let mut bench = Bench::signed_in();
-    bench.run("@hold {10001} <Enter>");
-    assert!(!bench.model.is_slow());
-    bench.take(Message::Clock(1_000));
-    assert!(bench.model.is_slow());
-    bench.run("@release");
-    assert!(!bench.model.is_slow());
+fn a_slow_response_is_reported() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("@hold {10001} <Enter>");
+    assert!(!checkout.model.is_slow());
+    checkout.dispatch(Message::Clock(1_000));
+    assert!(checkout.model.is_slow());
+    checkout.run("@release");
+    assert!(!checkout.model.is_slow());
 }
 
 #[test]
-fn an_answer_to_nothing_asked_changes_nothing() {
-    let mut bench = Bench::signed_in();
-    bench.run("{10001} <Enter> <F2> milk");
-    let before = bench.told();
+fn a_response_with_an_unknown_ticket_is_ignored() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> <F2> milk");
+    let before = checkout.describe();
     let message = "late".to_owned();
-    bench.take(Message::Lane(Update::Answer {
-        ticket: 999,
-        answer: Err(Problem::Stopped { message }),
+    checkout.dispatch(Message::Lane(Update::CommandResult {
+        request_id: 999,
+        result: Err(LaneProblem::Stopped { message }),
     }));
-    bench.take(Message::Lane(Update::Reply {
-        ticket: 999,
+    checkout.dispatch(Message::Lane(Update::Reply {
+        request_id: 999,
         reply: Ok(QueryReply::Items(Vec::new())),
     }));
-    assert_eq!(bench.told(), before);
+    assert_eq!(checkout.describe(), before);
 }
 
 #[test]
-fn the_clock_goes_on_between_two_views() {
-    let mut bench = Bench::new();
-    let time = |bench: &Bench| bench.model.now().map(|now| now.hour_minute());
-    assert_eq!(time(&bench).as_deref(), Some("07:47"));
-    assert_eq!(bench.model.ms_to_next_minute(), Some(60_000));
-    bench.take(Message::Clock(59_999));
-    assert_eq!(bench.model.ms_to_next_minute(), Some(1));
-    bench.take(Message::Clock(60_000));
-    assert_eq!(time(&bench).as_deref(), Some("07:48"));
+fn the_clock_advances_between_views() {
+    let mut checkout = TestCheckout::new();
+    let time = |checkout: &TestCheckout| checkout.model.now().map(|now| now.hour_minute());
+    assert_eq!(time(&checkout).as_deref(), Some("07:47"));
+    assert_eq!(checkout.model.ms_to_next_minute(), Some(60_000));
+    checkout.dispatch(Message::Clock(59_999));
+    assert_eq!(checkout.model.ms_to_next_minute(), Some(1));
+    checkout.dispatch(Message::Clock(60_000));
+    assert_eq!(time(&checkout).as_deref(), Some("07:48"));
 }
 
 #[test]
-fn nothing_is_taken_before_the_lane_has_shown_itself() {
+fn input_is_ignored_before_the_first_view() {
     let mut model = Model::new();
     for message in [
         Message::Typed("101".to_owned()),
@@ -180,31 +191,34 @@ fn nothing_is_taken_before_the_lane_has_shown_itself() {
         assert_eq!(update(&mut model, message), Vec::new());
     }
     assert_eq!(model.entry, EntryText::default());
-    assert_eq!(model.question, None::<Question>);
+    assert_eq!(model.prompt, None::<ItemPrompt>);
 }
 
 #[test]
-fn a_card_pays_once_the_terminal_says_so() {
-    let mut bench = Bench::signed_in();
-    bench.run("{10001} <Enter> <F11>");
-    assert!(bench.model.receipt.is_none());
-    bench.handle.set(|inside| inside.answer_card(false));
-    bench.listen();
-    let said = bench
+fn a_card_payment_completes_when_the_terminal_approves() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> <F11>");
+    assert!(checkout.model.receipt.is_none());
+    checkout.handle.set(|state| state.answer_card(false));
+    checkout.poll_lane();
+    let notice_text = checkout
         .model
         .notice
         .as_ref()
         .map(|notice| notice.message.clone());
-    assert_eq!(said.as_deref(), Some("The card pays nothing: declined"));
-    bench.run("<F11>");
-    bench.handle.set(|inside| inside.answer_card(true));
-    bench.listen();
-    assert!(bench.model.receipt.is_some(), "{}", bench.told());
+    assert_eq!(notice_text.as_deref(), Some("Declined: declined"));
+    checkout.run("<F11>");
+    checkout.handle.set(|state| state.answer_card(true));
+    checkout.poll_lane();
+    assert!(checkout.model.receipt.is_some(), "{}", checkout.describe());
 }
 
 #[test]
-fn no_two_events_sound_alike() {
-    let mut bench = Bench::signed_in();
-    bench.run("{10001} <Enter> 777 <Enter> {10007} <Enter>");
-    assert_eq!(bench.sounds, [Sound::Sold, Sound::Refused, Sound::Question]);
+fn each_outcome_plays_a_different_tone() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> 777 <Enter> {10007} <Enter>");
+    assert_eq!(
+        checkout.sounds,
+        [Sound::Sold, Sound::Refused, Sound::Prompt]
+    );
 }

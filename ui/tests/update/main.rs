@@ -1,63 +1,64 @@
-//! What happens next, as data: what a cashier enters, and what the model then is. How scripts are read: `bench`.
+//! Data-driven tests of `update`. Each gives the cashier's input and the expected model. See `harness` for
+//! the script syntax.
 
-mod bench;
-mod hurry;
+mod harness;
 mod lane;
-mod places;
+mod reachability;
 #[path = "../../examples/support/mod.rs"]
 mod support;
+mod type_ahead;
 
 use expect_test::{Expect, expect};
 
-use bench::{Bench, check, check_in, check_supervisor};
+use harness::{TestCheckout, check, check_supervisor, check_with};
 
-/// Nobody is signed in yet.
+/// Runs a script with nobody signed in.
 #[track_caller]
-fn check_new(script: &str, expected: Expect) {
-    check_in(Bench::new(), script, &expected);
+fn check_signed_out(script: &str, expected: Expect) {
+    check_with(TestCheckout::new(), script, &expected);
 }
 
 #[test]
-fn signing_in_takes_a_number_and_a_pin() {
-    check_new(
+fn signing_in_requires_a_number_and_a_pin() {
+    check_signed_out(
         "",
         expect![[r#"
         SignIn
     "#]],
     );
-    check_new(
+    check_signed_out(
         "101 <Enter> 1234 <Enter>",
         expect![[r#"
         Sale
     "#]],
     );
-    check_new(
+    check_signed_out(
         "101 <Enter> <Enter>",
         expect![[r#"
         SignIn
     "#]],
     );
-    check_new(
+    check_signed_out(
         "101 <Enter> 12 <Esc> <Esc>",
         expect![[r#"
         SignIn
     "#]],
     );
-    check_new(
+    check_signed_out(
         "101 <Enter> 9999 <Enter>",
         expect![[r#"
         SignIn
-        Refused: That number and PIN do not match.
+        Refused: That employee ID and PIN do not match.
     "#]],
     );
-    check_new(
+    check_signed_out(
         "101 <Enter> 9999 <Enter> 101 <Enter> 1234 <Enter>",
         expect![[r#"
         Sale
     "#]],
     );
     // The first item may be scanned while the PIN is still being checked.
-    check_new(
+    check_signed_out(
         "@hold 101 <Enter> 1234 <Enter> {10001} <Enter> @release",
         expect![[r#"
         Sale
@@ -85,7 +86,7 @@ fn items_are_scanned_with_and_without_a_quantity() {
         due 8.56
     "#]],
     );
-    // The quantity alone waits for its item.
+    // A quantity entered on its own applies to the next item.
     check(
         "3* <Enter> {10001} <Enter>",
         expect![[r#"
@@ -115,12 +116,12 @@ fn items_are_scanned_with_and_without_a_quantity() {
         Sale
     "#]],
     );
-    // More pieces than anybody buys are asked about once more.
+    // An implausibly large quantity must be confirmed.
     check(
         "400*{10001} <Enter>",
         expect![[r#"
         Sale
-        Info: 400 pieces?
+        Info: Quantity 400?
     "#]],
     );
     check(
@@ -134,7 +135,7 @@ fn items_are_scanned_with_and_without_a_quantity() {
 }
 
 #[test]
-fn what_is_not_sold_stays_until_somebody_has_dealt_with_it() {
+fn refused_scans_stay_until_they_are_handled() {
     check(
         "777 <Enter> {10001} <Enter>",
         expect![[r#"
@@ -151,7 +152,7 @@ fn what_is_not_sold_stays_until_somebody_has_dealt_with_it() {
         > 1 Whole wheat bread 500 g
         not sold: 777
         due 2.85
-        Refused: 1 scanned and not sold. Press again to pay all the same.
+        Refused: 1 scan was not added. Press again to pay anyway.
     "#]],
     );
     check(
@@ -166,11 +167,11 @@ fn what_is_not_sold_stays_until_somebody_has_dealt_with_it() {
     check(
         "777 <Enter> {10001} <Enter> <F12> <F12> <F12>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
-    // Once it is sold after all, it is dealt with: here by its name.
+    // A misspelled name is refused, but a matching prefix sells the item.
     check(
         "milkk <Enter>",
         expect![[r#"
@@ -189,20 +190,20 @@ fn what_is_not_sold_stays_until_somebody_has_dealt_with_it() {
 }
 
 #[test]
-fn an_age_question_holds_back_what_is_scanned_behind_it() {
+fn an_age_prompt_blocks_later_scans() {
     check(
         "{10007} <Enter> {10001} <Enter> {10002} <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Age { years: 18, born: "2008-11-27" }: Red wine Rioja 0.75 l
         waiting 2000000100012 2000000100029
     "#]],
     );
-    // A scanner's Enter is no answer.
+    // A bare Enter, as sent by a scanner, does not answer the prompt.
     check(
         "{10007} <Enter> {10001} <Enter> <Enter> <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Age { years: 18, born: "2008-11-27" }: Red wine Rioja 0.75 l
         waiting 2000000100012
     "#]],
@@ -223,7 +224,7 @@ fn an_age_question_holds_back_what_is_scanned_behind_it() {
         Sale
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: Left out: Red wine Rioja 0.75 l
+        Info: Not added: Red wine Rioja 0.75 l
     "#]],
     );
     check(
@@ -232,10 +233,10 @@ fn an_age_question_holds_back_what_is_scanned_behind_it() {
         Sale
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: Left out: Red wine Rioja 0.75 l
+        Info: Not added: Red wine Rioja 0.75 l
     "#]],
     );
-    // Confirmed once, asked never again in this sale.
+    // Once the age is confirmed, it is not asked for again in this sale.
     check(
         "{10007} <Enter> 12/31/1999 <Enter> {10007} <Enter>",
         expect![[r#"
@@ -248,27 +249,27 @@ fn an_age_question_holds_back_what_is_scanned_behind_it() {
     check(
         "{10007} <Enter> 2015-12-31 <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Age { years: 18, born: "2008-11-27" }: Red wine Rioja 0.75 l
         due 0.00
-        Refused: The buyer is too young for this.
+        Refused: The customer is under the minimum age.
     "#]],
     );
 }
 
 #[test]
-fn what_else_an_item_needs_is_asked_for() {
+fn prompts_for_a_price_serial_number_or_kit_component() {
     check(
         "{10016} <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Price: Bunch of flowers
     "#]],
     );
     check(
         "{10016} <Enter> {10004} <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Price: Bunch of flowers
         waiting 2000000100043
     "#]],
@@ -292,8 +293,8 @@ fn what_else_an_item_needs_is_asked_for() {
     check(
         "{10018} <Enter> {10004} <Enter>",
         expect![[r#"
-        Question
-        Piece { left: 1, of: "Butter 250 g, Coffee beans 500 g" }: Butter and coffee
+        Prompt
+        KitComponent { left: 1, options: "Butter 250 g, Coffee beans 500 g" }: Butter and coffee
     "#]],
     );
     check(
@@ -307,11 +308,11 @@ fn what_else_an_item_needs_is_asked_for() {
 }
 
 #[test]
-fn a_weight_is_asked_for_and_a_barcode_is_no_weight() {
+fn prompts_for_a_weight_and_never_reads_a_barcode_as_one() {
     check(
         "4131 <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Weight(Kilogram): Apples Fuji
     "#]],
     );
@@ -323,7 +324,7 @@ fn a_weight_is_asked_for_and_a_barcode_is_no_weight() {
         due 3.43
     "#]],
     );
-    // Typed before the lane has asked.
+    // The weight is typed before the prompt appears.
     check(
         "@hold 4131 <Enter> 1,2 <Enter> @release",
         expect![[r#"
@@ -332,11 +333,11 @@ fn a_weight_is_asked_for_and_a_barcode_is_no_weight() {
         due 3.43
     "#]],
     );
-    // Without a weight the scale is asked again, where there is one.
+    // Enter without a weight reads the scale again, if there is one.
     check(
         "4131 <Enter> <Enter>",
         expect![[r#"
-        Question
+        Prompt
         Weight(Kilogram): Apples Fuji
     "#]],
     );
@@ -352,14 +353,14 @@ fn a_weight_is_asked_for_and_a_barcode_is_no_weight() {
     check(
         "4131 <Enter> 12 <Esc>",
         expect![[r#"
-        Question
+        Prompt
         Weight(Kilogram): Apples Fuji
     "#]],
     );
 }
 
 #[test]
-fn lines_are_marked_changed_and_removed() {
+fn lines_can_be_selected_changed_and_voided() {
     check(
         "{10001} <Enter> {10002} <Enter> <Up>",
         expect![[r#"
@@ -396,7 +397,7 @@ fn lines_are_marked_changed_and_removed() {
         due 3.96
     "#]],
     );
-    // The mark goes to the neighbour.
+    // The selection moves to the neighboring line.
     check(
         "{10001} <Enter> {10002} <Enter> {10003} <Enter> <Home> <F4>",
         expect![[r#"
@@ -404,10 +405,10 @@ fn lines_are_marked_changed_and_removed() {
         > 1 Milk 1 l
         1 Yogurt strawberry 150 g
         due 2.02
-        Info: Removed: Whole wheat bread 500 g
+        Info: Voided: Whole wheat bread 500 g
     "#]],
     );
-    // The same key brings it back.
+    // Pressing the same key again restores the line.
     check(
         "{10001} <Enter> 2*{10002} <Enter> <F4> <F4>",
         expect![[r#"
@@ -417,7 +418,7 @@ fn lines_are_marked_changed_and_removed() {
         due 5.08
     "#]],
     );
-    // A scan over an open question is a scan.
+    // A barcode scanned while a form is open sells the item.
     check(
         "{10001} <Enter> <F3> {10004} <Enter>",
         expect![[r#"
@@ -441,14 +442,14 @@ fn lines_are_marked_changed_and_removed() {
         Refused: There is no open sale.
     "#]],
     );
-    // As many pieces as a code has digits: asked about once more.
+    // A quantity that looks like an item code must be confirmed.
     check(
         "{10001} <Enter> 4011 <F3>",
         expect![[r#"
         Sale
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: 4011 pieces?
+        Info: Quantity 4011?
     "#]],
     );
     check(
@@ -459,7 +460,7 @@ fn lines_are_marked_changed_and_removed() {
         due 11442.48
     "#]],
     );
-    // What was scanned just before is meant, however late the lane is.
+    // The key applies to the item scanned just before it, however slow the lane is.
     check(
         "@hold {10001} <Enter> {10002} <Enter> 3 <F3> @release",
         expect![[r#"
@@ -472,11 +473,11 @@ fn lines_are_marked_changed_and_removed() {
 }
 
 #[test]
-fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
+fn a_price_override_requires_a_reason_and_permission() {
     check(
         "{10001} <Enter> 2,00 <F6>",
         expect![[r#"
-            Why?
+            Reason?
             > 1 Whole wheat bread 500 g
             due 2.85
         "#]],
@@ -484,7 +485,7 @@ fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter>",
         expect![[r#"
-        Approver's number?
+        Approver's employee ID?
         > 1 Whole wheat bread 500 g
         due 2.85
         Refused: That needs a supervisor.
@@ -502,14 +503,14 @@ fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter> 201 <Enter> 3333 <Enter>",
         expect![[r#"
-        Approver's number?
+        Approver's employee ID?
         > 1 Whole wheat bread 500 g
         due 2.85
-        Refused: That number and PIN do not match.
+        Refused: That employee ID and PIN do not match.
         asked: override-price, Whole wheat bread 500 g: 2.00 instead of 2.79 (Damaged or short-dated)
     "#]],
     );
-    // The next customer's goods withdraw no question.
+    // Scanning another item does not withdraw the approval request.
     check(
         "{10001} <Enter> 2,00 <F6> 2 <Enter> {10002} <Enter>",
         expect![[r#"
@@ -534,7 +535,7 @@ fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
         "!Approvals",
         expect![[r#"
         Sale
-        Info: Nobody asks for approval.
+        Info: No approvals are pending.
     "#]],
     );
     check_supervisor(
@@ -564,11 +565,11 @@ fn a_price_is_changed_with_a_reason_and_by_whoever_may() {
 }
 
 #[test]
-fn a_sale_is_voided_only_on_purpose() {
+fn voiding_a_sale_requires_an_explicit_choice() {
     check(
         "{10001} <Enter> !VoidSale",
         expect![[r#"
-            Why?
+            Reason?
             > 1 Whole wheat bread 500 g
             due 2.85
         "#]],
@@ -576,7 +577,7 @@ fn a_sale_is_voided_only_on_purpose() {
     check(
         "{10001} <Enter> !VoidSale <Enter>",
         expect![[r#"
-            Why?
+            Reason?
             > 1 Whole wheat bread 500 g
             due 2.85
         "#]],
@@ -619,21 +620,21 @@ fn cash_is_taken_exactly_or_with_change() {
     check(
         "{10001} <Enter> <F12> <F12>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
     check(
         "{10001} <Enter> <F12> 2,85 <Enter>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
     check(
         "{10001} <Enter> 20 <F12>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 17.15
     "#]],
     );
@@ -648,7 +649,7 @@ fn cash_is_taken_exactly_or_with_change() {
     check(
         "{10001} <Enter> <F12> 1 <Enter> <F12>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
@@ -660,7 +661,7 @@ fn cash_is_taken_exactly_or_with_change() {
         due 2.85
     "#]],
     );
-    // Esc clears what is typed, and never gives back money that was taken.
+    // Esc clears the input but never voids a tender.
     check(
         "{10001} <Enter> <F12> 1 <Enter> 77 <Esc>",
         expect![[r#"
@@ -675,16 +676,16 @@ fn cash_is_taken_exactly_or_with_change() {
         Paying
         > 1 Whole wheat bread 500 g
         due 1.85
-        Info: Money was taken already.
+        Info: A payment has already been made.
     "#]],
     );
     check(
-        "{10001} <Enter> <F12> 1 <Enter> !TakeBack",
+        "{10001} <Enter> <F12> 1 <Enter> !VoidLast",
         expect![[r#"
         Paying
         > 1 Whole wheat bread 500 g
         due 2.85
-        Info: Give back $1.00
+        Info: Refund $1.00
     "#]],
     );
     check(
@@ -694,7 +695,7 @@ fn cash_is_taken_exactly_or_with_change() {
             Refused: There is nothing to pay for in this sale.
         "#]],
     );
-    // Hardly meant.
+    // An implausible amount must be confirmed.
     check(
         "{10001} <Enter> <F12> 3000 <Enter>",
         expect![[r#"
@@ -707,25 +708,25 @@ fn cash_is_taken_exactly_or_with_change() {
     check(
         "{10001} <Enter> <F12> 3000 <Enter> <Enter>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 2997.15
     "#]],
     );
 }
 
 #[test]
-fn money_is_taken_once_however_often_a_key_is_pressed() {
+fn repeated_key_presses_take_payment_only_once() {
     check(
         "{10001} <Enter> <F12> @hold <F12> <F12> <F12> @release",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
 }
 
 #[test]
-fn a_barcode_is_never_money() {
+fn a_barcode_is_never_read_as_an_amount() {
     check(
         "{10001} <Enter> <F12> {10002} <Enter>",
         expect![[r#"
@@ -747,7 +748,7 @@ fn a_barcode_is_never_money() {
 }
 
 #[test]
-fn paying_waits_for_what_was_scanned_before() {
+fn payment_waits_for_earlier_scans() {
     check(
         "@hold {10001} <Enter> {10002} <Enter> <F12>",
         expect![[r#"
@@ -767,14 +768,14 @@ fn paying_waits_for_what_was_scanned_before() {
     check(
         "@hold {10001} <Enter> {10002} <Enter> <F12> <F12> @release",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
 }
 
 #[test]
-fn cards_pay_through_the_terminal() {
+fn card_payments_wait_for_the_terminal() {
     check(
         "{10001} <Enter> <F11>",
         expect![[r#"
@@ -799,7 +800,7 @@ fn cards_pay_through_the_terminal() {
         due 2.85
     "#]],
     );
-    // What is scanned meanwhile waits.
+    // Scans are queued during the card payment.
     check(
         "{10001} <Enter> <F11> {10002} <Enter>",
         expect![[r#"
@@ -812,7 +813,7 @@ fn cards_pay_through_the_terminal() {
 }
 
 #[test]
-fn the_next_sale_begins_by_scanning() {
+fn scanning_starts_the_next_sale() {
     check(
         "{10001} <Enter> 20 <F12> <Enter>",
         expect![[r#"
@@ -834,7 +835,7 @@ fn the_next_sale_begins_by_scanning() {
         Info: Last sale: change $17.15
     "#]],
     );
-    // Scanned before the payment was answered: the change can still be read.
+    // The change due stays visible even if the next item is scanned before the payment is confirmed.
     check(
         "{10001} <Enter> <F12> @hold 20 <Enter> {10002} <Enter> @release",
         expect![[r#"
@@ -888,7 +889,7 @@ fn items_are_found_by_name() {
     check(
         "milk",
         expect![[r#"
-        Items { quantity: None, as_typed: true }: Milk 1 l
+        Items { quantity: None, auto_opened: true }: Milk 1 l
         typed milk
     "#]],
     );
@@ -924,7 +925,7 @@ fn items_are_found_by_name() {
         due 1.11
     "#]],
     );
-    // The second of what was found: bread, then cola.
+    // Down picks the second search result.
     check(
         "<F2> ol <Down> <Enter>",
         expect![[r#"
@@ -936,7 +937,7 @@ fn items_are_found_by_name() {
     check(
         "<F2> nothing <Enter>",
         expect![[r#"
-        Items { quantity: None, as_typed: false }: 
+        Items { quantity: None, auto_opened: false }: 
         typed nothing
     "#]],
     );
@@ -957,7 +958,7 @@ fn items_are_found_by_name() {
 }
 
 #[test]
-fn sales_are_put_aside() {
+fn sales_can_be_suspended() {
     check(
         "{10001} <Enter> <F7>",
         expect![[r#"
@@ -969,20 +970,20 @@ fn sales_are_put_aside() {
         "<F7>",
         expect![[r#"
         Sale
-        Info: No sale is on hold.
+        Info: No sales are on hold.
     "#]],
     );
     check(
         "{10001} <Enter> <F7> {10002} <Enter> <F7> <F7>",
         expect![[r#"
-        Slips: S1-1, S1-2
+        SuspendedSales: S1-1, S1-2
         Info: On hold as S1-2
     "#]],
     );
 }
 
 #[test]
-fn goods_come_back_with_their_receipt() {
+fn items_can_be_returned_with_a_receipt() {
     check(
         "{10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt",
         expect![[r#"
@@ -998,27 +999,27 @@ fn goods_come_back_with_their_receipt() {
     check(
         "{10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt 2 <Enter> <Enter>",
         expect![[r#"
-            Why?
+            Reason?
         "#]],
     );
     check(
         "{10001} <Enter> 2*{10002} <Enter> <F12> <F12> !LastReceipt <Enter>",
         expect![[r#"
         receipt 1-000001, back {}
-        Info: Touch what comes back first.
+        Info: Select the items to return first.
     "#]],
     );
     check(
         "9-000009 <F8>",
         expect![[r#"
         Sale
-        Failed: No lane has printed such a receipt.
+        Failed: That receipt was not found at this register.
     "#]],
     );
 }
 
 #[test]
-fn panels_come_and_go_one_step_at_a_time() {
+fn panels_open_and_close_one_step_at_a_time() {
     check(
         "<F1>",
         expect![[r#"
@@ -1042,7 +1043,7 @@ fn panels_come_and_go_one_step_at_a_time() {
     check(
         "!NoSale",
         expect![[r#"
-            Why?
+            Reason?
         "#]],
     );
     check(
@@ -1060,13 +1061,13 @@ fn panels_come_and_go_one_step_at_a_time() {
     check(
         "!PayIn 5 <Enter>",
         expect![[r#"
-            Why?
+            Reason?
         "#]],
     );
     check(
         "!PayIn 5 <Enter> <Esc>",
         expect![[r#"
-            How much?
+            Amount?
         "#]],
     );
     check(
@@ -1079,7 +1080,7 @@ fn panels_come_and_go_one_step_at_a_time() {
 }
 
 #[test]
-fn the_lane_is_locked_and_the_sale_stays() {
+fn locking_the_lane_keeps_the_sale() {
     check(
         "{10001} <Enter> !Lock",
         expect![[r#"
@@ -1094,7 +1095,7 @@ fn the_lane_is_locked_and_the_sale_stays() {
         Locked
         > 1 Whole wheat bread 500 g
         due 2.85
-        Refused: That number and PIN do not match.
+        Refused: That employee ID and PIN do not match.
     "#]],
     );
     check(
@@ -1118,27 +1119,27 @@ fn coupons_and_tenders_change_the_price() {
         Info: Coupon: SPRING
     "#]],
     );
-    // The first press of money shows what cash changes, the second takes it.
+    // The first attempt to pay shows the cash price, and the second takes the payment.
     check(
         "{10014} <Enter> <F12> <F12>",
         expect![[r#"
             Paying
             > 1 Dish soap 500 ml
             due 1.46
-            Refused: Paid in cash it costs 1.46, but the customer was told 2.00.
+            Refused: The total in cash is 1.46, but the customer was told 2.00.
         "#]],
     );
     check(
         "{10014} <Enter> <F12> <F12> <F12>",
         expect![[r#"
-        Change
+        ChangeDue
         receipt 1-000001, change 0.00
     "#]],
     );
 }
 
 #[test]
-fn signing_out_leaves_nothing_behind() {
+fn signing_out_is_refused_while_a_sale_is_open() {
     check(
         "!SignOut",
         expect![[r#"
@@ -1157,34 +1158,34 @@ fn signing_out_leaves_nothing_behind() {
 }
 
 #[test]
-fn a_new_shop_sells_after_a_few_answers() {
-    check_in(
-        Bench::first_run(),
+fn a_new_store_can_sell_right_after_setup() {
+    check_with(
+        TestCheckout::first_run(),
         "",
         &expect![[r#"
         Language?
     "#]],
     );
-    check_in(
-        Bench::first_run(),
+    check_with(
+        TestCheckout::first_run(),
         "2 <Enter>",
         &expect![[r#"
-            Was beginnt hier?
+            Diese Kasse einrichten?
         "#]],
     );
-    check_in(
-        Bench::first_run(),
+    check_with(
+        TestCheckout::first_run(),
         "1 <Enter> 1 <Enter> Corner <Enter> 1 <Enter> 8,25 <Enter> Ann <Enter> 12 <Enter>",
         &expect![[r#"
             Choose a PIN of 4 to 8 digits?
-            Refused: That is no answer here.
+            Refused: That entry is not valid here.
         "#]],
     );
-    check_in(
-        Bench::first_run(),
+    check_with(
+        TestCheckout::first_run(),
         &format!(
-            "{} 777 <Enter> !NameItem Honey <Enter> 4.50 <Enter> <Enter>",
-            places::FIRST_SHOP
+            "{} 777 <Enter> !AddItem Honey <Enter> 4.50 <Enter> <Enter>",
+            reachability::SETUP_SCRIPT
         ),
         &expect![[r#"
             Sale
@@ -1192,8 +1193,8 @@ fn a_new_shop_sells_after_a_few_answers() {
             due 4.87
         "#]],
     );
-    check_in(
-        Bench::first_run(),
+    check_with(
+        TestCheckout::first_run(),
         "1 <Enter> 1 <Enter> Corner <Enter> <Esc> <Esc> <Esc> <Esc> <Esc>",
         &expect![[r#"
             Language?

@@ -1,34 +1,39 @@
-//! Faults that cashiers met in an earlier window, by their numbers. Those that need real processes (17: the window
-//! fills its screen, 37: it outlives its lane) are in `tests/processes/window.rs`.
+//! Regression tests for the numbered usability faults found in an earlier version of the window. Faults that
+//! need real processes (17: the window fills its screen; 37: the window outlives its lane) are tested in
+//! `tests/processes/window.rs`.
 
 use egui::accesskit::Live;
 use ui::fit::CARD_MM;
 
 use super::*;
 
-impl Desk {
-    /// Steps are divided by `,` and a space: a key's name, `{item}` to scan, `[label]` to touch, `+text` that must be
-    /// on the screen, `-text` that must not, or text to type.
+impl TestWindow {
+    /// Runs steps separated by `, `. A step is a key name, `{item}` to scan, `[label]` to touch, `+text` that
+    /// must be on screen, `-text` that must not be, or text to type.
     #[track_caller]
     fn play(&mut self, steps: &str) {
         for step in steps.split(", ") {
             let key = egui::Key::from_name(step).filter(|_| step.len() > 1);
             match (step.split_at(1), key) {
-                (("+", text), _) => self.shows(&[text]),
+                (("+", text), _) => self.assert_shows(&[text]),
                 (("-", text), _) => {
-                    assert!(!self.told().contains(text), "'{text}' in:\n{}", self.told())
+                    assert!(
+                        !self.visible_text().contains(text),
+                        "'{text}' in:\n{}",
+                        self.visible_text()
+                    )
                 }
                 (("{", item), _) => _ = self.scan_item(item.trim_end_matches('}')),
                 (("[", label), _) => _ = self.touch(label.trim_end_matches(']')),
                 (_, Some(key)) => _ = self.press(key),
-                _ => _ = self.keys(step),
+                _ => _ = self.type_text(step),
             }
         }
     }
 
-    fn take(&mut self, message: Message) {
+    fn dispatch(&mut self, message: Message) {
         let context = self.screen.ctx.clone();
-        self.screen.state_mut().checkout.take(&context, message);
+        self.screen.state_mut().checkout.handle(&context, message);
         self.screen.run();
     }
 }
@@ -37,133 +42,140 @@ macro_rules! plays {
     ($($name:ident: $steps:expr;)*) => {$(
         #[test]
         fn $name() {
-            Desk::signed_in().play($steps);
+            TestWindow::signed_in().play($steps);
         }
     )*};
 }
 
 plays! {
-    f01_more_than_cash: "{10001}, Insert, +Gift card, +Points, +On account, +Voucher, F11, +Stop the card payment";
-    f02_returns_hold_drawer_and_day: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
-        +On hold, F9, [Drawer], +Count and close, Escape, [Day and reports], +Z report";
-    f04_comma_and_point: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Give back";
-    f05_a_refused_scan_stays: "777, Enter, 778, Enter, {10001}, +Not sold: 777, +Not sold: 778";
-    f06_a_key_means_one_thing: "{10001}, {10002}, F12, F4, +Removed: Milk, -Give back";
-    f07_escape_gives_no_money_back: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Give back";
-    f08_unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +4011 pieces?, 3000, F12, +$3000.00 for";
-    f09_an_approval_outlasts_a_scan: "{10001}, 2.00, F6, Enter, {10002}, [Approve], +2.00 instead of 2.79";
+    f01_tenders_other_than_cash_are_available: "{10001}, Insert, +Gift card, +Points, +On account, +Voucher, F11, +Cancel";
+    f02_returns_suspend_drawer_and_reports_are_available: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
+        +On hold, F9, [Drawer], +Close drawer, Escape, [Day and reports], +Z report";
+    f04_a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
+    f05_a_refused_scan_stays_on_screen: "777, Enter, 778, Enter, {10001}, +Item not found: 777, +Item not found: 778";
+    f06_a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due";
+    f07_escape_does_not_void_a_tender: "{10001}, F12, 0.50, Enter, 77, Escape, +$2.35, -Refund";
+    f08_unlikely_numbers_are_confirmed: "4225, Enter, 4011, F3, +Quantity 4011?, 3000, F12, +$3000.00 for";
+    f09_an_approval_request_survives_a_scan: "{10001}, 2.00, F6, Enter, {10002}, [Approve], +2.00 instead of 2.79";
     f12_percent_by_touch: "{10001}, [Discount], [% off this line], [1], [0], [%], +10%";
-    f14_notices_go: "{10001}, 2, F6, Enter, +needs a supervisor, 201, Enter, 2222, Enter, -needs a supervisor, \
+    f14_outdated_notices_disappear: "{10001}, 2, F6, Enter, +needs a supervisor, 201, Enter, 2222, Enter, -needs a supervisor, \
         F9, [Void sale], [Other], +was voided, {10001}, -was voided";
-    f24_money_back_has_no_minus: "F8, [Empties], {10005}, +To give back, F12, -To pay, -give back −, -give back -";
-    f26_refusals_are_put_away_one_by_one: "777, Enter, 778, Enter, [Put away], -Not sold: 777, +Not sold: 778";
-    f27_the_mark_goes_to_the_neighbour: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Enter, +Milk 1 l: 2.00";
+    f24_a_refund_is_shown_without_a_minus_sign: "F8, [Bottle return], {10005}, +Refund due, F12, -Amount due, -Refund due −, -Refund due -";
+    f26_refused_scans_are_dismissed_individually: "777, Enter, 778, Enter, [Dismiss], -Item not found: 777, +Item not found: 778";
+    f27_the_selection_moves_to_the_neighboring_line: "{10001}, {10002}, {10003}, Home, F4, 2.00, F6, Enter, +Milk 1 l: 2.00";
     f28_search_names_departments: "[Bakery], F2, milk, +Dairy, -dairy";
-    f29_why_names_goods_and_offers: "4225, Enter, F9, [Why this price?], +Fruit Friday, -fruit-friday, -line 1";
-    f30_no_zeros_as_decoration: "{10001}, +$2.85, -0.00, -deposit, -saved";
-    f31_the_same_goods_are_one_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, +2× Butter, 12, F3, \
+    f29_the_price_explanation_names_items_and_promotions: "4225, Enter, F9, [Price details], +Fruit Friday, -fruit-friday, -line 1";
+    f30_zero_amounts_are_hidden: "{10001}, +$2.85, -0.00, -deposit, -saved";
+    f31_identical_items_share_a_row: "{10004}, {10004}, {10004}, +3× Butter, +7.47, F4, +2× Butter, 12, F3, \
         +12× Butter, 1, F3, +1 item, -× Butter, SPRING, Enter, +Coupon SPRING";
     f33_a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
-    f36_a_manager_has_doors_of_their_own: "F9, [Day and reports], -To look at, -Add a register, F9, [Sign out], 401, \
-        Enter, 4444, Enter, F9, [Day and reports], +To look at, +Add a register";
-    f38_letters_by_touch: "{10017}, [Capitals and signs], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
-    f39_a_training_leaves_no_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Training], {10001}, 20, F12, \
-        +Give back, F9, [Training], -Give back, -Training: nothing counts";
+    f36_manager_actions_are_hidden_from_cashiers: "F9, [Day and reports], -Needs attention, -Add a register, F9, [Sign out], 401, \
+        Enter, 4444, Enter, F9, [Day and reports], +Needs attention, +Add a register";
+    f38_text_can_be_entered_by_touch: "{10017}, [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
+    f39_ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Training], {10001}, 20, F12, \
+        +Change due, F9, [Training], -Change due, -Training mode";
     a_long_receipt_has_pages: "{10001}, {10002}, {10003}, {10004}, {10005}, {10006}, {10009}, {10010}, {10012}, F12, \
-        F12, 1-000001, F8, -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +1 of 1 back";
-    a_customer_is_told_what_they_save: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
-    every_part_of_a_payment_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
-        [Other parts], +0.11";
+        F12, 1-000001, F8, -Spaghetti, [Down], +Spaghetti, {10002}, +Milk, +returning 1 of 1";
+    customer_savings_are_shown: "{10010}, F5, eva, +saves $1.53, Enter, +saved $1.53";
+    every_tender_can_be_reached: "{10001}, 0.11, F12, 0.22, F12, 0.33, F12, 0.44, F12, 0.55, F12, -0.11, \
+        [More payments], +0.11";
 }
 
 #[test]
-fn f03_a_new_store_asks_for_its_owner() {
-    let mut desk = Desk::new(SCREENS[0], Language::English);
-    desk.take(Message::Lane(api::Update::FirstRun(
-        api::FirstRun::NoPeople,
+fn f03_a_store_without_employees_starts_setup() {
+    let mut window = TestWindow::new(SCREENS[0], Language::English);
+    window.dispatch(Message::Lane(api::Update::FirstRun(
+        api::FirstRun::NoEmployees,
     )));
-    desk.play("-Sign in, [True size], +bank card, [Enter], [English], +What is the shop called?");
+    window.play("-Sign in, [Calibrate screen], +credit card, [Enter], [English], +Store name");
 }
 
 #[test]
-fn f10_f23_nothing_moves_for_an_approval_or_head_office() {
-    let mut desk = Desk::signed_in();
-    desk.play("{10001}, [1 2 3]");
-    let before = places(&desk);
-    desk.play("2, F6, Enter, Escape, +Approve");
-    assert!(before.is_subset(&places(&desk)));
-    let told = desk.told();
-    assert_eq!(desk.set(|inside| inside.hq.lag_entries = 1).told(), told);
+fn f10_f23_approvals_and_head_office_lag_do_not_shift_the_layout() {
+    let mut window = TestWindow::signed_in();
+    window.play("{10001}, [1 2 3]");
+    let before = button_bounds(&window);
+    window.play("2, F6, Enter, Escape, +Approve");
+    assert!(before.is_subset(&button_bounds(&window)));
+    let screen_text = window.visible_text();
+    assert_eq!(
+        window.set(|state| state.hq.lag_entries = 1).visible_text(),
+        screen_text
+    );
 }
 
 #[test]
-fn an_open_exception_is_announced_and_moves_nothing() {
-    let mut desk = Desk::signed_in();
-    desk.play("-Waiting for a manager");
-    let before = places(&desk);
-    desk.set(|inside| inside.exceptions = 1);
-    assert!(before.is_subset(&places(&desk)));
-    desk.play("[Waiting for a manager], +Ask one to sign in, -overspent");
-    desk.play("F9, [Sign out], 401, Enter, 4444, Enter, [Waiting for a manager], +A balance was overspent");
-    desk.play("Enter, +Gift card G-1 was overspent., [Put right]");
-    desk.set(|inside| inside.exceptions = 0);
-    desk.play("-Waiting for a manager");
+fn an_open_exception_is_indicated_without_shifting_the_layout() {
+    let mut window = TestWindow::signed_in();
+    window.play("-Manager review needed");
+    let before = button_bounds(&window);
+    window.set(|state| state.exceptions = 1);
+    assert!(before.is_subset(&button_bounds(&window)));
+    window.play("[Manager review needed], +Ask a manager to sign in, -overspent");
+    window.play("F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +A balance was overspent");
+    window.play("Enter, +Gift card G-1 was overspent., [Corrected]");
+    window.set(|state| state.exceptions = 0);
+    window.play("-Manager review needed");
 }
 
 #[test]
-fn what_is_typed_or_said_is_shown_beside_the_change() {
-    let mut desk = Desk::signed_in();
-    desk.set(|inside| inside.exceptions = 1);
-    desk.play("{10001}, 50, F12, +Give back, -Ask one to sign in");
-    desk.play("[Waiting for a manager], +Ask one to sign in, +Give back");
-    desk.play("37*, +37*, +Give back");
+fn input_and_notices_are_visible_on_the_change_screen() {
+    let mut window = TestWindow::signed_in();
+    window.set(|state| state.exceptions = 1);
+    window.play("{10001}, 50, F12, +Change due, -Ask a manager to sign in");
+    window.play("[Manager review needed], +Ask a manager to sign in, +Change due");
+    window.play("37*, +37*, +Change due");
 }
 
 #[test]
-fn f11_closing_asks_first() {
-    let mut desk = Desk::signed_in();
-    desk.take(Message::CloseAsked);
-    desk.play("+Switch this register off?, Enter, +Switch this register off?");
+fn f11_closing_requires_confirmation() {
+    let mut window = TestWindow::signed_in();
+    window.dispatch(Message::CloseRequested);
+    window.play("+Shut down this register?, Enter, +Shut down this register?");
 }
 
 #[test]
-fn f13_an_offer_on_many_lines_stands_once() {
-    let mut desk = Desk::signed_in();
-    desk.play("4225, Enter, 4053, Enter, 4430, Enter");
-    assert_eq!(desk.told().matches("Fruit Friday").count(), 1);
+fn f13_a_promotion_on_many_lines_is_shown_once() {
+    let mut window = TestWindow::signed_in();
+    window.play("4225, Enter, 4053, Enter, 4430, Enter");
+    assert_eq!(window.visible_text().matches("Fruit Friday").count(), 1);
 }
 
-/// A full-HD screen of 15.6 inches is 345 mm wide.
+/// A 15.6-inch full-HD screen is 345 mm wide.
 #[test]
-fn f15_a_measured_screen_has_true_millimetres() {
-    let (screen, mm_a_pixel) = (vec2(1920.0, 1080.0), 345.0 / 1920.0);
-    let mut desk = Desk::signed_in();
-    desk.play(&format!(
-        "F9, [True size], {}Up, Up, Up, Up, Enter, Escape",
+fn f15_a_calibrated_screen_has_correct_physical_sizes() {
+    let (screen, mm_per_pixel) = (vec2(1920.0, 1080.0), 345.0 / 1920.0);
+    let mut window = TestWindow::signed_in();
+    window.play(&format!(
+        "F9, [Calibrate screen], {}Up, Up, Up, Up, Enter, Escape",
         "PageUp, ".repeat(12)
     ));
-    let look = desk.screen.state().checkout.model().look;
-    assert_eq!(look.card_width, Some((CARD_MM.x / mm_a_pixel) as u16));
-    let mm_a_point = zoom(screen, look) * mm_a_pixel;
-    let capital_mm = theme::SIZE_NAME * 0.711 * mm_a_point;
+    let appearance = window.screen.state().checkout.model().appearance;
+    assert_eq!(
+        appearance.card_width,
+        Some((CARD_MM.x / mm_per_pixel) as u16)
+    );
+    let mm_per_point = zoom(screen, appearance) * mm_per_pixel;
+    let capital_mm = theme::SIZE_NAME * 0.711 * mm_per_point;
     assert!((capital_mm / 800.0).atan().to_degrees() * 60.0 >= 16.0);
-    for (key, least_mm) in [("Exact", 20.0), ("Hold", 12.0), ("Bakery", 12.0)] {
-        let (_, [_, top, _, bottom]) = places(&desk)
+    for (key, least_mm) in [("Exact cash", 20.0), ("Hold", 12.0), ("Bakery", 12.0)] {
+        let (_, [_, top, _, bottom]) = button_bounds(&window)
             .into_iter()
             .find(|(label, _)| label == key)
             .unwrap();
-        assert!((bottom - top) as f32 * mm_a_point >= least_mm, "{key}");
+        assert!((bottom - top) as f32 * mm_per_point >= least_mm, "{key}");
     }
 }
 
 #[test]
-fn f16_f20_keys_keep_their_shape_and_words_on_narrow_screens() {
+fn f16_f20_buttons_keep_their_shape_and_labels_on_narrow_screens() {
     for screen in [SCREENS[1], SCREENS[4]] {
-        let mut desk = Desk::signed_in_at(points(screen), Language::English);
-        desk.play("{10002}, [1 2 3]");
-        assert!(desk.screen.state().checkout.cut_off().is_empty());
+        let mut window = TestWindow::signed_in_at(points(screen), Language::English);
+        window.play("{10002}, [1 2 3]");
+        assert!(window.screen.state().checkout.truncated_texts().is_empty());
         assert!(
-            desk.buttons()
+            window
+                .buttons()
                 .iter()
                 .all(|key| key.rect().aspect_ratio() > 0.5)
         );
@@ -171,14 +183,14 @@ fn f16_f20_keys_keep_their_shape_and_words_on_narrow_screens() {
 }
 
 #[test]
-fn f18_one_language() {
-    Desk::signed_in_at(SCREENS[0], Language::German)
+fn f18_the_screen_uses_a_single_language() {
+    TestWindow::signed_in_at(SCREENS[0], Language::German)
         .play("{10001}, +2,85, -2.85, -Discount, -Connected");
 }
 
 #[test]
-fn f19_every_text_has_its_glyphs() {
-    let desk = Desk::signed_in();
+fn f19_the_fonts_cover_every_text() {
+    let window = TestWindow::signed_in();
     let items = include_str!("../../../crates/demo/sample/items.csv");
     let texts = Language::ALL
         .map(|language| TEXTS.source(language))
@@ -192,7 +204,7 @@ fn f19_every_text_has_its_glyphs() {
     let missing: String = letters
         .into_iter()
         .filter(|letter| {
-            !desk
+            !window
                 .screen
                 .ctx
                 .fonts_mut(|fonts| fonts.has_glyph(&font, *letter))
@@ -202,64 +214,66 @@ fn f19_every_text_has_its_glyphs() {
 }
 
 #[test]
-fn f21_f22_f25_the_bar_says_what_to_do() {
-    let mut desk = Desk::signed_in();
-    let trouble = Some("the printer cannot be reached: switch it on".to_owned());
-    desk.set(|inside| {
-        inside.printer = Some(PrinterStatus {
-            name: None,
-            waiting: 1,
-            trouble,
+fn f21_f22_f25_the_status_bar_says_what_to_do() {
+    let mut window = TestWindow::signed_in();
+    let error = Some("the printer cannot be reached: switch it on".to_owned());
+    window
+        .set(|state| {
+            state.printer = Some(PrinterStatus {
+                name: None,
+                waiting: 1,
+                error,
+            })
         })
-    })
-    .play("+1 paper waits. Switch it on");
-    desk.set(|inside| {
-        inside.mode = Mode::Alone {
-            unshared: 3,
-            since: None,
-        }
-    })
-    .play("+3 sales to share. Gift cards");
-    desk.set(|inside| inside.warnings.push("Receipts are not signed.".to_owned()))
-        .play("[Lanes and devices], +Receipts are not signed.");
+        .play("+1 print job is waiting. Switch it on");
+    window
+        .set(|state| {
+            state.mode = Mode::Offline {
+                unreplicated: 3,
+                since: None,
+            }
+        })
+        .play("+3 sales to sync. Gift cards");
+    window
+        .set(|state| state.warnings.push("Receipts are not signed.".to_owned()))
+        .play("[Registers and devices], +Receipts are not signed.");
 }
 
 #[test]
-fn f32_the_newest_line_comes_with_its_total() {
-    let mut desk = Desk::signed_in();
-    desk.play(&("{10001}, {10002}, ".repeat(6) + "4225"));
-    desk.screen.key_down(egui::Key::Enter);
-    desk.screen.step();
-    desk.play("+13 items");
-    let first = places(&desk);
-    desk.screen.run_steps(3);
-    assert_eq!(places(&desk), first);
+fn f32_a_new_line_and_the_total_appear_in_the_same_frame() {
+    let mut window = TestWindow::signed_in();
+    window.play(&("{10001}, {10002}, ".repeat(6) + "4225"));
+    window.screen.key_down(egui::Key::Enter);
+    window.screen.step();
+    window.play("+13 items");
+    let first = button_bounds(&window);
+    window.screen.run_steps(3);
+    assert_eq!(button_bounds(&window), first);
 }
 
 #[test]
 fn f34_a_screen_reader_hears_the_total_and_refusals() {
-    let mut desk = Desk::signed_in();
-    desk.play("{10001}, 777, Enter");
+    let mut window = TestWindow::signed_in();
+    window.play("{10001}, 777, Enter");
     for (live, words) in [(Live::Polite, "$2.85"), (Live::Assertive, "777")] {
-        let mut nodes = desk
+        let mut nodes = window
             .screen
             .root()
             .children_recursive()
             .map(|node| node.accesskit_node());
         assert!(
-            nodes
-                .any(|node| node.live() == live
-                    && node.value().is_some_and(|said| said.contains(words))),
+            nodes.any(|node| node.live() == live
+                && node.value().is_some_and(|value| value.contains(words))),
             "{words}"
         );
     }
 }
 
 #[test]
-fn f35_the_title_follows_the_store() {
-    let mut desk = Desk::signed_in();
-    let mut view = desk.screen.state().checkout.model().view.clone().unwrap();
+fn f35_the_title_follows_the_store_name() {
+    let mut window = TestWindow::signed_in();
+    let mut view = window.screen.state().checkout.model().view.clone().unwrap();
     std::sync::Arc::make_mut(&mut view).store_name = "Quayside".to_owned();
-    desk.take(Message::Lane(api::Update::View(view)));
-    assert!(desk.screen.state().checkout.title().ends_with("Quayside"));
+    window.dispatch(Message::Lane(api::Update::View(view)));
+    assert!(window.screen.state().checkout.title().ends_with("Quayside"));
 }

@@ -1,5 +1,5 @@
-//! The real view, driven as a person drives it: keys and touches in, and what can be read on the
-//! screen out. No display is needed; what is on the screen is what AccessKit tells a screen reader.
+//! Tests that drive the real view with keys and touches and check the text on screen. They need no display,
+//! because they read the screen through AccessKit, as a screen reader would.
 
 use std::collections::BTreeSet;
 
@@ -13,10 +13,10 @@ use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom;
 use ui::message::Message;
-use ui::model::{Look, Scheme};
+use ui::model::{Appearance, ColorScheme};
 use ui::sound::Speaker;
+use ui::texts::TEXTS;
 use ui::theme;
-use ui::words::TEXTS;
 
 mod faults;
 #[path = "../../examples/pictures/scenes.rs"]
@@ -26,7 +26,7 @@ mod support;
 
 use scenes::SCENES;
 
-/// The sizes of screen that a lane is likely to have, in pixels.
+/// Typical register screen sizes, in pixels.
 const SCREENS: [[f32; 2]; 5] = [
     [1280.0, 800.0],
     [1024.0, 768.0],
@@ -34,68 +34,68 @@ const SCREENS: [[f32; 2]; 5] = [
     [1366.0, 768.0],
     [800.0, 1280.0],
 ];
-/// The smallest thing a finger must hit, in pixels, however small everything is drawn.
+/// The minimum size of a touch target in pixels, at any zoom factor.
 const TOUCH_MIN_PX: f32 = 34.0;
 
-/// How large a screen is in points, once the window has fitted itself on it.
+/// Returns a screen's size in points after the window has been scaled to fit it.
 fn points([width, height]: [f32; 2]) -> [f32; 2] {
     let size = vec2(width, height);
-    (size / zoom(size, Look::default())).into()
+    (size / zoom(size, Appearance::default())).into()
 }
 
 struct Screen {
     checkout: Checkout,
-    dressed: bool,
+    has_theme: bool,
 }
 
 impl Screen {
     fn frame(&mut self, ui: &mut egui::Ui) {
-        // Fonts hold from the next frame on.
-        if self.dressed {
+        // New fonts take effect in the next frame.
+        if self.has_theme {
             return self.checkout.show(ui);
         }
         theme::install(ui.ctx());
-        self.dressed = true;
+        self.has_theme = true;
         ui.ctx().request_repaint();
     }
 }
 
-struct Desk {
+struct TestWindow {
     screen: Harness<'static, Screen>,
     handle: support::Handle,
 }
 
-impl Desk {
-    fn new(size: [f32; 2], language: Language) -> Desk {
+impl TestWindow {
+    fn new(size: [f32; 2], language: Language) -> TestWindow {
         let (lane, handle) = support::lane();
-        handle.set(|inside| inside.speak(language));
+        handle.set(|state| state.set_language(language));
         let screen = Screen {
             checkout: Checkout::new(lane, Speaker::silent()),
-            dressed: false,
+            has_theme: false,
         };
-        // The harness leaves a margin of 8 points around what it shows.
+        // The harness adds a margin of 8 points on each side.
         let size = vec2(size[0] + 16.0, size[1] + 16.0);
         let screen = Harness::builder()
             .with_size(size)
             .build_ui_state(|ui, screen: &mut Screen| screen.frame(ui), screen);
-        let mut desk = Desk { screen, handle };
-        desk.screen.run();
-        desk
+        let mut window = TestWindow { screen, handle };
+        window.screen.run();
+        window
     }
 
-    fn signed_in() -> Desk {
-        Desk::signed_in_at(SCREENS[0], Language::English)
+    fn signed_in() -> TestWindow {
+        TestWindow::signed_in_at(SCREENS[0], Language::English)
     }
 
-    fn signed_in_at(size: [f32; 2], language: Language) -> Desk {
-        let mut desk = Desk::new(size, language);
-        desk.scan("101");
-        desk.scan("1234");
-        desk
+    fn signed_in_at(size: [f32; 2], language: Language) -> TestWindow {
+        let mut window = TestWindow::new(size, language);
+        window.scan("101");
+        window.scan("1234");
+        window
     }
 
-    /// Another window in place of this one, where the steps of a scene were entered. Fonts are kept, which take most
-    /// of the time.
+    /// Replaces the checkout with one in which a scene's steps have been entered. The fonts are reused,
+    /// because loading them takes most of the time.
     fn open(&mut self, size: [f32; 2], language: Language, steps: &[&str]) {
         self.screen.set_size(vec2(size[0] + 16.0, size[1] + 16.0));
         let context = self.screen.ctx.clone();
@@ -105,13 +105,13 @@ impl Desk {
         self.screen.run();
     }
 
-    fn press(&mut self, key: egui::Key) -> &mut Desk {
+    fn press(&mut self, key: egui::Key) -> &mut TestWindow {
         self.screen.key_press(key);
         self.screen.run();
         self
     }
 
-    fn keys(&mut self, text: &str) -> &mut Desk {
+    fn type_text(&mut self, text: &str) -> &mut TestWindow {
         for c in text.chars() {
             self.screen.event(Event::Text(c.to_string()));
         }
@@ -119,11 +119,11 @@ impl Desk {
         self
     }
 
-    fn scan(&mut self, code: &str) -> &mut Desk {
-        self.keys(code).press(egui::Key::Enter)
+    fn scan(&mut self, code: &str) -> &mut TestWindow {
+        self.type_text(code).press(egui::Key::Enter)
     }
 
-    fn scan_item(&mut self, item: &str) -> &mut Desk {
+    fn scan_item(&mut self, item: &str) -> &mut TestWindow {
         self.scan(&support::barcode(item))
     }
 
@@ -135,38 +135,41 @@ impl Desk {
             .collect()
     }
 
-    /// Touches a button by what is written on it, or the topmost of several.
-    fn touch(&mut self, label: &str) -> &mut Desk {
+    /// Touches the button with this label, or the topmost one if there are several.
+    fn touch(&mut self, label: &str) -> &mut TestWindow {
         let named = |node: &Node<'_>| node.accesskit_node().label().as_deref() == Some(label);
         let button = self.buttons().into_iter().rfind(named);
         let Some(button) = button else {
-            panic!("no button '{label}' among:\n{}", self.told());
+            panic!("no button '{label}' among:\n{}", self.visible_text());
         };
         button.click();
         self.screen.run();
         self
     }
 
-    /// Everything that can be read, one text a line.
-    fn told(&self) -> String {
-        let mut told = Vec::new();
+    /// Returns all text on screen, one entry per line.
+    fn visible_text(&self) -> String {
+        let mut texts = Vec::new();
         for node in self.screen.root().children_recursive() {
             let node = node.accesskit_node();
-            told.extend(node.label());
-            told.extend(node.value());
+            texts.extend(node.label());
+            texts.extend(node.value());
         }
-        told.join("\n")
+        texts.join("\n")
     }
 
     #[track_caller]
-    fn shows(&self, texts: &[&str]) {
-        let told = self.told();
+    fn assert_shows(&self, texts: &[&str]) {
+        let visible = self.visible_text();
         for text in texts {
-            assert!(told.contains(text), "'{text}' is not shown in:\n{told}");
+            assert!(
+                visible.contains(text),
+                "'{text}' is not shown in:\n{visible}"
+            );
         }
     }
 
-    fn set(&mut self, change: impl FnOnce(&mut support::Inside)) -> &mut Desk {
+    fn set(&mut self, change: impl FnOnce(&mut support::FakeLaneState)) -> &mut TestWindow {
         self.handle.set(change);
         self.screen.run();
         self
@@ -174,116 +177,120 @@ impl Desk {
 }
 
 #[test]
-fn a_sale_by_touch_alone() {
-    let mut desk = Desk::new(SCREENS[0], Language::English);
+fn a_sale_can_be_completed_by_touch_only() {
+    let mut window = TestWindow::new(SCREENS[0], Language::English);
     for digit in ["1", "0", "1", "Enter", "1", "2", "3", "4", "Enter"] {
-        desk.touch(digit);
+        window.touch(digit);
     }
-    desk.touch("Bakery")
+    window
+        .touch("Bakery")
         .touch("Croissant")
         .touch("Produce")
         .touch("Bananas");
-    desk.shows(&["Weight in kg; Enter asks the scale"]);
-    desk.touch("1").touch(".").touch("5").touch("Enter");
-    desk.shows(&["Croissant", "1.500 kg at 1.99 /kg", "$4.08"]);
-    desk.touch("Remove")
-        .touch("How many")
+    window.assert_shows(&["Weight in kg; Enter reads the scale"]);
+    window.touch("1").touch(".").touch("5").touch("Enter");
+    window.assert_shows(&["Croissant", "1.500 kg at 1.99 /kg", "$4.08"]);
+    window
+        .touch("Void item")
+        .touch("Quantity")
         .touch("3")
         .touch("Enter");
-    desk.touch("$5");
-    desk.shows(&["Give back", "$0.09", "1 × $0.05"]);
-    desk.touch("Scan the next customer's first item");
-    desk.shows(&["Scan, or type a code, a name, 12×"]);
+    window.touch("$5");
+    window.assert_shows(&["Change due", "$0.09", "1 × $0.05"]);
+    window.touch("Scan the next customer's first item");
+    window.assert_shows(&["Scan, or enter a code, a name, or 12×"]);
 }
 
 #[test]
-fn a_finger_that_stays_too_long_answers_nothing() {
-    let mut desk = Desk::signed_in();
-    desk.scan_item("10001").touch("More");
-    let context = desk.screen.ctx.clone();
+fn a_touch_right_after_a_form_opens_is_ignored() {
+    let mut window = TestWindow::signed_in();
+    window.scan_item("10001").touch("More");
+    let context = window.screen.ctx.clone();
     let void = Message::Do(Action::VoidSale);
-    let checkout = &mut desk.screen.state_mut().checkout;
-    checkout.take(&context, void);
-    assert!(!checkout.model().is_meant(&Message::Pick(0)));
-    desk.screen.run();
-    desk.touch("Customer has left");
-    desk.shows(&["The sale was voided: Customer has left"]);
+    let checkout = &mut window.screen.state_mut().checkout;
+    checkout.handle(&context, void);
+    assert!(!checkout.model().is_intentional_touch(&Message::Pick(0)));
+    window.screen.run();
+    window.touch("Customer left");
+    window.assert_shows(&["The sale was voided: Customer left"]);
 }
 
 #[test]
-fn a_card_and_its_terminal_by_touch() {
-    let mut desk = Desk::signed_in();
-    desk.scan_item("10001").touch("Card $2.85");
-    desk.shows(&["$2.85", "Insert or tap the card"]);
-    desk.touch("Stop the card payment");
-    desk.shows(&["The terminal is asked to stop."]);
-    desk.set(|inside| inside.answer_card(false));
-    desk.touch("Card $2.85")
-        .set(|inside| inside.answer_card(true));
-    desk.shows(&["Paid", "$2.85"]);
+fn a_card_payment_can_be_canceled_and_retried_by_touch() {
+    let mut window = TestWindow::signed_in();
+    window.scan_item("10001").touch("Card $2.85");
+    window.assert_shows(&["$2.85", "Insert or tap the card"]);
+    window.touch("Cancel");
+    window.assert_shows(&["Canceling the card payment"]);
+    window.set(|state| state.answer_card(false));
+    window
+        .touch("Card $2.85")
+        .set(|state| state.answer_card(true));
+    window.assert_shows(&["Paid", "$2.85"]);
 }
 
 #[test]
-fn goods_come_back_with_a_scan_and_two_touches() {
-    let mut desk = Desk::signed_in();
-    desk.scan_item("10001")
+fn a_return_takes_a_scan_and_two_touches() {
+    let mut window = TestWindow::signed_in();
+    window
+        .scan_item("10001")
         .scan_item("10002")
         .press(egui::Key::F12)
         .press(egui::Key::F12);
-    desk.keys("1-000001").press(egui::Key::F8);
-    desk.shows(&["Money goes back to: Cash"]);
-    desk.touch("Milk 1 l").touch("Changed their mind");
-    let inside = desk.handle.0.borrow();
-    assert!(inside.asked_for.contains(&"return"));
+    window.type_text("1-000001").press(egui::Key::F8);
+    window.assert_shows(&["Refund to: Cash"]);
+    window.touch("Milk 1 l").touch("Changed their mind");
+    let state = window.handle.0.borrow();
+    assert!(state.received.contains(&"return"));
 }
 
 #[test]
-fn what_is_not_sold_stays_in_sight() {
-    let mut desk = Desk::signed_in();
-    desk.scan("777").scan_item("10001");
-    desk.shows(&["Not sold: 777", "Whole wheat bread 500 g"]);
-    desk.touch("Put away");
-    assert!(!desk.told().contains("Not sold"));
+fn refused_scans_stay_on_screen() {
+    let mut window = TestWindow::signed_in();
+    window.scan("777").scan_item("10001");
+    window.assert_shows(&["Item not found: 777", "Whole wheat bread 500 g"]);
+    window.touch("Dismiss");
+    assert!(!window.visible_text().contains("Item not found"));
 }
 
 #[test]
-fn the_four_states_are_shown() {
+fn all_four_lane_modes_are_shown() {
     let since = Some(LocalTime {
         unix_ms: support::NOW.unix_ms,
         ..support::NOW
     });
     let reason = "The disk is full.".to_owned();
     let states = [
-        (Mode::Together, "Connected"),
+        (Mode::Connected, "Connected"),
         (
             Mode::Partial {
                 reachable: 2,
                 lanes: 3,
             },
-            "2 of 3 lanes connected",
+            "2 of 3 registers connected",
         ),
         (
-            Mode::Alone {
-                unshared: 12,
+            Mode::Offline {
+                unreplicated: 12,
                 since,
             },
-            "Alone since 07:47; it sells on",
+            "Offline since 07:47. You can keep selling.",
         ),
-        (Mode::Stop { reason }, "Do not sell here."),
+        (Mode::Stopped { reason }, "Do not sell here."),
     ];
-    let mut desk = Desk::signed_in();
-    for (mode, words) in states {
-        desk.set(|inside| inside.mode = mode);
-        desk.shows(&[words]);
+    let mut window = TestWindow::signed_in();
+    for (mode, text_shown) in states {
+        window.set(|state| state.mode = mode);
+        window.assert_shows(&[text_shown]);
     }
 }
 
 #[test]
 fn a_burst_inside_one_frame_keeps_its_order() {
-    let mut desk = Desk::signed_in();
+    let mut window = TestWindow::signed_in();
     let items = ["10001", "10002", "10003", "10004", "10012"];
     for item in items {
-        let events = &mut desk.screen.input_mut().events;
+        let events = &mut window.screen.input_mut().events;
         let characters: Vec<char> = support::barcode(item).chars().collect();
         events.extend(characters.iter().map(|c| Event::Text(c.to_string())));
         for pressed in [true, false] {
@@ -296,9 +303,9 @@ fn a_burst_inside_one_frame_keeps_its_order() {
             });
         }
     }
-    desk.screen.run();
-    let inside = desk.handle.0.borrow();
-    let sold = inside.done.iter().filter_map(|command| match command {
+    window.screen.run();
+    let state = window.handle.0.borrow();
+    let sold = state.executed.iter().filter_map(|command| match command {
         Command::Scan { code, .. } => Some(code.clone()),
         _ => None,
     });
@@ -306,48 +313,56 @@ fn a_burst_inside_one_frame_keeps_its_order() {
 }
 
 #[test]
-fn a_button_keeps_no_focus_that_enter_could_press() {
-    let mut desk = Desk::signed_in();
-    desk.scan_item("10001")
+fn buttons_never_take_keyboard_focus() {
+    let mut window = TestWindow::signed_in();
+    window
+        .scan_item("10001")
         .touch("Discount")
         .press(egui::Key::Escape);
-    desk.press(egui::Key::Tab)
+    window
+        .press(egui::Key::Tab)
         .press(egui::Key::Tab)
         .press(egui::Key::Space);
-    desk.scan_item("10002");
-    desk.shows(&["Whole wheat bread 500 g", "Milk 1 l"]);
-    assert!(desk.screen.ctx.memory(|memory| memory.focused()).is_none());
+    window.scan_item("10002");
+    window.assert_shows(&["Whole wheat bread 500 g", "Milk 1 l"]);
+    assert!(
+        window
+            .screen
+            .ctx
+            .memory(|memory| memory.focused())
+            .is_none()
+    );
 }
 
 #[test]
-fn the_window_rests_while_nothing_happens() {
-    let mut desk = Desk::signed_in();
-    desk.scan_item("10001");
-    // `run` draws until nothing asks for another frame at once.
-    assert_eq!(desk.screen.run(), 1);
+fn an_idle_window_does_not_repaint() {
+    let mut window = TestWindow::signed_in();
+    window.scan_item("10001");
+    // `run` draws frames until no immediate repaint is requested.
+    assert_eq!(window.screen.run(), 1);
 }
 
-/// The lines of the sale: those of a long one are scrolled out of sight.
-fn is_line(desk: &Desk, label: &str) -> bool {
-    let lines = desk.screen.state().checkout.model().lines();
+/// Returns whether a label belongs to a sale line. In a long sale, such lines may be scrolled out of view.
+fn is_line(window: &TestWindow, label: &str) -> bool {
+    let lines = window.screen.state().checkout.model().lines();
     lines.iter().any(|line| line.description == label)
 }
 
 #[test]
-fn every_button_can_be_hit_by_a_finger_and_lies_on_the_screen_alone() {
-    let mut desk = Desk::signed_in();
+fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
+    let mut window = TestWindow::signed_in();
     for screen in SCREENS {
         let size = points(screen);
-        // Inside the harness's margin.
+        // Exclude the harness's margin.
         let whole = Rect::from_min_size(egui::pos2(8.0, 8.0), size.into()).expand(0.5);
-        let drawn = zoom(screen.into(), Look::default());
+        let drawn = zoom(screen.into(), Appearance::default());
         for (name, steps) in SCENES {
-            desk.open(size, Language::English, steps);
+            window.open(size, Language::English, steps);
             let mut places: Vec<(String, Rect)> = Vec::new();
-            for button in desk.buttons() {
+            for button in window.buttons() {
                 let label = button.accesskit_node().label().unwrap_or_default();
                 let rect = button.rect();
-                if is_line(&desk, &label) {
+                if is_line(&window, &label) {
                     continue;
                 }
                 let place = format!("{name} at {screen:?}: '{label}' at {rect:?}");
@@ -357,7 +372,7 @@ fn every_button_can_be_hit_by_a_finger_and_lies_on_the_screen_alone() {
                 for (other, at) in &places {
                     let shared = at.intersect(rect);
                     let touches = shared.width() > 1.0 && shared.height() > 1.0;
-                    assert!(!touches, "{place} lies over '{other}' at {at:?}");
+                    assert!(!touches, "{place} overlaps '{other}' at {at:?}");
                 }
                 places.push((label, rect));
             }
@@ -366,33 +381,33 @@ fn every_button_can_be_hit_by_a_finger_and_lies_on_the_screen_alone() {
 }
 
 #[test]
-fn no_word_of_the_window_is_cut_off_in_any_language() {
-    let mut cut = Vec::new();
-    let mut desk = Desk::signed_in();
+fn no_text_is_truncated_in_any_language() {
+    let mut truncated = Vec::new();
+    let mut window = TestWindow::signed_in();
     for language in Language::ALL {
         for screen in [SCREENS[0], SCREENS[1], SCREENS[2], SCREENS[4]] {
             for (name, steps) in SCENES {
-                desk.open(points(screen), language, steps);
-                for words in desk.screen.state().checkout.cut_off() {
-                    // Names of goods may be longer than any screen.
+                window.open(points(screen), language, steps);
+                for text_shown in window.screen.state().checkout.truncated_texts() {
+                    // Only the window's own texts count, because item names can be longer than any screen.
                     let own = TEXTS.source(language).lines();
                     let mut own = own.filter_map(|row| Some(row.split_once(" = ")?.1));
-                    let is_own = own.any(|text| text == words);
+                    let is_own = own.any(|text| text == text_shown);
                     if is_own {
-                        cut.push(format!("{language:?}, {name} at {screen:?}: {words}"));
+                        truncated.push(format!("{language:?}, {name} at {screen:?}: {text_shown}"));
                     }
                 }
             }
         }
     }
-    cut.sort();
-    cut.dedup();
-    assert!(cut.is_empty(), "{}", cut.join("\n"));
+    truncated.sort();
+    truncated.dedup();
+    assert!(truncated.is_empty(), "{}", truncated.join("\n"));
 }
 
-/// Every button with where it is.
-fn places(desk: &Desk) -> BTreeSet<(String, [i32; 4])> {
-    let places = desk.buttons().into_iter().map(|button| {
+/// Returns the label and bounds of every button.
+fn button_bounds(window: &TestWindow) -> BTreeSet<(String, [i32; 4])> {
+    let places = window.buttons().into_iter().map(|button| {
         let rect = button.rect();
         let at = [rect.left(), rect.top(), rect.right(), rect.bottom()];
         let label = button.accesskit_node().label().unwrap_or_default();
@@ -402,68 +417,72 @@ fn places(desk: &Desk) -> BTreeSet<(String, [i32; 4])> {
 }
 
 #[test]
-fn a_theme_changes_colours_only() {
-    let mut desk = Desk::signed_in();
+fn a_theme_changes_only_colors() {
+    let mut window = TestWindow::signed_in();
     for (name, steps) in SCENES {
-        desk.open(SCREENS[0], Language::English, steps);
-        let laid_out = |desk: &Desk| {
+        window.open(SCREENS[0], Language::English, steps);
+        let laid_out = |window: &TestWindow| {
             (
-                places(desk),
-                desk.screen.state().checkout.cut_off().to_vec(),
+                button_bounds(window),
+                window.screen.state().checkout.truncated_texts().to_vec(),
             )
         };
-        let light = laid_out(&desk);
-        for scheme in [Scheme::Dark, Scheme::Contrast] {
-            desk.screen.state_mut().checkout.set_look(Look {
-                scheme,
-                ..Look::default()
-            });
-            desk.screen.run();
-            assert_eq!(laid_out(&desk), light, "{name}, {scheme:?}");
+        let light = laid_out(&window);
+        for scheme in [ColorScheme::Dark, ColorScheme::Contrast] {
+            window
+                .screen
+                .state_mut()
+                .checkout
+                .set_appearance(Appearance {
+                    scheme,
+                    ..Appearance::default()
+                });
+            window.screen.run();
+            assert_eq!(laid_out(&window), light, "{name}, {scheme:?}");
         }
     }
 }
 
-/// The keys that are always there.
-const FIXED: [&str; 7] = [
+/// The buttons that are always visible.
+const PERMANENT_BUTTONS: [&str; 7] = [
     "Discount",
     "Hold",
     "Return",
     "Price check",
     "More",
-    "Exact",
+    "Exact cash",
     "Lock",
 ];
 
 #[test]
-fn no_key_moves_whatever_happens() {
-    let mut desk = Desk::signed_in();
-    desk.open(SCREENS[0], Language::English, &[]);
-    let mut before = places(&desk);
-    before.retain(|(label, _)| FIXED.contains(&label.as_str()));
-    assert_eq!(before.len(), FIXED.len(), "{before:?}");
-    let still = |what: &str, desk: &Desk| {
-        let now = places(desk);
+fn permanent_buttons_never_move() {
+    let mut window = TestWindow::signed_in();
+    window.open(SCREENS[0], Language::English, &[]);
+    let mut before = button_bounds(&window);
+    before.retain(|(label, _)| PERMANENT_BUTTONS.contains(&label.as_str()));
+    assert_eq!(before.len(), PERMANENT_BUTTONS.len(), "{before:?}");
+    let assert_unmoved = |what: &str, window: &TestWindow| {
+        let now = button_bounds(window);
         let moved: Vec<_> = before.difference(&now).collect();
-        assert!(moved.is_empty(), "{what}: {moved:?} are not there");
+        assert!(moved.is_empty(), "{what}: {moved:?} moved or disappeared");
     };
     for (name, steps) in SCENES {
         if *name != "change" {
-            desk.open(SCREENS[0], Language::English, steps);
-            still(name, &desk);
+            window.open(SCREENS[0], Language::English, steps);
+            assert_unmoved(name, &window);
         }
     }
-    desk.open(SCREENS[0], Language::English, &[]);
-    desk.set(|inside| {
-        inside.mode = Mode::Alone {
-            unshared: 3,
+    window.open(SCREENS[0], Language::English, &[]);
+    window.set(|state| {
+        state.mode = Mode::Offline {
+            unreplicated: 3,
             since: None,
         };
-        inside.printer = Some(PrinterStatus {
+        state.printer = Some(PrinterStatus {
             name: None,
             waiting: 2,
-            trouble: None,
+            error: None,
         });
     });
-    still("alone, with papers that wait", &desk);
+    assert_unmoved("offline, with queued print jobs", &window);
 }

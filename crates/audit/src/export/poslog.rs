@@ -1,9 +1,9 @@
-//! Receipts, sales that ended without one, and drawer work as ARTS POSLog 6.0.0.
+//! Exports receipts, suspended and voided sales, and drawer operations as ARTS POSLog 6.0.0.
 //!
-//! The names, their order and their values are those of `POSLogV6.0.0.xsd`. Amounts there have no
-//! sign: what comes back is a `Return`, what is given back a tender of the type `Refund`. Totals do.
-//! A receipt's `SequenceNumber` is the number of its entry in the lane's journal, which is never used
-//! again there, and its `TransactionID` the number of the receipt, which is unique in the store.
+//! Element names, order and values follow `POSLogV6.0.0.xsd`. Amounts are unsigned, except for totals: a
+//! returned item is a `Return`, and refunded money is a tender of type `Refund`. A receipt's `SequenceNumber`
+//! is the sequence number of its entry in the lane's journal, which the lane never reuses. Its
+//! `TransactionID` is the receipt number, which is unique within the store.
 
 use std::io::Write;
 
@@ -14,24 +14,24 @@ use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event as Xml};
 use sale::{CashMovement, Event, Line, LineTotal, LocalTime, Receipt, TaxTotal, Tender, Totals};
 
-use super::{Counted, Happened, Unpaid, bare, tender_of_pile};
+use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit, tender_of_pile};
 
 const NAMESPACE: &str = "http://www.nrf-arts.org/IXRetail/namespace/";
-/// Before what is not in the standard's lists of values.
-const OWN: &str = "Lanemesh";
+/// The prefix for values that are not in the standard's enumerations.
+const EXTENSION_PREFIX: &str = "Lanemesh";
 
 type Attributes<'a> = &'a [(&'a str, &'a str)];
 
-/// Where something happened.
+/// The store, lane and journal position of an event.
 pub struct Workstation<'a> {
-    /// Head office's number of the store, or its id.
+    /// The store number assigned by head office, or else the store id.
     pub store: &'a str,
     pub store_name: &'a str,
     pub lane: u32,
     pub seq: Seq,
 }
 
-/// A POSLog that is written piece by piece.
+/// A streaming POSLog writer.
 pub struct PosLog<W: Write> {
     out: Writer<W>,
 }
@@ -58,14 +58,14 @@ impl<W: Write> PosLog<W> {
         Ok(out)
     }
 
-    /// Writes what happened on a register, where the standard has something for it; whether it did.
+    /// Writes a register event if the standard can represent it, and returns whether it was written.
     pub fn event(
         &mut self,
         place: &Workstation<'_>,
-        happened: &Happened<'_>,
+        register_event: &RegisterEvent<'_>,
     ) -> std::io::Result<bool> {
-        let event = happened.event;
-        let Some((at, by)) = happened.at() else {
+        let event = register_event.event;
+        let Some((at, by)) = register_event.time_and_employee() else {
             return Ok(false);
         };
         match event {
@@ -73,10 +73,10 @@ impl<W: Write> PosLog<W> {
                 self.receipt(place, receipt)?;
                 return Ok(true);
             }
-            // The standard has nothing for what signs a receipt.
+            // The standard has no element for receipt signatures.
             Event::Signing { .. } => return Ok(false),
             Event::Suspended { .. } | Event::CartVoided { .. } => {
-                let unpaid = happened.unpaid();
+                let unpaid = register_event.unpaid();
                 let written = unpaid.map(|unpaid| self.unpaid(place, &unpaid, at, by));
                 return written.transpose().map(|written| written.is_some());
             }
@@ -97,14 +97,18 @@ impl<W: Write> PosLog<W> {
             self.text("CurrencyCode", &[], amount.currency().code())?;
         }
         self.text("BeginDateTime", &[], &at.iso())?;
-        self.control(happened, at)?;
+        self.control(register_event, at)?;
         self.close("Transaction")?;
         Ok(true)
     }
 
-    /// The body of a transaction that is not a sale.
-    fn control(&mut self, happened: &Happened<'_>, at: LocalTime) -> std::io::Result<()> {
-        match happened.event {
+    /// Writes the body of a transaction that is not a sale.
+    fn control(
+        &mut self,
+        register_event: &RegisterEvent<'_>,
+        at: LocalTime,
+    ) -> std::io::Result<()> {
+        match register_event.event {
             Event::SignedIn { .. } => self.session("OperatorSignOn", at)?,
             Event::SignedOut { .. } => self.session("OperatorSignOff", at)?,
             Event::NoSale { reason, .. } => {
@@ -126,7 +130,9 @@ impl<W: Write> PosLog<W> {
                 log.close("Totals")?;
                 log.close("TenderLoan")
             })?,
-            Event::TenderDropped { of, amount, .. } => {
+            Event::TenderDropped {
+                kind: of, amount, ..
+            } => {
                 let kind = tender_type(tender_of_pile(of));
                 self.in_tender_control(|log| {
                     log.open("TenderPickup", &[("TenderType", kind)])?;
@@ -138,7 +144,7 @@ impl<W: Write> PosLog<W> {
             }
             Event::DrawerCounted { .. } => self.in_tender_control(|log| {
                 log.open("TillSettle", &[])?;
-                for counted in happened.counted() {
+                for counted in register_event.tender_counts() {
                     log.count(&counted)?;
                 }
                 log.close("TillSettle")
@@ -191,13 +197,16 @@ impl<W: Write> PosLog<W> {
         })
     }
 
-    /// What of one kind was in a drawer: by its pieces, or all together.
-    fn count(&mut self, of: &Counted<'_>) -> std::io::Result<()> {
+    /// Writes the drawer count for one tender, either by denomination or as a total.
+    fn count(&mut self, of: &TenderCount<'_>) -> std::io::Result<()> {
         let kind = tender_type(of.tender);
-        for (worth, count) in of.pieces {
-            let all = worth.times(i64::from(*count));
-            let (worth, count) = (worth.to_string(), count.to_string());
-            let piece = [("TenderType", kind), ("Denomination", worth.as_str())];
+        for (denomination, count) in of.pieces {
+            let all = denomination.times(i64::from(*count));
+            let (denomination, count) = (denomination.to_string(), count.to_string());
+            let piece = [
+                ("TenderType", kind),
+                ("Denomination", denomination.as_str()),
+            ];
             self.open("TenderSummary", &[])?;
             self.open("Ending", &piece)?;
             self.amount("Amount", all)?;
@@ -211,33 +220,33 @@ impl<W: Write> PosLog<W> {
         }
         self.open("TenderSummary", &[])?;
         if of.pieces.is_empty() {
-            self.ledger("Ending", kind, of.counted)?;
+            self.tender_amount("Ending", kind, of.counted)?;
         }
         match (over.is_zero(), over.is_negative()) {
             (true, _) => {}
-            (false, false) => self.ledger("Over", kind, over)?,
-            (false, true) => self.ledger("Short", kind, over)?,
+            (false, false) => self.tender_amount("Over", kind, over)?,
+            (false, true) => self.tender_amount("Short", kind, over)?,
         }
         self.close("TenderSummary")
     }
 
-    fn ledger(&mut self, name: &str, kind: &str, amount: Money) -> std::io::Result<()> {
+    fn tender_amount(&mut self, name: &str, kind: &str, amount: Money) -> std::io::Result<()> {
         self.open(name, &[("TenderType", kind)])?;
         self.amount("Amount", amount)?;
         self.close(name)
     }
 
-    /// A sale that was put aside or given up.
+    /// Writes a suspended or voided sale.
     fn unpaid(
         &mut self,
         place: &Workstation<'_>,
-        unpaid: &Unpaid<'_>,
+        unpaid: &UnpaidSale<'_>,
         at: LocalTime,
         by: Option<&EmployeeId>,
     ) -> std::io::Result<()> {
         let cart = unpaid.cart;
         self.open("Transaction", &[("TypeCode", "SaleTransaction")])?;
-        self.header(place, unpaid.slip)?;
+        self.header(place, unpaid.ticket)?;
         if let Some(by) = by {
             self.text("OperatorID", &[], &by.to_string())?;
         }
@@ -245,20 +254,20 @@ impl<W: Write> PosLog<W> {
             let currency = line.unit_price.currency();
             self.text("CurrencyCode", &[], currency.code())?;
         }
-        // What is given up before it is paid is canceled; only what was paid is voided there.
-        let status = match unpaid.slip {
+        // In POSLog, a sale abandoned before payment is "canceled". Only a paid sale is "voided".
+        let status = match unpaid.ticket {
             Some(_) => "Suspended",
             None => "Canceled",
         };
         self.open("RetailTransaction", &[("TransactionStatus", status)])?;
-        let mut lines = Lines::after(self, &cart.lines);
+        let mut lines = LineItemWriter::after(self, &cart.lines);
         for line in cart.live_lines() {
-            lines.good(line, unpaid.total(line.number))?;
+            lines.item_line(line, unpaid.total(line.number))?;
         }
         for tender in &cart.tenders {
-            lines.within(None, |log| log.tender(tender))?;
+            lines.line_item(None, |log| log.tender(tender))?;
         }
-        if let Some(kept) = &cart.kept {
+        if let Some(kept) = &cart.document {
             self.totals(&kept.totals)?;
         }
         if let Some((customer, _, _)) = &cart.customer {
@@ -280,7 +289,7 @@ impl<W: Write> PosLog<W> {
         self.close("Customer")
     }
 
-    /// Where something happened, as every transaction begins.
+    /// Writes the store, lane and sequence number that start every transaction.
     fn header(&mut self, place: &Workstation<'_>, id: Option<&str>) -> std::io::Result<()> {
         self.open("BusinessUnit", &[])?;
         let unit = [("Name", place.store_name), ("TypeCode", "RetailStore")];
@@ -314,9 +323,9 @@ impl<W: Write> PosLog<W> {
         let voids = receipt.detail.voids.as_deref();
         let status = voids.map_or("Finished", |_| "PostVoided");
         self.open("RetailTransaction", &[("TransactionStatus", status)])?;
-        let mut lines = Lines::after(self, &receipt.lines);
+        let mut lines = LineItemWriter::after(self, &receipt.lines);
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
-            lines.good(line, Some(total))?;
+            lines.item_line(line, Some(total))?;
         }
         lines.taxes(&receipt.totals.taxes)?;
         lines.tenders(receipt)?;
@@ -343,7 +352,7 @@ impl<W: Write> PosLog<W> {
         for (name, amount) in [
             ("TransactionGrossAmount", totals.gross),
             ("DiscountAmount", totals.discount),
-            // Deposits are sold along; tax that prices contain is in it.
+            // The net amount includes deposits and any tax contained in prices.
             ("TransactionNetAmount", totals.total - totals.tax_added),
             ("TransactionTaxAmount", totals.tax_added),
             ("TransactionTaxIncluded", totals.tax_included),
@@ -358,7 +367,7 @@ impl<W: Write> PosLog<W> {
     fn open(&mut self, name: &str, attributes: Attributes<'_>) -> std::io::Result<()> {
         let mut start = BytesStart::new(name);
         for (key, value) in attributes {
-            start.push_attribute((*key, clean(value).as_str()));
+            start.push_attribute((*key, sanitize(value).as_str()));
         }
         self.out.write_event(Xml::Start(start))
     }
@@ -369,12 +378,12 @@ impl<W: Write> PosLog<W> {
 
     fn text(&mut self, name: &str, attributes: Attributes<'_>, text: &str) -> std::io::Result<()> {
         self.open(name, attributes)?;
-        let text = clean(text);
+        let text = sanitize(text);
         self.out.write_event(Xml::Text(BytesText::new(&text)))?;
         self.close(name)
     }
 
-    /// An amount, without its sign.
+    /// Writes an amount without its sign.
     fn amount(&mut self, name: &str, amount: Money) -> std::io::Result<()> {
         self.amount_with(name, amount, &[])
     }
@@ -391,22 +400,23 @@ impl<W: Write> PosLog<W> {
     }
 }
 
-/// The lines of a receipt. Goods keep their numbers; what the store adds is numbered on.
-struct Lines<'l, W: Write> {
+/// Writes the line items of a receipt. Items keep their line numbers. Deposits, taxes and tenders are
+/// numbered after them.
+struct LineItemWriter<'l, W: Write> {
     log: &'l mut PosLog<W>,
     number: u32,
 }
 
-impl<'l, W: Write> Lines<'l, W> {
-    fn after(log: &'l mut PosLog<W>, lines: &[Line]) -> Lines<'l, W> {
+impl<'l, W: Write> LineItemWriter<'l, W> {
+    fn after(log: &'l mut PosLog<W>, lines: &[Line]) -> LineItemWriter<'l, W> {
         let last = lines.iter().map(|line| line.number).max();
-        Lines {
+        LineItemWriter {
             log,
             number: last.unwrap_or(0),
         }
     }
 
-    fn within(
+    fn line_item(
         &mut self,
         number: Option<u32>,
         write: impl FnOnce(&mut PosLog<W>) -> std::io::Result<()>,
@@ -421,20 +431,20 @@ impl<'l, W: Write> Lines<'l, W> {
         self.log.close("LineItem")
     }
 
-    /// A line, with what it costs where that is known.
-    fn good(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
-        self.within(Some(line.number), |log| log.goods(line, total))?;
+    /// Writes an item line, including its totals if they are known.
+    fn item_line(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
+        self.line_item(Some(line.number), |log| log.sale_or_return(line, total))?;
         match total.filter(|total| !total.deposit.is_zero()) {
-            Some(total) => self.within(None, |log| log.deposit(line, total)),
+            Some(total) => self.line_item(None, |log| log.deposit(line, total)),
             None => Ok(()),
         }
     }
 
     fn taxes(&mut self, taxes: &[TaxTotal]) -> std::io::Result<()> {
         for tax in taxes.iter().filter(|tax| !tax.amount.is_zero()) {
-            self.within(None, |log| {
+            self.line_item(None, |log| {
                 log.open("Tax", &[("TaxType", tax_type(tax.included))])?;
-                log.taxed(None, tax.taxable, tax.included, tax.amount, &tax.rate)?;
+                log.tax_amounts(None, tax.taxable, tax.included, tax.amount, &tax.rate)?;
                 log.text("TaxGroupID", &[("Name", &tax.name)], &tax.tax.0)?;
                 log.close("Tax")
             })?;
@@ -444,12 +454,12 @@ impl<'l, W: Write> Lines<'l, W> {
 
     fn tenders(&mut self, receipt: &Receipt) -> std::io::Result<()> {
         for tender in &receipt.tenders {
-            self.within(None, |log| log.tender(tender))?;
+            self.line_item(None, |log| log.tender(tender))?;
         }
         if receipt.change.is_zero() {
             return Ok(());
         }
-        self.within(None, |log| {
+        self.line_item(None, |log| {
             log.open("TenderChange", &[("TenderType", "Cash")])?;
             log.amount("Amount", receipt.change)?;
             log.close("TenderChange")
@@ -458,7 +468,7 @@ impl<'l, W: Write> Lines<'l, W> {
 }
 
 impl<W: Write> PosLog<W> {
-    fn goods(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
+    fn sale_or_return(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
         let returned = line.detail.returned.as_deref();
         let name = if returned.is_some() { "Return" } else { "Sale" };
         self.open(name, &[("ItemType", "Stock")])?;
@@ -481,7 +491,7 @@ impl<W: Write> PosLog<W> {
                 self.amount("ExtendedDiscountAmount", total.discount)?;
             }
         }
-        let quantity = bare(line.quantity);
+        let quantity = quantity_without_unit(line.quantity);
         self.text("Quantity", &[("UnitOfMeasureCode", unit)], &quantity)?;
         self.modifiers(line, total)?;
         if let Some(total) = total {
@@ -518,7 +528,7 @@ impl<W: Write> PosLog<W> {
         self.amount_with(name, price, &[("UnitOfMeasureCode", unit)])
     }
 
-    /// What a price was set to by hand, and what promotions took off.
+    /// Writes a line's price override and promotion discounts.
     fn modifiers(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
         let mut number = 0;
         let mut next = || {
@@ -549,14 +559,14 @@ impl<W: Write> PosLog<W> {
         if total.tax_detail.parts.is_empty() {
             self.open("Tax", &kind)?;
             let (rate, included) = (&line.tax.rate, line.tax.included);
-            self.taxed(None, total.taxable(), included, total.tax, rate)?;
+            self.tax_amounts(None, total.taxable(), included, total.tax, rate)?;
             self.text("TaxGroupID", &[("Name", &line.tax.name)], &line.tax.id.0)?;
             return self.close("Tax");
         }
         for part in &total.tax_detail.parts {
             self.open("Tax", &kind)?;
             let authority = Some(part.name.as_str());
-            self.taxed(
+            self.tax_amounts(
                 authority,
                 part.taxable,
                 line.tax.included,
@@ -568,7 +578,7 @@ impl<W: Write> PosLog<W> {
         Ok(())
     }
 
-    fn taxed(
+    fn tax_amounts(
         &mut self,
         authority: Option<&str>,
         taxable: Money,
@@ -586,7 +596,7 @@ impl<W: Write> PosLog<W> {
         self.text("Percent", &[], rate.to_string().trim_end_matches('%'))
     }
 
-    /// The deposit of a line.
+    /// Writes a line's deposit.
     fn deposit(&mut self, line: &Line, total: &LineTotal) -> std::io::Result<()> {
         let (name, kind) = match line.detail.returned {
             None => ("Sale", "Deposit"),
@@ -603,17 +613,17 @@ impl<W: Write> PosLog<W> {
     fn tender(&mut self, tender: &Tender) -> std::io::Result<()> {
         let amount = tender.amount();
         if let Tender::Rounding { .. } = tender {
-            // Who pays less has the sum rounded down.
+            // A positive rounding tender means that the customer pays less, so the total was rounded down.
             let direction = if amount.is_negative() { "Up" } else { "Down" };
             return self.amount_with("Rounding", amount, &[("RoundingDirection", direction)]);
         }
-        let own = format!("{OWN}:StoreCredit");
-        let points = format!("{OWN}:Points");
+        let own = format!("{EXTENSION_PREFIX}:StoreCredit");
+        let points = format!("{EXTENSION_PREFIX}:Points");
         let kind = match tender {
             Tender::Cash { .. } | Tender::Rounding { .. } | Tender::ForeignCash { .. } => "Cash",
             Tender::Voucher { .. } => "Voucher",
-            Tender::Cheque { .. } => "Check",
-            Tender::FoodStamps { .. } => "FoodStamps",
+            Tender::Check { .. } => "Check",
+            Tender::Ebt { .. } => "FoodStamps",
             Tender::StoreCredit { .. } => &own,
             Tender::GiftCard { .. } => "GiftCard",
             Tender::Points { .. } => &points,
@@ -651,10 +661,12 @@ impl<W: Write> PosLog<W> {
                 self.text("SerialNumber", &[], number)?;
                 self.close("Voucher")?;
             }
-            Tender::GiftCard { number, left, .. } => {
+            Tender::GiftCard {
+                number, balance, ..
+            } => {
                 self.open("GiftCard", &[])?;
                 self.text("CardNumber", &[], number)?;
-                self.amount("CurrentBalance", *left)?;
+                self.amount("CurrentBalance", *balance)?;
                 self.close("GiftCard")?;
             }
             Tender::Card { card, .. } => {
@@ -668,7 +680,7 @@ impl<W: Write> PosLog<W> {
                     self.amount("Tip", tip)?;
                 }
                 if let Some(surcharge) = tender.surcharge() {
-                    // An extension, in a namespace of our own.
+                    // This element is an extension in our own namespace.
                     self.amount_with("Surcharge", surcharge, &[("xmlns", "urn:lanemesh:poslog")])?;
                 }
             }
@@ -679,23 +691,23 @@ impl<W: Write> PosLog<W> {
             }
             Tender::Cash { .. }
             | Tender::Rounding { .. }
-            | Tender::Cheque { .. }
-            | Tender::FoodStamps { .. } => {}
+            | Tender::Check { .. }
+            | Tender::Ebt { .. } => {}
         }
         Ok(())
     }
 }
 
-/// What lies in a drawer, in the standard's words.
+/// Returns the POSLog tender type for a tender in the drawer.
 fn tender_type(tender: &str) -> &'static str {
     match tender {
-        "cheque" => "Check",
+        "check" => "Check",
         "voucher" => "Voucher",
         _ => "Cash",
     }
 }
 
-/// What kind of transaction it is.
+/// Returns the POSLog transaction type of a receipt.
 fn kind(receipt: &Receipt) -> &'static str {
     let returned = receipt.lines.iter().filter(|l| l.detail.returned.is_some());
     match returned.count() {
@@ -714,8 +726,8 @@ fn unit(line: &Line) -> &'static str {
         Unit::Each => "EA",
         Unit::Kilogram => "KGM",
         Unit::Pound => "LBR",
-        Unit::Metre => "MTR",
-        Unit::Litre => "LTR",
+        Unit::Meter => "MTR",
+        Unit::Liter => "LTR",
         Unit::Hour => "HUR",
     }
 }
@@ -728,9 +740,9 @@ fn absolute(amount: Money) -> Money {
     }
 }
 
-/// Without the characters that XML has no way to write.
-fn clean(text: &str) -> String {
-    let sound = |c: &char| !c.is_control() || matches!(c, '\t' | '\n' | '\r');
-    let sound = |c: &char| sound(c) && !matches!(c, '\u{fffe}' | '\u{ffff}');
-    text.chars().filter(sound).collect()
+/// Removes characters that XML cannot represent.
+fn sanitize(text: &str) -> String {
+    let is_valid = |c: &char| !c.is_control() || matches!(c, '\t' | '\n' | '\r');
+    let is_valid = |c: &char| is_valid(c) && !matches!(c, '\u{fffe}' | '\u{ffff}');
+    text.chars().filter(is_valid).collect()
 }

@@ -1,20 +1,23 @@
-//! Sales and drawer counts as a table. `kind` says what a row is:
+//! Exports sales and drawer counts as CSV. The `kind` column identifies each row:
 //!
-//! - Of a receipt: `sale` or `return` for each line, `void` where it takes back a receipt as a whole; `tender` for
-//!   each, `change`, and `signature` where a signing device signed it.
-//! - Of a sale without a receipt: `suspended` or `voided` for each line that it held. What promotions and taxes
-//!   would have come to is known of quotes and orders alone.
-//! - Of a drawer: `count` for each kind of coin and note, or for all, and `over` or `short`.
+//! - A receipt has a `sale` or `return` row for each line, or `void` rows if it reverses a whole receipt. It
+//!   also has
+//!   a `tender` row for each tender, a `change` row, and a `signature` row if a signing device signed it.
+//! - A sale without a receipt has a `suspended` or `voided` row for each line. Discounts and taxes are known
+//!   only for
+//!   quotes and orders.
+//! - A drawer count has a `count` row for each denomination, or one for the total, and an `over` or `short`
+//!   row.
 
 use std::io::Write;
 
 use catalog::CustomerId;
 use money::{Currency, Money};
-use sale::{Event, Line, LineTotal, Receipt, Signed, Signing};
+use sale::{Event, Line, LineTotal, Receipt, SignatureLink, SigningEvent};
 
-use super::{Counted, Happened, Unpaid, bare};
+use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit};
 
-/// The columns; amounts are in the store's currency, with its decimal places and no thousands signs.
+/// The CSV columns. Amounts are in the store's currency, with its decimal places and no thousands separators.
 const COLUMNS: [&str; 25] = [
     "receipt",
     "lane",
@@ -43,7 +46,7 @@ const COLUMNS: [&str; 25] = [
     "currency",
 ];
 
-/// By which spreadsheets know that the file is in UTF-8.
+/// Tells spreadsheets that the file is UTF-8.
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
 pub struct CsvTable<W: Write> {
@@ -62,26 +65,30 @@ impl<W: Write> CsvTable<W> {
         self.out.flush()
     }
 
-    /// Writes what happened, where it is in the table; whether it is.
-    pub fn event(&mut self, happened: &Happened<'_>) -> csv::Result<bool> {
-        match happened.event {
-            Event::Completed { receipt, .. } => self.receipt(happened, receipt)?,
-            Event::DrawerCounted { .. } => self.count(happened)?,
+    /// Writes the rows for an event, and returns whether the event is one that the CSV includes.
+    pub fn event(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<bool> {
+        match register_event.event {
+            Event::Completed { receipt, .. } => self.receipt(register_event, receipt)?,
+            Event::DrawerCounted { .. } => self.count(register_event)?,
             Event::Signing {
-                what: Signing::Signed { link },
+                event: SigningEvent::Signed { link },
                 ..
-            } => return self.signature(happened, link),
-            _ => match happened.unpaid() {
-                Some(unpaid) => self.unpaid(happened, &unpaid)?,
+            } => return self.signature(register_event, link),
+            _ => match register_event.unpaid() {
+                Some(unpaid) => self.unpaid(register_event, &unpaid)?,
                 None => return Ok(false),
             },
         }
         Ok(true)
     }
 
-    fn receipt(&mut self, happened: &Happened<'_>, receipt: &Receipt) -> csv::Result<()> {
+    fn receipt(
+        &mut self,
+        register_event: &RegisterEvent<'_>,
+        receipt: &Receipt,
+    ) -> csv::Result<()> {
         let customer = receipt.customer.as_ref();
-        let mut rows = self.rows(happened, &receipt.id, customer);
+        let mut rows = self.rows(register_event, &receipt.id, customer);
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             let kind = match (&line.detail.returned, &receipt.detail.voids) {
                 (None, _) => "sale",
@@ -91,82 +98,91 @@ impl<W: Write> CsvTable<W> {
             rows.line(kind, line, Some(total))?;
         }
         for tender in &receipt.tenders {
-            rows.paid("tender", tender.kind(), tender.amount())?;
+            rows.amount_row("tender", tender.kind(), tender.amount())?;
         }
         match receipt.change.is_zero() {
             true => Ok(()),
-            false => rows.paid("change", "cash", -receipt.change),
+            false => rows.amount_row("change", "cash", -receipt.change),
         }
     }
 
-    fn unpaid(&mut self, happened: &Happened<'_>, unpaid: &Unpaid<'_>) -> csv::Result<()> {
-        let kind = match unpaid.slip {
+    fn unpaid(
+        &mut self,
+        register_event: &RegisterEvent<'_>,
+        unpaid: &UnpaidSale<'_>,
+    ) -> csv::Result<()> {
+        let kind = match unpaid.ticket {
             Some(_) => "suspended",
             None => "voided",
         };
         let customer = unpaid.cart.customer.as_ref().map(|(id, _, _)| id);
-        let mut rows = self.rows(happened, unpaid.slip.unwrap_or_default(), customer);
+        let mut rows = self.rows(register_event, unpaid.ticket.unwrap_or_default(), customer);
         for line in unpaid.cart.live_lines() {
             rows.line(kind, line, unpaid.total(line.number))?;
         }
         Ok(())
     }
 
-    fn count(&mut self, happened: &Happened<'_>) -> csv::Result<()> {
-        let mut rows = self.rows(happened, "", None);
-        for Counted {
+    fn count(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<()> {
+        let mut rows = self.rows(register_event, "", None);
+        for TenderCount {
             tender,
             pieces,
             counted,
             expected,
-        } in happened.counted()
+        } in register_event.tender_counts()
         {
-            for (worth, count) in pieces {
-                let amount = worth.times(i64::from(*count));
+            for (denomination, count) in pieces {
+                let amount = denomination.times(i64::from(*count));
                 let mut cells = <[String; 15]>::default();
                 cells[QUANTITY] = count.to_string();
-                cells[UNIT_PRICE] = worth.to_string();
+                cells[UNIT_PRICE] = denomination.to_string();
                 rows.row("count", cells, Some((tender, amount)))?;
             }
             if pieces.is_empty() {
-                rows.paid("count", tender, counted)?;
+                rows.amount_row("count", tender, counted)?;
             }
             let over = counted - expected;
             match (over.is_zero(), over.is_negative()) {
                 (true, _) => {}
-                (false, false) => rows.paid("over", tender, over)?,
-                (false, true) => rows.paid("short", tender, over)?,
+                (false, false) => rows.amount_row("over", tender, over)?,
+                (false, true) => rows.amount_row("short", tender, over)?,
             }
         }
         Ok(())
     }
 
-    /// What the receipt shows, as its description; whether it is of a receipt.
-    fn signature(&mut self, happened: &Happened<'_>, link: &Signed) -> csv::Result<bool> {
+    /// Writes a signature row whose description is the code printed on the receipt. Returns false if the
+    /// signature is not for a receipt.
+    fn signature(
+        &mut self,
+        register_event: &RegisterEvent<'_>,
+        link: &SignatureLink,
+    ) -> csv::Result<bool> {
         let Some(id) = &link.receipt else {
             return Ok(false);
         };
         let mut cells = <[String; 15]>::default();
         cells[DESCRIPTION] = link.code();
-        self.rows(happened, id, None)
+        self.rows(register_event, id, None)
             .row("signature", cells, None)?;
         Ok(true)
     }
 
     fn rows<'r>(
         &'r mut self,
-        happened: &Happened<'_>,
+        register_event: &RegisterEvent<'_>,
         receipt: &str,
         customer: Option<&CustomerId>,
-    ) -> Rows<'r, W> {
-        let at = happened.at();
+    ) -> RowWriter<'r, W> {
+        let at = register_event.time_and_employee();
         let by = at.and_then(|(_, by)| by);
-        Rows {
+        RowWriter {
             out: &mut self.out,
-            begin: [
+            common_cells: [
                 receipt.to_owned(),
-                happened.lane.to_string(),
-                happened.day().map_or(String::new(), |day| day.0),
+                register_event.lane.to_string(),
+                register_event.day().map_or(String::new(), |day| day.0),
                 at.map_or(String::new(), |(at, _)| at.iso()),
                 by.map_or(String::new(), ToString::to_string),
                 customer.map_or(String::new(), ToString::to_string),
@@ -176,17 +192,17 @@ impl<W: Write> CsvTable<W> {
     }
 }
 
-/// The rows of one thing that happened.
-struct Rows<'r, W: Write> {
+/// Writes the rows for one event.
+struct RowWriter<'r, W: Write> {
     out: &'r mut csv::Writer<W>,
-    begin: [String; 6],
-    /// Of lines.
+    common_cells: [String; 6],
+    /// The currency of the item lines.
     currency: Option<Currency>,
 }
 
-impl<W: Write> Rows<'_, W> {
-    /// Something that is of no line.
-    fn paid(&mut self, kind: &str, tender: &str, amount: Money) -> csv::Result<()> {
+impl<W: Write> RowWriter<'_, W> {
+    /// Writes a row that has a tender and an amount but no item line.
+    fn amount_row(&mut self, kind: &str, tender: &str, amount: Money) -> csv::Result<()> {
         self.row(kind, Default::default(), Some((tender, amount)))
     }
 
@@ -208,14 +224,19 @@ impl<W: Write> Rows<'_, W> {
             paid.map_or(String::new(), |(_, amount)| amount.to_string()),
             currency.map_or(String::new(), |currency| currency.code().to_owned()),
         ];
-        let row = self.begin.iter().chain(&kind).chain(&line).chain(&paid);
-        self.out.write_record(row.map(|cell| harmless(cell)))
+        let row = self
+            .common_cells
+            .iter()
+            .chain(&kind)
+            .chain(&line)
+            .chain(&paid);
+        self.out.write_record(row.map(|cell| escape_formula(cell)))
     }
 }
 
-/// A cell that no spreadsheet takes for a formula: one that begins like one, and is no number, gets an apostrophe.
-/// Source: OWASP, CSV Injection.
-fn harmless(cell: &str) -> String {
+/// Prefixes an apostrophe to a cell that starts like a formula and is not a number, so that spreadsheets do
+/// not evaluate it. Source: OWASP, CSV Injection.
+fn escape_formula(cell: &str) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r', '＝', '＋', '－', '＠']);
     let digits = cell.strip_prefix('-').unwrap_or(cell);
     let is_number = digits.chars().all(|c| c.is_ascii_digit() || c == '.');
@@ -225,7 +246,7 @@ fn harmless(cell: &str) -> String {
     }
 }
 
-/// Places among the cells of a line.
+/// Indexes into the cells of an item line.
 const DESCRIPTION: usize = 3;
 const QUANTITY: usize = 5;
 const UNIT_PRICE: usize = 7;
@@ -242,7 +263,7 @@ fn line_cells(line: &Line, total: Option<&LineTotal>) -> [String; 15] {
         line.code.clone(),
         line.description.clone(),
         line.department.to_string(),
-        bare(line.quantity),
+        quantity_without_unit(line.quantity),
         match line.quantity.unit() {
             money::Unit::Each => "each",
             unit => unit.symbol(),
@@ -261,11 +282,11 @@ fn line_cells(line: &Line, total: Option<&LineTotal>) -> [String; 15] {
 
 #[cfg(test)]
 mod tests {
-    use super::harmless;
+    use super::escape_formula;
 
     #[test]
     fn no_cell_is_a_formula() {
-        let check = |cell: &str, expected: &str| assert_eq!(harmless(cell), expected);
+        let check = |cell: &str, expected: &str| assert_eq!(escape_formula(cell), expected);
         check("=HYPERLINK(\"http://x\")", "'=HYPERLINK(\"http://x\")");
         check("+1+cmd|' /C calc'!A0", "'+1+cmd|' /C calc'!A0");
         check("-2+3", "'-2+3");

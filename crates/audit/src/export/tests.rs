@@ -1,4 +1,4 @@
-//! Everything that a journal says, as a table and as a POSLog.
+//! Tests the CSV and POSLog exports with every kind of register event.
 
 use std::path::PathBuf;
 use std::process::Command;
@@ -10,7 +10,7 @@ use sale::{
     Receipt, Register, Tender, evolve,
 };
 
-use super::{CsvTable, Happened, PosLog, Workstation};
+use super::{CsvTable, PosLog, RegisterEvent, Workstation};
 use crate::golden;
 
 fn events() -> Vec<Event> {
@@ -31,20 +31,24 @@ fn events() -> Vec<Event> {
         Event::Completed { receipt, .. } => Some(receipt),
         _ => None,
     });
-    dress(receipts.next().expect("there are receipts"));
-    let takes_back = |receipt: &&mut Box<Receipt>| {
+    add_rare_details(receipts.next().expect("there are receipts"));
+    let has_return = |receipt: &&mut Box<Receipt>| {
         let mut lines = receipt.lines.iter();
         lines.any(|line| line.detail.returned.is_some())
     };
-    void(receipts.rfind(takes_back).expect("one takes goods back"));
-    let more = given_up(&events).chain([taken_back(&events)]);
+    void(
+        receipts
+            .rfind(has_return)
+            .expect("one receipt has a return"),
+    );
+    let more = voided_sale(&events).chain([refund_receipt(&events)]);
     let more: Vec<Event> = more.collect();
     events.extend(more);
     events
 }
 
-/// A sale that is begun and voided.
-fn given_up(events: &[Event]) -> impl Iterator<Item = Event> {
+/// Returns the events of a sale that is started and then voided.
+fn voided_sale(events: &[Event]) -> impl Iterator<Item = Event> {
     let is_part: [fn(&Event) -> bool; 3] = [
         |event| matches!(event, Event::CartOpened { .. }),
         |event| matches!(event, Event::LineAdded { .. }),
@@ -54,8 +58,8 @@ fn given_up(events: &[Event]) -> impl Iterator<Item = Event> {
     is_part.map(part).into_iter().flatten()
 }
 
-/// A receipt with nothing but goods that came back, and money for them.
-fn taken_back(events: &[Event]) -> Event {
+/// Returns a receipt that has only returned items and a cash refund.
+fn refund_receipt(events: &[Event]) -> Event {
     let mut receipts = events.iter().filter_map(|event| match event {
         Event::Completed { cart, receipt } => Some((*cart, receipt.clone())),
         _ => None,
@@ -68,7 +72,7 @@ fn taken_back(events: &[Event]) -> Event {
     Event::Completed { cart, receipt }
 }
 
-/// Has a receipt take back another one as a whole.
+/// Turns a receipt into a post-void of another receipt.
 fn void(receipt: &mut Receipt) {
     receipt.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
@@ -77,12 +81,12 @@ fn void(receipt: &mut Receipt) {
             by: "102".into(),
             reason: "rung up twice".to_owned(),
         },
-        frees: Vec::new(),
+        released: Vec::new(),
         coupons: Vec::new(),
     }));
 }
 
-/// Gives each line of a receipt what it costs, where the example leaves that out.
+/// Fills in the line totals that the example receipt omits.
 fn with_totals(mut event: Event) -> Event {
     if let Event::Completed { receipt, .. } = &mut event {
         let known = std::mem::take(&mut receipt.totals.lines);
@@ -96,8 +100,8 @@ fn with_totals(mut event: Event) -> Event {
     event
 }
 
-/// Gives a receipt what few lines have.
-fn dress(receipt: &mut Receipt) {
+/// Adds rarely used line details to a receipt.
+fn add_rare_details(receipt: &mut Receipt) {
     let usd = |minor| Money::from_minor(minor, Currency::USD);
     let (line, total) = (&mut receipt.lines[0], &mut receipt.totals.lines[0]);
     line.detail.marks.lot = Some("L7".to_owned());
@@ -135,11 +139,11 @@ fn plain(line: &Line) -> LineTotal {
     }
 }
 
-/// Hands over each event with the register before it.
-fn each(mut take: impl FnMut(&Happened<'_>)) {
+/// Calls `take` with each event and the register's state before it.
+fn each(mut take: impl FnMut(&RegisterEvent<'_>)) {
     let mut before = Register::default();
     for (seq, event) in (1..).zip(events()) {
-        take(&Happened {
+        take(&RegisterEvent {
             lane: 3,
             seq,
             before: &before,
@@ -151,45 +155,45 @@ fn each(mut take: impl FnMut(&Happened<'_>)) {
 
 fn poslog() -> String {
     let mut log = PosLog::begin(Vec::new()).unwrap();
-    each(|happened| {
+    each(|register_event| {
         let place = Workstation {
             store: "0042",
             store_name: "Müller & Söhne\u{1}",
-            lane: happened.lane,
-            seq: happened.seq,
+            lane: register_event.lane,
+            seq: register_event.seq,
         };
-        log.event(&place, happened).unwrap();
+        log.event(&place, register_event).unwrap();
     });
     String::from_utf8(log.end().unwrap()).unwrap()
 }
 
 #[test]
-fn receipts_and_cash_as_a_poslog() {
+fn exports_receipts_and_cash_as_poslog() {
     expect_file!["golden/poslog.xml"].assert_eq(&poslog());
 }
 
 #[test]
-fn receipts_as_a_table() {
+fn exports_receipts_as_csv() {
     let mut bytes = Vec::new();
     let mut table = CsvTable::begin(&mut bytes).unwrap();
-    each(|happened| {
-        table.event(happened).unwrap();
+    each(|register_event| {
+        table.event(register_event).unwrap();
     });
     table.end().unwrap();
     let text = String::from_utf8(bytes).unwrap();
     expect_file!["golden/receipts.csv"].assert_eq(&text);
 }
 
-/// The schema is the standard body's and not part of this project: where `LANEMESH_POSLOG_XSD` names
-/// a copy of `POSLogV6.0.0.xsd`, what is written is held against it with `xmllint`.
+/// Validates the output with `xmllint` if `LANEMESH_POSLOG_XSD` points to a copy of `POSLogV6.0.0.xsd`. The
+/// schema belongs to the standards body and is not included in this project.
 #[test]
-fn a_poslog_is_what_its_schema_allows() {
+fn poslog_conforms_to_its_schema() {
     let Some(schema) = std::env::var_os("LANEMESH_POSLOG_XSD") else {
-        eprintln!("left out: LANEMESH_POSLOG_XSD does not name a copy of POSLogV6.0.0.xsd");
+        eprintln!("skipped: LANEMESH_POSLOG_XSD does not point to a copy of POSLogV6.0.0.xsd");
         return;
     };
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("poslog.xml");
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("poslog.xml");
     std::fs::write(&file, poslog()).unwrap();
     let mut xmllint = Command::new("xmllint");
     xmllint
@@ -198,7 +202,7 @@ fn a_poslog_is_what_its_schema_allows() {
         .arg(&file);
     let output = xmllint
         .output()
-        .expect("xmllint is of the package libxml2-utils");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{said}");
+        .expect("xmllint should be installed (package libxml2-utils)");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{stderr}");
 }

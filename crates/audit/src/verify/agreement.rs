@@ -1,5 +1,5 @@
-//! Whether lanes that have applied the same log hold the same state, also where one has applied
-//! more than another.
+//! Checks that lanes that have applied the same log have the same state, even if one is further ahead than
+//! another.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use super::audit::{Audit, STATE_REMEDY};
 use super::findings::AuditCheck;
 use super::rows::differing_tables;
 
-/// Lanes that agree: places in the list of states. The first stands for all.
+/// The indexes of states that agree with each other. The first represents the group.
 type Group = Vec<usize>;
 
 /// Compares the states with each other.
@@ -23,16 +23,16 @@ pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
         }
         if Some(state.epoch.number) != newest {
             audit.findings.note(format!(
-                "{} is of the epoch before the store was recovered, and is compared with no other \
-                 state. Let it join again.",
-                state.place
+                "{} is from the epoch before the store was recovered, so it was not \
+                 compared with other states. Rejoin this lane to the store.",
+                state.location
             ));
             continue;
         }
         let same = groups
             .iter()
-            .map(|group| shared(state, &states[group[0]].0));
-        match same.enumerate().find(|(_, shared)| match shared {
+            .map(|group| latest_common_hash(state, &states[group[0]].0));
+        match same.enumerate().find(|(_, common)| match common {
             Some((_, left, right)) => left == right,
             None => false,
         }) {
@@ -42,38 +42,41 @@ pub fn check(audit: &mut Audit, states: &[(StateSummary, &dyn Tables)]) {
     }
     let lanes = groups.iter().map(Vec::len).sum::<usize>();
     audit.findings.checked(AuditCheck::Agreement, lanes as u64);
-    // The largest group is taken to be right.
+    // Assume that the largest group is correct.
     groups.sort_by_key(|group| std::cmp::Reverse(group.len()));
-    let Some((most, others)) = groups.split_first() else {
+    let Some((majority, others)) = groups.split_first() else {
         return;
     };
     for other in others {
-        disagree(audit, states, most, other);
+        report_disagreement(audit, states, majority, other);
     }
 }
 
-/// The newest log index at which both hashes are known, and the two hashes.
-fn shared(left: &StateSummary, right: &StateSummary) -> Option<(u64, StateHash, StateHash)> {
+/// Returns the latest log index for which both states have a hash, and the two hashes.
+fn latest_common_hash(
+    left: &StateSummary,
+    right: &StateSummary,
+) -> Option<(u64, StateHash, StateHash)> {
     let mut newest_first = left.hashes.iter().rev();
     newest_first.find_map(|(index, hash)| Some((*index, *hash, *right.hashes.get(index)?)))
 }
 
-fn disagree(
+fn report_disagreement(
     audit: &mut Audit,
     states: &[(StateSummary, &dyn Tables)],
-    most: &Group,
+    majority: &Group,
     other: &Group,
 ) {
     let names = |group: &Group| {
-        let places = group.iter().map(|i| states[*i].0.place.as_str());
+        let places = group.iter().map(|i| states[*i].0.location.as_str());
         places.collect::<Vec<_>>().join(", ")
     };
-    let ((left, left_tables), (right, right_tables)) = (&states[most[0]], &states[other[0]]);
-    let Some((index, _, _)) = shared(left, right) else {
+    let ((left, left_tables), (right, right_tables)) = (&states[majority[0]], &states[other[0]]);
+    let Some((index, _, _)) = latest_common_hash(left, right) else {
         audit.findings.note(format!(
             "{} and {} are too far apart in the log to be compared.",
             names(other),
-            names(most)
+            names(majority)
         ));
         return;
     };
@@ -81,21 +84,23 @@ fn disagree(
     let detail = match is_newest(&left.hashes) && is_newest(&right.hashes) {
         false => String::new(),
         true => match differing_tables(*left_tables, *right_tables) {
-            Ok(tables) => format!(" {}.", in_words(&tables)),
-            Err(TableError { reason, .. }) => format!(" What differs cannot be read ({reason})."),
+            Ok(tables) => format!(" {}.", describe_tables(&tables)),
+            Err(TableError { reason, .. }) => {
+                format!(" The differences could not be read ({reason}).")
+            }
         },
     };
     let message = format!(
-        "At log index {index} the state is not the same as in {}.{detail} One of them is wrong. \
+        "At log index {index} the state differs from {}.{detail} One of them is wrong. \
          {STATE_REMEDY}",
-        names(most)
+        names(majority)
     );
     audit
         .findings
         .problem(AuditCheck::Agreement, &names(other), message);
 }
 
-fn in_words(tables: &[(Table, u64)]) -> String {
+fn describe_tables(tables: &[(Table, u64)]) -> String {
     let words: Vec<String> = tables
         .iter()
         .map(|(table, rows)| format!("{table:?} {rows}"))

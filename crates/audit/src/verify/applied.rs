@@ -1,103 +1,111 @@
-//! One lane's copy of the store's state, checked against itself: no gap in what was applied, every
-//! figure equal to what the applied sales come to, the hash equal to the rows.
+//! Checks one lane's copy of the store state for internal consistency: the applied entries have no gaps,
+//! every total matches the applied sales, and the state hash matches the rows.
 
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::{
-    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, RightTotals, StateHash, StoreView, Table,
-    TableError, Tables, computed_hash, hashes_at, stored_hash,
+    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, ReservationTotals, StateHash, StoreView,
+    Table, TableError, Tables, computed_hash, hash_history, stored_hash,
 };
 
-use super::audit::{Audit, STATE_REMEDY, span};
-use super::chain::{Broken, Chain};
+use super::audit::{Audit, STATE_REMEDY, format_entry_range};
+use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
 use super::rows::Rows;
-use super::tally::{EntrySums, TallyEffect, differing};
+use super::tally::{EntryTally, TallyEffect, mismatched_totals};
 
-/// Entries read at a time.
+/// The number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 
-/// What of a state matters for comparing it with another lane's.
+/// The parts of a state that are needed to compare it with another lane's.
 pub struct StateSummary {
-    pub place: String,
-    /// State hash by log index, the newest few thousand.
+    pub location: String,
+    /// The most recent few thousand state hashes, by log index.
     pub hashes: BTreeMap<u64, StateHash>,
-    /// The store's epoch it belongs to.
+    /// The store epoch that the state belongs to.
     pub epoch: Epoch,
 }
 
-/// Checks a state. Fails where it cannot be read.
+/// Checks a state. Returns an error if it cannot be read.
 pub fn check(
     audit: &mut Audit,
-    place: &str,
+    location: &str,
     tables: &dyn Tables,
 ) -> Result<StateSummary, TableError> {
-    let hashes = hashes_at(tables)?;
+    let hashes = hash_history(tables)?;
     let view = StoreView::new(tables);
     let applied = StateSummary {
-        place: place.to_owned(),
+        location: location.to_owned(),
         hashes,
         epoch: view.store()?.map_or(Epoch::FIRST, |record| record.epoch()),
     };
     match view.store()? {
         None => {
-            audit
-                .findings
-                .note(format!("{place} has not received the store's state yet."));
+            audit.findings.note(format!(
+                "{location} has not received the store's state yet."
+            ));
             return Ok(applied);
         }
         Some(record) if record.store != audit.store => {
             let message = format!(
-                "The state is of store {} ({}), the lane is of store {}. {STATE_REMEDY}",
+                "The state belongs to store {} ({}), but the lane belongs to store {}. \
+                 {STATE_REMEDY}",
                 record.store, record.name, audit.store
             );
-            audit.findings.problem(AuditCheck::Folders, place, message);
+            audit
+                .findings
+                .problem(AuditCheck::DataDirs, location, message);
             return Ok(applied);
         }
         Some(_) => {}
     }
     let lanes = view.lanes()?;
     for lane in &lanes {
-        audit.number(lane.lane, lane.number);
+        audit.set_lane_number(lane.lane, lane.number);
     }
-    let mut reading = Reading {
+    let mut state_check = StateCheck {
         audit,
-        place,
+        location,
         chains: BTreeMap::new(),
-        tally: EntrySums::default(),
+        tally: EntryTally::default(),
         last: 0,
         gaps: false,
     };
-    reading.entries(tables, &view)?;
-    reading.ends(&view, &lanes)?;
-    reading.totals(&view)?;
-    reading.stock(tables, &view)?;
-    reading.rights(&view)?;
-    reading.hash(tables, &applied)?;
-    reading.exceptions(&view)?;
+    state_check.check_entries(tables, &view)?;
+    state_check.check_heads(&view, &lanes)?;
+    state_check.check_totals(&view)?;
+    state_check.check_stock(tables, &view)?;
+    state_check.check_reservations(&view)?;
+    state_check.check_hash(tables, &applied)?;
+    state_check.note_exceptions(&view)?;
     Ok(applied)
 }
 
-struct Reading<'a> {
+struct StateCheck<'a> {
     audit: &'a mut Audit,
-    place: &'a str,
+    location: &'a str,
     chains: BTreeMap<LaneId, Chain>,
-    tally: EntrySums,
+    tally: EntryTally,
     /// The last global sequence seen.
     last: u64,
-    /// Whether applied entries are missing. What follows from that is not told again.
+    /// Whether any applied entries are missing. If so, the problems that follow from that are not reported
+    /// separately.
     gaps: bool,
 }
 
-impl Reading<'_> {
+impl StateCheck<'_> {
     fn problem(&mut self, check: AuditCheck, message: &str) {
         let message = format!("{message} {STATE_REMEDY}");
-        self.audit.findings.problem(check, self.place, message);
+        self.audit.findings.problem(check, self.location, message);
     }
 
-    /// Every applied entry, in the store's order.
-    fn entries(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
+    /// Checks every applied entry, in the store's global order.
+    fn check_entries(
+        &mut self,
+        tables: &dyn Tables,
+        view: &StoreView<'_>,
+    ) -> Result<(), TableError> {
         let mut read = 0;
         while self.last < u64::MAX {
             match view.entries_after(self.last, PAGE_ENTRIES) {
@@ -105,11 +113,11 @@ impl Reading<'_> {
                 Ok(page) => {
                     read += page.len() as u64;
                     page.iter()
-                        .for_each(|(global, entry)| self.entry(*global, entry));
+                        .for_each(|(global, entry)| self.check_entry(*global, entry));
                 }
                 Err(_) => {
                     read += 1;
-                    self.one_entry(tables, view)?;
+                    self.check_next_entry(tables, view)?;
                 }
             }
         }
@@ -121,76 +129,89 @@ impl Reading<'_> {
         Ok(())
     }
 
-    /// The next entry alone: it, or one close behind it, is no entry.
-    fn one_entry(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
+    /// Reads just the next entry. This is the fallback when a page fails to load because one of its entries
+    /// is corrupt.
+    fn check_next_entry(
+        &mut self,
+        tables: &dyn Tables,
+        view: &StoreView<'_>,
+    ) -> Result<(), TableError> {
         let error = match view.entries_after(self.last, 1) {
             Ok(page) => {
                 page.iter()
-                    .for_each(|(global, entry)| self.entry(*global, entry));
+                    .for_each(|(global, entry)| self.check_entry(*global, entry));
                 return Ok(());
             }
             Err(error) => error,
         };
         let from = (self.last + 1).to_be_bytes();
         let rows = tables.scan(Table::Entry, &from, 1)?;
-        let Some(global) = rows.first().and_then(|(key, _)| global_of(key)) else {
+        let Some(global) = rows.first().and_then(|(key, _)| parse_global_seq(key)) else {
             return Err(error);
         };
-        self.number(global);
+        self.advance_to(global);
         self.gaps = true;
         self.problem(
             AuditCheck::AppliedEntries,
-            &format!("Number {global} of the applied entries cannot be read ({error})."),
+            &format!("Applied entry {global} cannot be read ({error})."),
         );
         Ok(())
     }
 
-    /// Takes note of a place in the store's order.
-    fn number(&mut self, global: u64) {
+    /// Advances to a global sequence number, reporting any gap before it.
+    fn advance_to(&mut self, global: u64) {
         if global > self.last + 1 {
-            self.gap(self.last + 1, global - 1);
+            self.report_gap(self.last + 1, global - 1);
         }
         self.last = global;
     }
 
-    fn gap(&mut self, from: u64, to: u64) {
+    fn report_gap(&mut self, from: u64, to: u64) {
         self.gaps = true;
         let message = format!(
-            "{} in the store's order: not there, although later ones were applied.",
-            span(from, to)
+            "{} in the store's order: missing, although later entries were applied.",
+            format_entry_range(from, to)
         );
         self.problem(AuditCheck::AppliedEntries, &message);
     }
 
-    fn entry(&mut self, global: u64, entry: &Entry) {
-        self.number(global);
+    fn check_entry(&mut self, global: u64, entry: &Entry) {
+        self.advance_to(global);
         let store = self.audit.store;
         let chain = self.chains.entry(entry.lane);
         let chain = chain.or_insert_with(|| Chain::new(store));
         for broken in chain.follow(entry) {
-            let told = self.gaps && matches!(broken, Broken::Missing { .. });
-            if !told {
-                self.audit
-                    .broken(AuditCheck::AppliedEntries, self.place, entry.lane, &broken);
+            let already_reported = self.gaps && matches!(broken, ChainFault::Missing { .. });
+            if !already_reported {
+                self.audit.report_chain_fault(
+                    AuditCheck::AppliedEntries,
+                    self.location,
+                    entry.lane,
+                    &broken,
+                );
             }
         }
         let counted = self.tally.count(entry);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
-        if let TallyEffect::Again(id) = counted {
+        if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is counted twice.");
             self.problem(AuditCheck::Receipts, &message);
         }
-        self.audit.known.see(self.place, entry, is_sale);
+        self.audit.seen.record(self.location, entry, is_sale);
     }
 
-    /// Whether the entries end where the store's own counts say.
-    fn ends(&mut self, view: &StoreView<'_>, lanes: &[LaneRecord]) -> Result<(), TableError> {
-        let counted = view.entries()?;
+    /// Checks that the applied entries end where the store's own counters say they do.
+    fn check_heads(
+        &mut self,
+        view: &StoreView<'_>,
+        lanes: &[LaneRecord],
+    ) -> Result<(), TableError> {
+        let counted = view.entry_count()?;
         if counted > self.last {
-            self.gap(self.last + 1, counted);
+            self.report_gap(self.last + 1, counted);
         } else if counted < self.last {
             let message = format!(
-                "{} entries are there; the store has counted {counted}.",
+                "There are {} applied entries, but the store has counted {counted}.",
                 self.last
             );
             self.problem(AuditCheck::AppliedEntries, &message);
@@ -199,13 +220,14 @@ impl Reading<'_> {
         for lane in lanes {
             let chain = self.chains.remove(&lane.lane);
             let chain = chain.unwrap_or_else(|| Chain::new(store));
-            self.audit.applied_to(self.place, lane.lane, chain.last());
-            let may_differ = self.gaps || !chain.is_whole();
+            self.audit
+                .record_applied(self.location, lane.lane, chain.last());
+            let may_differ = self.gaps || !chain.is_intact();
             if chain.head() != lane.head && !may_differ {
                 let message = format!(
                     "The applied entries of {} end with {}; the store's record of the lane says \
                      {}.",
-                    self.audit.name(lane.lane),
+                    self.audit.lane_name(lane.lane),
                     chain.last(),
                     lane.head.next_seq.saturating_sub(1),
                 );
@@ -214,22 +236,22 @@ impl Reading<'_> {
         }
         for lane in std::mem::take(&mut self.chains).into_keys() {
             let message = format!(
-                "Entries of {} were applied, and it is no lane of this store.",
-                self.audit.name(lane)
+                "Entries of {} were applied, but it is not a lane of this store.",
+                self.audit.lane_name(lane)
             );
             self.problem(AuditCheck::AppliedEntries, &message);
         }
         Ok(())
     }
 
-    fn totals(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+    fn check_totals(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
         let stored = view.totals()?;
         let stored = stored
             .into_iter()
             .map(|(day, lane, total)| ((day, lane), total))
             .collect();
-        for (day, lane, what) in differing(&stored, &self.tally.totals) {
-            let message = format!("{}, {day}: {what}.", self.audit.name(lane));
+        for (day, lane, difference) in mismatched_totals(&stored, &self.tally.totals) {
+            let message = format!("{}, {day}: {difference}.", self.audit.lane_name(lane));
             self.problem(AuditCheck::Totals, &message);
         }
         let findings = &mut self.audit.findings;
@@ -237,9 +259,9 @@ impl Reading<'_> {
         Ok(())
     }
 
-    fn stock(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
+    fn check_stock(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
         let mut counted = std::mem::take(&mut self.tally.stock_milli);
-        let mut figures = 0;
+        let mut items_checked = 0;
         for row in Rows::new(tables, Table::Stock) {
             let (key, _) = row?;
             let item = ItemId(String::from_utf8_lossy(&key).into_owned());
@@ -247,21 +269,23 @@ impl Reading<'_> {
                 .remove(&item)
                 .unwrap_or(0)
                 .saturating_add(view.imported_milli(&item)?);
-            self.stock_of(&item, view.stock_milli(&item)?, expected);
-            figures += 1;
+            self.check_item_stock(&item, view.stock_milli(&item)?, expected);
+            items_checked += 1;
         }
         for (item, stock_milli) in counted {
-            self.stock_of(&item, 0, stock_milli);
+            self.check_item_stock(&item, 0, stock_milli);
         }
-        self.audit.findings.checked(AuditCheck::Stock, figures);
+        self.audit
+            .findings
+            .checked(AuditCheck::Stock, items_checked);
         Ok(())
     }
 
-    fn rights(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
-        for (kind, sum) in view.right_totals()? {
-            self.audit.findings.checked(AuditCheck::Rights, 1);
-            if !sum.adds_up() {
-                let RightTotals {
+    fn check_reservations(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+        for (kind, sum) in view.reservation_totals()? {
+            self.audit.findings.checked(AuditCheck::Reservations, 1);
+            if !sum.is_balanced() {
+                let ReservationTotals {
                     granted,
                     spent,
                     held,
@@ -270,26 +294,30 @@ impl Reading<'_> {
                     ..
                 } = sum;
                 let message = format!(
-                    "Rights ({kind:?}): {granted} were granted, but {spent} spent, {held} held, {returned} returned \
-                     and {reclaimed} reclaimed."
+                    "Reservations ({kind:?}): {granted} were granted, but {spent} spent, \
+                     {held} held, {returned} returned and {reclaimed} reclaimed."
                 );
-                self.problem(AuditCheck::Rights, &message);
+                self.problem(AuditCheck::Reservations, &message);
             }
         }
         Ok(())
     }
 
-    fn stock_of(&mut self, item: &ItemId, stored_milli: i64, counted_milli: i64) {
+    fn check_item_stock(&mut self, item: &ItemId, stored_milli: i64, counted_milli: i64) {
         if stored_milli != counted_milli {
             let message = format!(
-                "Item {item}: the stock says {stored_milli}, its sales come to {counted_milli} \
-                 (thousandths of its unit)."
+                "Item {item}: the stored stock is {stored_milli}, but its sales add up to \
+                 {counted_milli} (in thousandths of its unit)."
             );
             self.problem(AuditCheck::Stock, &message);
         }
     }
 
-    fn hash(&mut self, tables: &dyn Tables, applied: &StateSummary) -> Result<(), TableError> {
+    fn check_hash(
+        &mut self,
+        tables: &dyn Tables,
+        applied: &StateSummary,
+    ) -> Result<(), TableError> {
         let (stored, computed) = (stored_hash(tables)?, computed_hash(tables)?);
         self.audit.findings.checked(AuditCheck::StateHashes, 1);
         let newest = applied.hashes.last_key_value();
@@ -297,20 +325,23 @@ impl Reading<'_> {
             self.problem(
                 AuditCheck::StateHashes,
                 &format!(
-                    "The rows have the hash {computed}, and {stored} was written down: a row was \
-                     changed past the store's rules."
+                    "The rows hash to {computed}, but the stored hash is {stored}: a row \
+                     was modified outside the store's rules."
                 ),
             );
         } else if let Some((index, newest)) = newest.filter(|(_, newest)| **newest != stored) {
             self.problem(
                 AuditCheck::StateHashes,
-                &format!("The hash noted at log index {index} is {newest}, the state's {stored}."),
+                &format!(
+                    "The hash recorded at log index {index} is {newest}, but the state's hash \
+                 is {stored}."
+                ),
             );
         }
         Ok(())
     }
 
-    fn exceptions(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+    fn note_exceptions(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
         let exceptions = view.exception_list()?;
         let refused = exceptions
             .iter()
@@ -319,28 +350,28 @@ impl Reading<'_> {
         let findings = &mut self.audit.findings;
         if !exceptions.is_empty() {
             findings.note(format!(
-                "{}: {} exceptions are written down for a person, {refused} of them about \
-                 journals that were not taken.",
-                self.place,
+                "{}: {} exceptions are flagged for review, {refused} of them for rejected \
+                 journals.",
+                self.location,
                 exceptions.len()
             ));
         }
         if self.tally.unreadable > 0 {
             findings.note(format!(
-                "{}: {} entries are of a later release and count in no total yet.",
-                self.place, self.tally.unreadable
+                "{}: {} entries are from a newer release and are not yet included in any total.",
+                self.location, self.tally.unreadable
             ));
         }
         for receipt in &self.tally.uncountable {
             findings.note(format!(
                 "{}: receipt {receipt} cannot be added to its day's total.",
-                self.place
+                self.location
             ));
         }
         Ok(())
     }
 }
 
-fn global_of(key: &[u8]) -> Option<u64> {
+fn parse_global_seq(key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(key.try_into().ok()?))
 }

@@ -1,29 +1,29 @@
-//! Following one lane's hash chain over the entries that someone holds.
+//! Verifies one lane's hash chain over the entries that a source holds.
 
 use ledger::{Entry, EntryError, EntryHash, Head, Seq, StoreId};
 
-/// A place where a chain does not hold.
+/// A fault in a hash chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Broken {
+pub enum ChainFault {
     Missing {
         from: Seq,
         to: Seq,
     },
-    /// An entry of a number that has been seen.
+    /// An entry whose sequence number has already been seen.
     Repeated {
         seq: Seq,
     },
-    Bad(EntryError),
+    Invalid(EntryError),
 }
 
-/// A lane's chain as far as it was followed.
+/// The progress of verifying a lane's hash chain.
 pub struct Chain {
     store: StoreId,
     head: Head,
-    /// Whether the next entry must name the head's hash. Behind a fault it need not: the fault has
-    /// been told, and is not told again of what follows it.
+    /// Whether the next entry must link to the head's hash. This is false right after a fault, so that the
+    /// same fault is not reported again for the following entry.
     linked: bool,
-    whole: bool,
+    intact: bool,
 }
 
 impl Chain {
@@ -32,7 +32,7 @@ impl Chain {
             store,
             head: Head::default(),
             linked: true,
-            whole: true,
+            intact: true,
         }
     }
 
@@ -40,40 +40,40 @@ impl Chain {
         self.head
     }
 
-    /// The number of the last entry; 0 before the first.
+    /// Returns the sequence number of the last entry, or 0 if there is none.
     pub fn last(&self) -> Seq {
         self.head.next_seq - 1
     }
 
-    /// Whether no fault was met so far.
-    pub fn is_whole(&self) -> bool {
-        self.whole
+    /// Whether no fault has been found so far.
+    pub fn is_intact(&self) -> bool {
+        self.intact
     }
 
-    /// Takes the next entry and tells what is wrong with it and before it.
-    pub fn follow(&mut self, entry: &Entry) -> Vec<Broken> {
-        let mut broken = Vec::new();
-        let due = self.head.next_seq;
-        if entry.seq < due {
-            broken.push(Broken::Repeated { seq: entry.seq });
+    /// Checks the next entry and returns any faults in it or gaps before it.
+    pub fn follow(&mut self, entry: &Entry) -> Vec<ChainFault> {
+        let mut faults = Vec::new();
+        let expected_seq = self.head.next_seq;
+        if entry.seq < expected_seq {
+            faults.push(ChainFault::Repeated { seq: entry.seq });
         } else {
-            if entry.seq > due {
-                broken.push(Broken::Missing {
-                    from: due,
+            if entry.seq > expected_seq {
+                faults.push(ChainFault::Missing {
+                    from: expected_seq,
                     to: entry.seq - 1,
                 });
                 self.linked = false;
             }
             let checked = self.check(entry);
             self.linked = checked.is_ok();
-            broken.extend(checked.err().map(Broken::Bad));
+            faults.extend(checked.err().map(ChainFault::Invalid));
             self.head = Head {
                 next_seq: entry.seq.saturating_add(1),
                 hash: entry.hash(),
             };
         }
-        self.whole &= broken.is_empty();
-        broken
+        self.intact &= faults.is_empty();
+        faults
     }
 
     fn check(&self, entry: &Entry) -> Result<(), EntryError> {
@@ -81,8 +81,9 @@ impl Chain {
             true => self.head.hash,
             false => match entry.body() {
                 Ok(body) => body.prev,
-                // Its link cannot be read apart from the rest; the next entry checks it.
-                Err(EntryError::FromTheFuture { .. }) => return Ok(()),
+                // The link cannot be decoded without the rest of the entry. The next entry's link verifies
+                // this one.
+                Err(EntryError::UnsupportedVersion { .. }) => return Ok(()),
                 Err(error) => return Err(error),
             },
         };
@@ -93,19 +94,19 @@ impl Chain {
         entry.check_follows(self.store, &before).map(|_| ())
     }
 
-    /// Tells that the chain goes on to an entry `to` that is not there.
-    pub fn cut_short(&mut self, to: Seq) -> Option<Broken> {
+    /// Skips ahead to entry `to`, which should exist but does not, and returns the missing range.
+    pub fn skip_missing(&mut self, to: Seq) -> Option<ChainFault> {
         let from = self.head.next_seq;
         if to < from {
             return None;
         }
         self.head.next_seq = to.saturating_add(1);
         self.linked = false;
-        self.whole = false;
-        Some(Broken::Missing { from, to })
+        self.intact = false;
+        Some(ChainFault::Missing { from, to })
     }
 
-    /// Whether the chain ends where someone else says.
+    /// Whether the chain ends at the given head.
     pub fn ends_at(&self, next_seq: Seq, hash: EntryHash) -> bool {
         self.head == Head { next_seq, hash }
     }

@@ -1,28 +1,28 @@
-//! What a verification checked and found, and how it is printed.
+//! The results of a verification, and their text and JSON output.
 //!
-//! Problems decide about success; notes tell what a person should know and is no fault.
+//! A problem makes the verification fail. A note is only informational.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-/// The most problems listed of one check; the others are counted.
+/// The maximum number of problems listed for each check. Any more are only counted.
 const PROBLEMS_LISTED_MAX: usize = 100;
 
 /// The checks, in the order in which they are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum AuditCheck {
-    Folders,
+    DataDirs,
     Files,
     Chains,
-    SameEverywhere,
-    JournalsWhole,
+    ReplicasMatch,
+    JournalsComplete,
     AppliedEntries,
     Receipts,
     Totals,
     Stock,
-    Rights,
+    Reservations,
     StateHashes,
     Agreement,
     HeadOffice,
@@ -31,22 +31,22 @@ pub enum AuditCheck {
 }
 
 impl AuditCheck {
-    /// What was checked, as people and programs read it.
-    pub fn what(self) -> &'static str {
+    /// Returns the check's description, which appears in both text and JSON output.
+    pub fn description(self) -> &'static str {
         match self {
-            AuditCheck::Folders => "lane folders of one store",
+            AuditCheck::DataDirs => "lane data directories of one store",
             AuditCheck::Files => "database files without damage",
             AuditCheck::Chains => "journal entries in unbroken hash chains",
-            AuditCheck::SameEverywhere => "entries compared with another holder's",
-            AuditCheck::JournalsWhole => "journals that end no earlier than anyone's copy",
+            AuditCheck::ReplicasMatch => "entries compared with another replica",
+            AuditCheck::JournalsComplete => "journals at least as long as their replicas",
             AuditCheck::AppliedEntries => "applied entries without a gap",
             AuditCheck::Receipts => "receipts counted once",
             AuditCheck::Totals => "day totals equal to their receipts",
-            AuditCheck::Stock => "stock figures equal to the sales",
-            AuditCheck::Rights => {
-                "kinds of rights with granted = spent + held + returned + reclaimed"
+            AuditCheck::Stock => "stock levels consistent with sales",
+            AuditCheck::Reservations => {
+                "kinds of reservations with granted = spent + held + returned + reclaimed"
             }
-            AuditCheck::StateHashes => "state hashes equal to the rows",
+            AuditCheck::StateHashes => "state hashes that match the rows",
             AuditCheck::Agreement => "lanes in agreement on the store's state",
             AuditCheck::HeadOffice => "entries at head office",
             AuditCheck::HeadOfficeTotals => "day totals at head office equal to their receipts",
@@ -58,35 +58,35 @@ impl AuditCheck {
 #[derive(Clone)]
 struct Problem {
     check: AuditCheck,
-    place: String,
+    location: String,
     message: String,
 }
 
-/// Everything that was checked, and what came of it.
+/// The results of a verification: the checks that ran, and the problems and notes that they produced.
 #[derive(Default)]
 pub struct Findings {
     counts: BTreeMap<AuditCheck, u64>,
     problems: Vec<Problem>,
-    /// How many problems each check has, listed or not.
+    /// The number of problems for each check, including unlisted ones.
     found: BTreeMap<AuditCheck, usize>,
     notes: Vec<String>,
 }
 
 impl Findings {
-    /// Says that `n` more things were checked, with whatever outcome.
+    /// Records that `n` more things were checked, whether or not they passed.
     pub fn checked(&mut self, check: AuditCheck, n: u64) {
         *self.counts.entry(check).or_default() += n;
     }
 
-    pub fn problem(&mut self, check: AuditCheck, place: &str, message: impl Into<String>) {
-        // What went wrong was looked at.
+    pub fn problem(&mut self, check: AuditCheck, location: &str, message: impl Into<String>) {
+        // Make sure that a check with a problem appears in the list of checks.
         self.counts.entry(check).or_default();
         let found = self.found.entry(check).or_default();
         *found += 1;
         if *found <= PROBLEMS_LISTED_MAX {
             self.problems.push(Problem {
                 check,
-                place: place.to_owned(),
+                location: location.to_owned(),
                 message: message.into(),
             });
         }
@@ -96,12 +96,12 @@ impl Findings {
         self.notes.push(text.into());
     }
 
-    /// Whether nothing was found wrong.
-    pub fn is_sound(&self) -> bool {
+    /// Whether no problems were found.
+    pub fn is_ok(&self) -> bool {
         self.problems.is_empty()
     }
 
-    /// The problems, and of each check how many more there are than are listed.
+    /// Returns the listed problems, followed by a count of the unlisted ones for each check.
     fn listed(&self) -> impl Iterator<Item = Cow<'_, Problem>> {
         let more = self.found.iter().filter_map(|(check, found)| {
             let more = found
@@ -109,25 +109,25 @@ impl Findings {
                 .filter(|more| *more > 0)?;
             Some(Cow::Owned(Problem {
                 check: *check,
-                place: String::new(),
+                location: String::new(),
                 message: format!("{more} more problems of this kind are not listed."),
             }))
         });
         self.problems.iter().map(Cow::Borrowed).chain(more)
     }
 
-    /// For a program.
+    /// Returns the findings as JSON.
     pub fn json(&self) -> Value {
         let checked = self.counts.iter();
         json!({
-            "ok": self.is_sound(),
+            "ok": self.is_ok(),
             "checked": checked
-                .map(|(check, count)| json!({ "what": check.what(), "count": count }))
+                .map(|(check, count)| json!({ "what": check.description(), "count": count }))
                 .collect::<Vec<_>>(),
             "problems": self.listed()
                 .map(|p| json!({
-                    "what": p.check.what(),
-                    "where": p.place,
+                    "what": p.check.description(),
+                    "where": p.location,
                     "message": p.message,
                 }))
                 .collect::<Vec<_>>(),
@@ -135,7 +135,7 @@ impl Findings {
         })
     }
 
-    /// For a person.
+    /// Returns the findings as human-readable text.
     pub fn text(&self) -> String {
         let mut lines = vec!["Checked:".to_owned()];
         lines.extend(self.counts.iter().map(|(check, count)| {
@@ -143,18 +143,18 @@ impl Findings {
                 None => "ok",
                 Some(_) => "NO",
             };
-            format!("  {mark} {count:>9}  {}", check.what())
+            format!("  {mark} {count:>9}  {}", check.description())
         }));
         lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
         for problem in self.listed() {
-            lines.push(format!("Problem: {}", problem.check.what()));
-            if !problem.place.is_empty() {
-                lines.push(format!("  in {}", problem.place));
+            lines.push(format!("Problem: {}", problem.check.description()));
+            if !problem.location.is_empty() {
+                lines.push(format!("  in {}", problem.location));
             }
             lines.push(format!("  {}", problem.message));
         }
         lines.push(match self.found.values().sum::<usize>() {
-            0 => "Nothing is lost, doubled or changed.".to_owned(),
+            0 => "Nothing was lost, duplicated or changed.".to_owned(),
             1 => "One problem was found.".to_owned(),
             n => format!("{n} problems were found."),
         });

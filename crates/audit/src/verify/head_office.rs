@@ -1,4 +1,4 @@
-//! Head office's books, read from its folder or over its address.
+//! Reads head office's records, either from its data directory or over HTTP.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, anyhow, bail};
 use hq::{
-    ENTRIES_PAGE_MAX, HeldEntries, LaneSummary, OfflineHq, SetAsideEntry, StoreSummary, TotalRow,
+    ENTRIES_PAGE_MAX, EntryPage, LaneSummary, OfflineHq, QuarantinedEntry, StoreSummary, TotalRow,
     TotalsFilter,
 };
 use ledger::{LaneId, Seq, StoreId};
@@ -16,20 +16,20 @@ use tokio::runtime::Runtime;
 
 use super::tally::TotalsByDay;
 
-/// How long head office may take for one answer.
-const ANSWER_MAX: Duration = Duration::from_secs(30);
-/// How often the counts are asked for again because they changed while the totals were read.
+/// The timeout for one request to head office.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
+/// The maximum number of attempts to read the entry counts and totals without the counts changing in between.
 const TRIES_MAX: u32 = 50;
-const TRY_AGAIN_AFTER: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// A head office that can be asked.
+/// A read-only client for head office.
 pub struct HeadOffice {
     name: String,
-    at: At,
+    source: Source,
 }
 
-enum At {
-    Folder(PathBuf),
+enum Source {
+    Dir(PathBuf),
     Address(Address),
 }
 
@@ -40,34 +40,36 @@ struct Address {
     token: String,
 }
 
-/// What head office says of one store, as of one moment.
+/// A consistent snapshot of head office's records for one store.
 #[derive(Default)]
-pub struct HqAccount {
+pub struct HqSnapshot {
     pub lanes: BTreeMap<LaneId, LaneSummary>,
     pub totals: TotalsByDay,
-    pub set_aside: Vec<SetAsideEntry>,
+    pub quarantined: Vec<QuarantinedEntry>,
 }
 
 impl HeadOffice {
-    /// `place` is a folder, or an address that begins with http. The token is that of the file,
-    /// or else of the first lane that knows one.
+    /// Creates a client. `location` is a data directory or an HTTP URL. The token comes from `token_file`, or
+    /// else from the first lane that has one.
     pub fn new(
-        place: &str,
+        location: &str,
         token_file: Option<&Path>,
         lanes: &[PathBuf],
     ) -> anyhow::Result<HeadOffice> {
-        let at = match place.starts_with("http://") || place.starts_with("https://") {
-            true => At::Address(Address {
-                runtime: Runtime::new().context("this machine gives no threads to work with")?,
-                http: reqwest::Client::builder().timeout(ANSWER_MAX).build()?,
-                url: place.trim_end_matches('/').to_owned(),
+        let source = match location.starts_with("http://") || location.starts_with("https://") {
+            true => Source::Address(Address {
+                runtime: Runtime::new().context("cannot start the async runtime")?,
+                http: reqwest::Client::builder()
+                    .timeout(REQUEST_TIMEOUT)
+                    .build()?,
+                url: location.trim_end_matches('/').to_owned(),
                 token: token(token_file, lanes)?,
             }),
-            false => At::Folder(PathBuf::from(place)),
+            false => Source::Dir(PathBuf::from(location)),
         };
         Ok(HeadOffice {
-            name: format!("head office ({place})"),
-            at,
+            name: format!("head office ({location})"),
+            source,
         })
     }
 
@@ -75,47 +77,47 @@ impl HeadOffice {
         &self.name
     }
 
-    /// Checks the file of the books, where it can be reached.
+    /// Checks the integrity of head office's database file, if it is local.
     pub fn check_file(&self) -> anyhow::Result<()> {
-        match &self.at {
-            At::Folder(folder) => Ok(OfflineHq::open(folder)?.check()?),
-            At::Address(_) => Ok(()),
+        match &self.source {
+            Source::Dir(dir) => Ok(OfflineHq::open(dir)?.check()?),
+            Source::Address(_) => Ok(()),
         }
     }
 
-    /// What it holds of a store now. A store it never heard of has empty books.
-    pub fn books(&self, store: StoreId) -> anyhow::Result<HqAccount> {
-        match &self.at {
-            At::Folder(folder) => {
-                // One moment: the books are opened anew each time, in one transaction.
-                let hq = OfflineHq::open(folder)?;
-                Ok(HqAccount {
+    /// Returns head office's current records for a store. They are empty if the store is unknown.
+    pub fn snapshot(&self, store: StoreId) -> anyhow::Result<HqSnapshot> {
+        match &self.source {
+            Source::Dir(dir) => {
+                // Reopen the database each time to get a fresh snapshot in one transaction.
+                let hq = OfflineHq::open(dir)?;
+                Ok(HqSnapshot {
                     lanes: lanes_of(hq.stores()?, store),
                     totals: by_day(hq.totals(&TotalsFilter {
                         store: Some(store),
                         day: None,
                     })?),
-                    set_aside: hq.set_aside(Some(store))?,
+                    quarantined: hq.quarantined(Some(store))?,
                 })
             }
-            At::Address(address) => address.books(store),
+            Source::Address(address) => address.snapshot(store),
         }
     }
 
-    /// A page of a lane's entries. What was once there never changes.
-    pub fn entries(&self, store: StoreId, lane: LaneId, from: Seq) -> anyhow::Result<HeldEntries> {
-        match &self.at {
-            At::Folder(folder) => {
-                Ok(OfflineHq::open(folder)?.lane_entries(store, lane, from, ENTRIES_PAGE_MAX)?)
+    /// Returns a page of a lane's entries. Stored entries never change.
+    pub fn entries(&self, store: StoreId, lane: LaneId, from: Seq) -> anyhow::Result<EntryPage> {
+        match &self.source {
+            Source::Dir(dir) => {
+                Ok(OfflineHq::open(dir)?.lane_entries(store, lane, from, ENTRIES_PAGE_MAX)?)
             }
-            At::Address(address) => address.get(&format!(
+            Source::Address(address) => address.get(&format!(
                 "/v1/lanes/{lane}/entries?store={store}&from={from}&limit={ENTRIES_PAGE_MAX}"
             )),
         }
     }
 }
 
-/// Head office's token from a file of its own, or as a lane keeps it.
+/// Reads head office's token from `file`, or else from a lane's data directory.
 fn token(file: Option<&Path>, lanes: &[PathBuf]) -> anyhow::Result<String> {
     let read = |path: &Path| std::fs::read_to_string(path).map(|text| text.trim().to_owned());
     if let Some(file) = file {
@@ -127,9 +129,7 @@ fn token(file: Option<&Path>, lanes: &[PathBuf]) -> anyhow::Result<String> {
         .filter_map(|path| read(&path).ok())
         .next()
         .ok_or_else(|| {
-            anyhow!(
-                "none of these lanes knows head office's token: name its file with --hq-token-file"
-            )
+            anyhow!("none of these lanes has head office's token: pass it with --hq-token-file")
         })
 }
 
@@ -140,7 +140,7 @@ fn lanes_of(stores: Vec<StoreSummary>, store: StoreId) -> BTreeMap<LaneId, LaneS
 }
 
 fn by_day(rows: Vec<TotalRow>) -> TotalsByDay {
-    // A day on which nothing could be counted is no day.
+    // Skip days on which no receipt could be counted.
     rows.into_iter()
         .filter(|row| row.total.receipts > 0)
         .map(|row| ((row.day, row.lane), row.total))
@@ -158,52 +158,56 @@ struct TotalRows {
 }
 
 #[derive(Deserialize)]
-struct SetAside {
-    set_aside: Vec<SetAsideEntry>,
+struct QuarantinedEntries {
+    quarantined: Vec<QuarantinedEntry>,
 }
 
 impl Address {
-    fn books(&self, store: StoreId) -> anyhow::Result<HqAccount> {
+    fn snapshot(&self, store: StoreId) -> anyhow::Result<HqSnapshot> {
         for _ in 0..TRIES_MAX {
             let before: Stores = self.get("/v1/stores")?;
             let totals: TotalRows = self.get(&format!("/v1/totals?store={store}"))?;
             let after: Stores = self.get("/v1/stores")?;
             let lanes = lanes_of(before.stores, store);
-            // Three answers are one moment if nothing came in between.
+            // The three responses form a consistent snapshot if no entries arrived in between.
             if lanes == lanes_of(after.stores, store) {
-                let aside: SetAside = self.get(&format!("/v1/set-aside?store={store}"))?;
-                return Ok(HqAccount {
+                let aside: QuarantinedEntries =
+                    self.get(&format!("/v1/quarantine?store={store}"))?;
+                return Ok(HqSnapshot {
                     lanes,
                     totals: by_day(totals.totals),
-                    set_aside: aside.set_aside,
+                    quarantined: aside.quarantined,
                 });
             }
-            std::thread::sleep(TRY_AGAIN_AFTER);
+            std::thread::sleep(RETRY_DELAY);
         }
-        bail!("it takes in entries faster than they can be checked; verify again in a quieter hour")
+        bail!(
+            "it is receiving entries faster than they can be checked; verify again at a quieter \
+         time"
+        )
     }
 
     fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let request = self.http.get(format!("{}{path}", self.url));
         let request = request.bearer_auth(&self.token);
         self.runtime.block_on(async {
-            let answer = request
+            let response = request
                 .send()
                 .await
-                .map_err(|error| anyhow!("it does not answer: {}", causes(&error)))?;
-            let status = answer.status();
-            let bytes = answer.bytes().await?;
+                .map_err(|error| anyhow!("it does not respond: {}", causes(&error)))?;
+            let status = response.status();
+            let bytes = response.bytes().await?;
             if !status.is_success() {
-                let said: serde_json::Value = serde_json::from_slice(&bytes).unwrap_or_default();
-                let said = said["error"].as_str().unwrap_or_default();
-                bail!("it answered {status}. {said}");
+                let body: serde_json::Value = serde_json::from_slice(&bytes).unwrap_or_default();
+                let body = body["error"].as_str().unwrap_or_default();
+                bail!("it responded with {status}. {body}");
             }
-            serde_json::from_slice(&bytes).context("its answer is not that of a head office")
+            serde_json::from_slice(&bytes).context("the response is not from a head office server")
         })
     }
 }
 
-/// An error with what caused it.
+/// Formats an error with its chain of causes.
 fn causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut source = error.source();

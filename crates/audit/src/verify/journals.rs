@@ -1,4 +1,4 @@
-//! The journals: every chain that is held, from its first entry.
+//! Verifies every hash chain in a journal, starting from its first entry.
 
 use ledger::LaneId;
 use storage::{OfflineJournal, StorageError};
@@ -9,44 +9,44 @@ use super::findings::AuditCheck;
 use super::signatures::SignatureAudit;
 use super::tally::receipt;
 
-/// Entries read at a time, and their bytes.
+/// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
 
-/// Notes how much a journal holds, before the journals are read in full: no copy runs ahead of
-/// the journal it is a copy of.
-pub fn note_heads(
+/// Records how far each chain in a journal extends. This runs before the journals are read in full, so that a
+/// replica never appears to be ahead of the original.
+pub fn record_heads(
     audit: &mut Audit,
-    place: &str,
+    location: &str,
     journal: &OfflineJournal,
 ) -> Result<(), StorageError> {
     for (lane, head) in journal.heads()? {
-        audit.claim(place, lane, head.next_seq - 1);
+        audit.record_held(location, lane, head.next_seq - 1);
     }
     Ok(())
 }
 
-/// Follows every chain in the journal of the lane `own`.
+/// Verifies every chain in the journal that belongs to the lane `own`.
 pub fn check(
     audit: &mut Audit,
-    place: &str,
+    location: &str,
     own: LaneId,
     journal: &OfflineJournal,
 ) -> Result<(), StorageError> {
     let mut own_last = 0;
     for lane in journal.heads()?.into_keys() {
-        let last = chain(audit, place, (lane, own), journal)?;
+        let last = chain(audit, location, (lane, own), journal)?;
         if lane == own {
             own_last = last;
         }
     }
-    audit.own_journal(place, own, own_last);
+    audit.record_own_journal(location, own, own_last);
     Ok(())
 }
 
 fn chain(
     audit: &mut Audit,
-    place: &str,
+    location: &str,
     (lane, own): (LaneId, LaneId),
     journal: &OfflineJournal,
 ) -> Result<u64, StorageError> {
@@ -62,17 +62,17 @@ fn chain(
         read += page.len() as u64;
         for entry in &page {
             for broken in chain.follow(entry) {
-                audit.broken(AuditCheck::Chains, place, lane, &broken);
+                audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);
             }
             if let Some(message) = signatures.follow(entry) {
-                let message = format!("{}: {message}", audit.name(lane));
+                let message = format!("{}: {message}", audit.lane_name(lane));
                 audit
                     .findings
-                    .problem(AuditCheck::Signatures, place, message);
+                    .problem(AuditCheck::Signatures, location, message);
             }
-            // The state has told of all sales up to here.
+            // Sales up to `applied` were already identified when the state was read.
             let is_sale = entry.seq > applied && matches!(receipt(entry), Ok(Some(_)));
-            audit.known.see(place, entry, is_sale);
+            audit.seen.record(location, entry, is_sale);
         }
     }
     audit.findings.checked(AuditCheck::Chains, read);
@@ -80,9 +80,9 @@ fn chain(
         let checked = signatures.checked();
         audit.findings.checked(AuditCheck::Signatures, checked);
     }
-    if lane == own && signatures.due() > 0 {
-        let (name, due) = (audit.name(lane), signatures.due());
-        let note = format!("{name}: {due} receipts and voided sales wait for their signature.");
+    if lane == own && signatures.pending() > 0 {
+        let (name, due) = (audit.lane_name(lane), signatures.pending());
+        let note = format!("{name}: {due} receipts and voided sales are waiting to be signed.");
         audit.findings.note(note);
     }
     Ok(chain.last())

@@ -1,10 +1,10 @@
-//! A table of the state, row by row, and the tables in which two states differ.
+//! Iterates over the rows of a state table, and finds the tables in which two states differ.
 
 use std::cmp::Ordering;
 
 use ledger::{Row, Table, TableError, Tables, stored_hash};
 
-/// Rows read at a time.
+/// The number of rows to read at a time.
 const PAGE_ROWS: usize = 1_000;
 
 /// The rows of a table in key order.
@@ -12,7 +12,7 @@ pub struct Rows<'a> {
     tables: &'a dyn Tables,
     table: Table,
     page: std::vec::IntoIter<Row>,
-    /// Where the next page begins; `None` behind the last.
+    /// The key at which the next page starts, or `None` after the last page.
     from: Option<Vec<u8>>,
 }
 
@@ -48,7 +48,7 @@ impl Iterator for Rows<'_> {
     }
 }
 
-/// How many rows of each table differ between two states, without the records of their hashes.
+/// Counts the differing rows in each table of two states, ignoring the rows that store state hashes.
 pub fn differing_tables(
     left: &dyn Tables,
     right: &dyn Tables,
@@ -57,7 +57,7 @@ pub fn differing_tables(
     let mut differing = Vec::new();
     for table in Table::ALL.into_iter().filter(|t| *t != Table::HashAt) {
         let rows = differing_rows(Rows::new(left, table), Rows::new(right, table))?;
-        // The newest hash is a row itself.
+        // The latest hash is itself stored as a row.
         let rows = match table {
             Table::Meta => rows.saturating_sub(hash_rows),
             _ => rows,

@@ -1,70 +1,70 @@
-//! A lane's chain of signatures: each thing that had to be signed was, once, in its order and as it stands in the
-//! journal.
+//! Verifies a lane's signature chain: every event that requires a signature was signed exactly once, in
+//! order, and as it appears in the journal.
 
 use std::collections::VecDeque;
 
-use devices::is_signature;
+use devices::is_valid_signature;
 use ledger::{Entry, Fact, text_to_sign};
-use sale::{Event, Signed, Signing};
+use sale::{Event, SignatureLink, SigningEvent};
 
-/// Follows the chain of one lane from the first entry of its journal.
+/// Verifies one lane's signatures, starting from the first entry of its journal.
 #[derive(Default)]
 pub struct SignatureAudit {
-    /// The public key of the device that signs; none while nothing is signed.
+    /// The public key of the signing device, or `None` while signing is off.
     key: Option<String>,
-    last: Option<Box<Signed>>,
-    /// What waits for its signature.
-    due: VecDeque<(Entry, Event)>,
+    last: Option<Box<SignatureLink>>,
+    /// The events that are waiting to be signed.
+    pending: VecDeque<(Entry, Event)>,
     checked: u64,
 }
 
 impl SignatureAudit {
-    /// Takes the next entry and tells what is wrong with its signature.
+    /// Processes the next entry and returns a description of any problem with its signature.
     pub fn follow(&mut self, entry: &Entry) -> Option<String> {
-        // What cannot be read is told of with the chain of the journal.
+        // Unreadable entries are reported by the hash chain check.
         let Fact::Register { event, .. } = entry.body().ok()?.fact else {
             return None;
         };
-        let mut wrong = None;
-        if let Event::Signing { what, .. } = &event {
+        let mut problem = None;
+        if let Event::Signing { event: what, .. } = &event {
             match what {
-                Signing::Begun { key, .. } => self.key = Some(key.clone()),
-                Signing::Ended => self.key = None,
-                Signing::Signed { link } => wrong = self.link(link),
+                SigningEvent::Started { key, .. } => self.key = Some(key.clone()),
+                SigningEvent::Ended => self.key = None,
+                SigningEvent::Signed { link } => problem = self.check_signature(link),
             }
         }
-        if self.key.is_some() && event.to_sign().is_some() {
-            self.due.push_back((entry.clone(), event));
+        if self.key.is_some() && event.signing_input().is_some() {
+            self.pending.push_back((entry.clone(), event));
         }
-        wrong
+        problem
     }
 
-    /// How many signatures were checked.
+    /// Returns the number of signatures checked.
     pub fn checked(&self) -> u64 {
         self.checked
     }
 
-    /// How much waits for a signature.
-    pub fn due(&self) -> usize {
-        self.due.len()
+    /// Returns the number of events that are waiting to be signed.
+    pub fn pending(&self) -> usize {
+        self.pending.len()
     }
 
-    fn link(&mut self, link: &Signed) -> Option<String> {
+    fn check_signature(&mut self, link: &SignatureLink) -> Option<String> {
         self.checked += 1;
         let number = link.number;
-        let wrong = match self.due.pop_front() {
+        let problem = match self.pending.pop_front() {
             None => Some(format!(
-                "signature {number} is of nothing that was to be signed"
+                "signature {number} does not correspond to any event that required one"
             )),
             Some((entry, event)) => {
                 let expected = text_to_sign(&entry, &event, self.last.as_deref());
                 let key = self.key.as_deref().unwrap_or_default();
                 if link.entry != entry.seq || expected.as_ref() != Some(&link.text) {
                     Some(format!(
-                        "signature {number} is not of entry {} as it stands in the journal",
+                        "signature {number} does not match entry {} in the journal",
                         entry.seq
                     ))
-                } else if !is_signature(&link.signature, &link.text, key) {
+                } else if !is_valid_signature(&link.signature, &link.text, key) {
                     Some(format!(
                         "signature {number} was not made with the key of the signing device"
                     ))
@@ -74,6 +74,7 @@ impl SignatureAudit {
             }
         };
         self.last = Some(Box::new(link.clone()));
-        wrong.map(|wrong| format!("{wrong}. Receipts were changed, or signed by somebody else."))
+        problem
+            .map(|problem| format!("{problem}. Receipts were changed, or signed by somebody else."))
     }
 }

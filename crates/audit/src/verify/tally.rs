@@ -1,4 +1,4 @@
-//! What a set of entries comes to, counted anew: totals, stock, receipts.
+//! Recomputes totals, stock and receipt counts from journal entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use sale::{BusinessDay, Event, Receipt};
 /// Totals by business day and lane.
 pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
 
-/// The receipt in an entry, if it is a sale's.
+/// Returns the receipt in an entry, if the entry completes a sale.
 pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
     Ok(match event(entry)? {
         Some(Event::Completed { receipt, .. }) => Some(receipt),
@@ -18,7 +18,7 @@ pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
     })
 }
 
-/// What happened on the register by an entry.
+/// Returns the register event in an entry, if any.
 fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
     Ok(match entry.body()?.fact {
         Fact::Register { event, .. } => Some(event),
@@ -28,32 +28,32 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         | Fact::ClockCorrected { .. }
         | Fact::Audit { .. }
         | Fact::SellingResumed { .. }
-        | Fact::CarriedOver { .. } => None,
+        | Fact::Salvaged { .. } => None,
     })
 }
 
 /// Sums over entries.
 #[derive(Default)]
-pub struct EntrySums {
+pub struct EntryTally {
     pub totals: TotalsByDay,
-    /// What was moved, in thousandths of the item's unit; negative: what left stock.
+    /// The net stock movement of each item, in thousandths of its unit. Negative values left stock.
     pub stock_milli: BTreeMap<ItemId, i64>,
     receipts: BTreeSet<String>,
-    /// Receipts whose amounts do not add up with the others of their day.
+    /// Receipts whose amounts could not be added to their day's total.
     pub uncountable: Vec<String>,
     /// Entries that this release cannot read.
     pub unreadable: u64,
 }
 
-/// What an entry was to the tally.
+/// The effect of an entry on the tally.
 pub enum TallyEffect {
     NoSale,
     Sale,
-    /// A receipt of this number has been counted before.
-    Again(String),
+    /// A receipt with this id has already been counted.
+    Duplicate(String),
 }
 
-impl EntrySums {
+impl EntryTally {
     pub fn count(&mut self, entry: &Entry) -> TallyEffect {
         let event = match event(entry) {
             Ok(Some(event)) => event,
@@ -70,7 +70,7 @@ impl EntrySums {
         self.add(entry.lane, &receipt);
         match self.receipts.insert(receipt.id.clone()) {
             true => TallyEffect::Sale,
-            false => TallyEffect::Again(receipt.id),
+            false => TallyEffect::Duplicate(receipt.id),
         }
     }
 
@@ -81,7 +81,7 @@ impl EntrySums {
         if total.add_receipt(receipt).is_err() {
             self.uncountable.push(receipt.id.clone());
         }
-        // A day on which nothing could be counted has no total.
+        // A day on which no receipt could be counted has no total.
         if total.receipts > 0 {
             self.totals.insert(key, total);
         }
@@ -95,14 +95,15 @@ impl EntrySums {
         }
     }
 
-    /// How many receipts were counted.
+    /// Returns the number of receipts counted.
     pub fn receipts(&self) -> u64 {
         self.receipts.len() as u64
     }
 }
 
-/// Where stored totals are not what they should be: the day, the lane, and both in words.
-pub fn differing(
+/// Compares stored totals with recomputed ones, and returns the day, the lane and a description of each
+/// mismatch.
+pub fn mismatched_totals(
     stored: &TotalsByDay,
     counted: &TotalsByDay,
 ) -> Vec<(BusinessDay, LaneId, String)> {
@@ -112,20 +113,20 @@ pub fn differing(
         .map(|key| {
             let (day, lane) = key.clone();
             let message = format!(
-                "{} stand there; the receipts come to {}",
-                in_words(stored.get(key)),
-                in_words(counted.get(key)),
+                "the stored total is {}, but the receipts add up to {}",
+                describe_total(stored.get(key)),
+                describe_total(counted.get(key)),
             );
             (day, lane, message)
         })
         .collect()
 }
 
-fn in_words(total: Option<&DayTotal>) -> String {
+fn describe_total(total: Option<&DayTotal>) -> String {
     match total {
         None => "no sales".to_owned(),
         Some(total) => format!(
-            "{} receipts, {} lines, {} {} in all",
+            "{} receipts, {} lines, {} {} in total",
             total.receipts,
             total.lines,
             Money::from_minor(total.total, total.currency),

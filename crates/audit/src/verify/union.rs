@@ -1,90 +1,91 @@
-//! Whether head office holds the union of the lane journals: no entry missing, none twice, none
-//! other, and the totals that follow.
+//! Checks that head office holds exactly the union of the lanes' journals, with no missing, duplicate or
+//! extra entries, and that its totals match them.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use hq::HeldEntry;
+use hq::StoredEntry;
 use ledger::{LaneId, Seq};
 
-use super::audit::{Audit, BOOKS_REMEDY, span};
-use super::chain::{Broken, Chain};
+use super::audit::{Audit, HEAD_OFFICE_REMEDY, format_entry_range};
+use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
-use super::head_office::{HeadOffice, HqAccount};
-use super::tally::{EntrySums, TallyEffect, differing};
+use super::head_office::{HeadOffice, HqSnapshot};
+use super::tally::{EntryTally, TallyEffect, mismatched_totals};
 
-/// How long a running store may take to bring head office another entry.
-const STILL_MAX: Duration = Duration::from_secs(10);
-/// How long it may take in all.
+/// How long to wait for a running store to upload another entry to head office.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum total wait.
 const WAIT_MAX: Duration = Duration::from_secs(120);
-const LOOK_AGAIN_AFTER: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Whether lanes are running that may bring head office what it lacks.
+/// Whether any lanes are running that could still upload missing entries to head office.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StoreActivity {
     Running,
     Stopped,
 }
 
-/// Notes what head office holds before the journals are read: no more than they do.
-pub fn note_heads(audit: &mut Audit, hq: &HeadOffice) -> anyhow::Result<()> {
+/// Records how many entries head office holds before the journals are read. The journals must hold at least
+/// as many.
+pub fn record_heads(audit: &mut Audit, hq: &HeadOffice) -> anyhow::Result<()> {
     hq.check_file()?;
-    for (lane, summary) in hq.books(audit.store)?.lanes {
-        audit.claim(hq.name(), lane, summary.entries);
+    for (lane, summary) in hq.snapshot(audit.store)?.lanes {
+        audit.record_held(hq.name(), lane, summary.entries);
     }
     Ok(())
 }
 
-/// Compares head office with everything that was read of the journals.
+/// Compares head office with all entries read from the journals.
 pub fn check(audit: &mut Audit, hq: &HeadOffice, store: StoreActivity) -> anyhow::Result<()> {
-    let mut reading = Reading {
+    let mut hq_check = HeadOfficeCheck {
         audit,
         hq,
         chains: BTreeMap::new(),
-        tally: EntrySums::default(),
+        tally: EntryTally::default(),
         read: 0,
     };
-    let books = reading.read_until_complete(store)?;
-    reading.finish(&books);
+    let snapshot = hq_check.read_until_complete(store)?;
+    hq_check.finish(&snapshot);
     Ok(())
 }
 
-struct Reading<'a> {
+struct HeadOfficeCheck<'a> {
     audit: &'a mut Audit,
     hq: &'a HeadOffice,
     chains: BTreeMap<LaneId, Chain>,
-    tally: EntrySums,
+    tally: EntryTally,
     read: u64,
 }
 
-impl Reading<'_> {
+impl HeadOfficeCheck<'_> {
     fn problem(&mut self, check: AuditCheck, message: String) {
         self.audit.findings.problem(check, self.hq.name(), message);
     }
 
-    /// Reads on until nothing is missing, or a running store has had its time to bring it.
-    fn read_until_complete(&mut self, store: StoreActivity) -> anyhow::Result<HqAccount> {
+    /// Keeps reading until no entries are missing, or until the wait for a running store times out.
+    fn read_until_complete(&mut self, store: StoreActivity) -> anyhow::Result<HqSnapshot> {
         let began = Instant::now();
-        let mut moved = Instant::now();
+        let mut last_progress = Instant::now();
         loop {
             let read_before = self.read;
-            let books = self.hq.books(self.audit.store)?;
-            for (lane, summary) in &books.lanes {
-                self.lane(*lane, summary.entries)?;
+            let snapshot = self.hq.snapshot(self.audit.store)?;
+            for (lane, summary) in &snapshot.lanes {
+                self.read_lane(*lane, summary.entries)?;
             }
             if self.read > read_before {
-                moved = Instant::now();
+                last_progress = Instant::now();
             }
-            let waited = moved.elapsed() >= STILL_MAX || began.elapsed() >= WAIT_MAX;
-            if store == StoreActivity::Stopped || waited || self.missing(&books).is_empty() {
-                return Ok(books);
+            let waited = last_progress.elapsed() >= IDLE_TIMEOUT || began.elapsed() >= WAIT_MAX;
+            if store == StoreActivity::Stopped || waited || self.missing(&snapshot).is_empty() {
+                return Ok(snapshot);
             }
-            std::thread::sleep(LOOK_AGAIN_AFTER);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
-    /// Reads a lane's entries on, up to the last that head office says it holds.
-    fn lane(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
+    /// Reads a lane's further entries up to `last`, the last one that head office claims to hold.
+    fn read_lane(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
         let store = self.audit.store;
         loop {
             let chain = self.chains.entry(lane);
@@ -93,60 +94,68 @@ impl Reading<'_> {
                 return Ok(());
             }
             let page = self.hq.entries(store, lane, next)?.entries;
-            let held: Vec<HeldEntry> = page.into_iter().filter(|e| e.seq <= last).collect();
+            let held: Vec<StoredEntry> = page.into_iter().filter(|e| e.seq <= last).collect();
             if held.is_empty() {
-                // Told once, and not looked for again.
-                return self.cut_short(lane, last);
+                // Report the gap once and do not look for these entries again.
+                return self.report_missing(lane, last);
             }
-            held.iter().for_each(|held| self.entry(lane, held));
+            held.iter().for_each(|held| self.check_entry(lane, held));
         }
     }
 
-    fn cut_short(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
-        let broken = self.chains.get_mut(&lane).and_then(|c| c.cut_short(last));
+    fn report_missing(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
+        let broken = self
+            .chains
+            .get_mut(&lane)
+            .and_then(|c| c.skip_missing(last));
         if let Some(broken) = broken {
-            self.broken(lane, &broken);
+            self.report_chain_fault(lane, &broken);
         }
         Ok(())
     }
 
-    fn broken(&mut self, lane: LaneId, broken: &Broken) {
+    fn report_chain_fault(&mut self, lane: LaneId, broken: &ChainFault) {
         self.audit
-            .broken(AuditCheck::HeadOffice, self.hq.name(), lane, broken);
+            .report_chain_fault(AuditCheck::HeadOffice, self.hq.name(), lane, broken);
     }
 
-    fn entry(&mut self, lane: LaneId, held: &HeldEntry) {
+    fn check_entry(&mut self, lane: LaneId, held: &StoredEntry) {
         let entry = held.entry(lane);
         self.read += 1;
         let Some(chain) = self.chains.get_mut(&lane) else {
             return;
         };
         for broken in chain.follow(&entry) {
-            self.broken(lane, &broken);
+            self.report_chain_fault(lane, &broken);
         }
         if held.hash != entry.hash() {
             let message = format!(
-                "Entry {} of {} was changed after head office took it: its hash then was {}. \
-                 {BOOKS_REMEDY}",
+                "Entry {} of {} was changed after head office received it: its original \
+                 hash was {}. {HEAD_OFFICE_REMEDY}",
                 held.seq,
-                self.audit.name(lane),
+                self.audit.lane_name(lane),
                 held.hash,
             );
             self.problem(AuditCheck::HeadOffice, message);
         }
         let counted = self.tally.count(&entry);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
-        if let TallyEffect::Again(id) = counted {
-            let message = format!("Receipt {id} is there twice. {BOOKS_REMEDY}");
+        if let TallyEffect::Duplicate(id) = counted {
+            let message = format!("Receipt {id} is duplicated. {HEAD_OFFICE_REMEDY}");
             self.problem(AuditCheck::Receipts, message);
         }
-        self.audit.known.see(self.hq.name(), &entry, is_sale);
+        self.audit.seen.record(self.hq.name(), &entry, is_sale);
     }
 
-    /// What is known of the lanes and has not come to head office: the last entry there, by lane.
-    fn missing(&self, books: &HqAccount) -> Vec<(LaneId, Seq)> {
-        let known = &self.audit.known;
-        let held = |lane: &LaneId| books.lanes.get(lane).map_or(0, |summary| summary.entries);
+    /// Returns each lane that has entries missing at head office, with the last entry that head office holds.
+    fn missing(&self, snapshot: &HqSnapshot) -> Vec<(LaneId, Seq)> {
+        let known = &self.audit.seen;
+        let held = |lane: &LaneId| {
+            snapshot
+                .lanes
+                .get(lane)
+                .map_or(0, |summary| summary.entries)
+        };
         known
             .lanes()
             .map(|lane| (lane, held(&lane)))
@@ -154,70 +163,76 @@ impl Reading<'_> {
             .collect()
     }
 
-    fn finish(mut self, books: &HqAccount) {
+    fn finish(mut self, snapshot: &HqSnapshot) {
         self.audit
             .findings
             .checked(AuditCheck::HeadOffice, self.read);
-        for (lane, held) in self.missing(books) {
-            let (entries, sales) = self.audit.known.behind(lane, held);
+        for (lane, held) in self.missing(snapshot) {
+            let (entries, sales) = self.audit.seen.count_after(lane, held);
             let message = format!(
-                "{} of {} have not come to head office: {entries} entries, {sales} sales. Start \
-                 the store's lanes with head office reachable; they send what is missing.",
-                span(held + 1, self.audit.known.last(lane)),
-                self.audit.name(lane),
+                "{} of {} have not reached head office: {entries} entries, {sales} sales. \
+                 Start the store's lanes while head office is reachable, and they will \
+                 upload what is missing.",
+                format_entry_range(held + 1, self.audit.seen.last(lane)),
+                self.audit.lane_name(lane),
             );
             self.problem(AuditCheck::HeadOffice, message);
         }
-        self.ends(books);
-        self.totals(books);
-        self.set_aside(books);
+        self.check_heads(snapshot);
+        self.check_totals(snapshot);
+        self.check_quarantined(snapshot);
     }
 
-    /// Whether each chain ends as head office says, and whether someone was asked who knows it.
-    fn ends(&mut self, books: &HqAccount) {
-        for (lane, summary) in &books.lanes {
-            self.audit.number(*lane, summary.number);
+    /// Checks that each chain ends at the head that head office reports.
+    fn check_heads(&mut self, snapshot: &HqSnapshot) {
+        for (lane, summary) in &snapshot.lanes {
+            self.audit.set_lane_number(*lane, summary.number);
             let chain = self.chains.get(lane);
             let differs = chain.is_some_and(|chain| {
-                chain.is_whole()
+                chain.is_intact()
                     && summary.entries > 0
                     && !chain.ends_at(summary.entries + 1, summary.hash)
             });
             if differs {
                 let message = format!(
-                    "The entries of {} do not end with the one that head office last took. \
-                     {BOOKS_REMEDY}",
-                    self.audit.name(*lane)
+                    "The entries of {} do not end with the one that head office last \
+                     received. {HEAD_OFFICE_REMEDY}",
+                    self.audit.lane_name(*lane)
                 );
                 self.problem(AuditCheck::HeadOffice, message);
             }
         }
     }
 
-    fn totals(&mut self, books: &HqAccount) {
+    fn check_totals(&mut self, snapshot: &HqSnapshot) {
         let findings = &mut self.audit.findings;
-        findings.checked(AuditCheck::HeadOfficeTotals, books.totals.len() as u64);
-        for (day, lane, what) in differing(&books.totals, &self.tally.totals) {
-            let message = format!("{}, {day}: {what}. {BOOKS_REMEDY}", self.audit.name(lane));
+        findings.checked(AuditCheck::HeadOfficeTotals, snapshot.totals.len() as u64);
+        for (day, lane, description) in mismatched_totals(&snapshot.totals, &self.tally.totals) {
+            let message = format!(
+                "{}, {day}: {description}. {HEAD_OFFICE_REMEDY}",
+                self.audit.lane_name(lane)
+            );
             self.problem(AuditCheck::HeadOfficeTotals, message);
         }
     }
 
-    fn set_aside(&mut self, books: &HqAccount) {
-        for aside in &books.set_aside {
-            let what = format!(
-                "Entry {} of {} was set aside: {}.",
-                aside.seq,
-                self.audit.name(aside.lane),
-                aside.reason
+    fn check_quarantined(&mut self, snapshot: &HqSnapshot) {
+        for quarantined in &snapshot.quarantined {
+            let description = format!(
+                "Entry {} of {} was quarantined: {}.",
+                quarantined.seq,
+                self.audit.lane_name(quarantined.lane),
+                quarantined.reason
             );
-            match aside.held {
+            match quarantined.stored {
                 true => self
                     .audit
                     .findings
-                    .note(format!("{}: {what}", self.hq.name())),
+                    .note(format!("{}: {description}", self.hq.name())),
                 false => {
-                    let message = format!("{what} It is kept there and is in no total.");
+                    let message = format!(
+                        "{description} It is kept at head office and is not included in any total."
+                    );
                     self.problem(AuditCheck::HeadOffice, message);
                 }
             }

@@ -1,4 +1,4 @@
-//! The header of a file: which column means what.
+//! Parses a file's header row and maps its columns to fields.
 
 use std::io::Read;
 
@@ -6,8 +6,8 @@ use super::rows::Rows;
 use super::text::cell_text;
 use super::{ColumnMap, ImportKind, ImportProblem};
 
-/// Each field of an item, then the other names that files give it, the best first. `*` stands for any ending.
-/// IMPORTING.md says what the fields mean.
+/// Each item field, followed by its aliases in other systems' files, in order of preference. A trailing `*`
+/// matches any suffix. IMPORTING.md describes the fields.
 const ITEMS: &[&str] = &[
     "item_id product_id sku variant_sku custom_sku default_code internal_reference item_number item_no item_code \
      product_code artikelnummer art_nr référence referencia",
@@ -77,8 +77,8 @@ const CUSTOMERS: &[&str] = &[
     "consent",
 ];
 /// Fields that several columns may fill.
-const MANY: [&str; 3] = ["gtin", "option", "tax_flag"];
-/// Names of taxes. A column that may be one is never left out unless a map says so.
+const MULTI_COLUMN_FIELDS: [&str; 3] = ["gtin", "option", "tax_flag"];
+/// Common names of taxes. A column that might be a tax is never ignored unless the column map says so.
 const TAX_WORDS: [&str; 14] = [
     "vat", "vatrate", "vatcode", "gst", "hst", "pst", "qst", "moms", "ust", "impuesto", "mwst",
     "tva", "iva", "btw",
@@ -103,18 +103,18 @@ fn fields(kind: ImportKind) -> impl Iterator<Item = &'static str> {
 
 pub(super) struct Header {
     pub kind: ImportKind,
-    /// The columns as the file names them.
+    /// The column names as they appear in the file.
     pub names: Vec<String>,
-    /// What each of them means.
+    /// The field that each column maps to.
     pub fields: Vec<Option<&'static str>>,
-    /// Whether another system wrote the file. Its empty cells have that system's meanings.
+    /// Whether the file was exported by another system. If so, empty cells follow that system's conventions.
     pub is_foreign: bool,
-    /// Why no row can be read.
+    /// The error that makes the header unusable, if any.
     pub problem: Option<ImportProblem>,
 }
 
 impl Header {
-    /// Reads the first row. Cells may be divided by commas, semicolons, tabs or bars.
+    /// Reads the first row. The delimiter may be a comma, semicolon, tab or vertical bar.
     pub fn read<R: Read>(rows: &mut Rows<R>, kind: Option<ImportKind>, map: &ColumnMap) -> Header {
         while rows.peek().is_some_and(|line| line.trim_ascii().is_empty()) {
             rows.line();
@@ -128,7 +128,7 @@ impl Header {
         }
         let row = rows
             .next()
-            .unwrap_or_else(|| Err(unusable(1, "the file is empty", kind)));
+            .unwrap_or_else(|| Err(header_problem(1, "the file is empty", kind)));
         let names: Vec<String> = row
             .iter()
             .flat_map(|row| &row.cells)
@@ -136,18 +136,23 @@ impl Header {
             .collect();
         let fitting = ImportKind::ALL
             .into_iter()
-            .find(|kind| Header::guess(*kind, &names, map).lacks().is_none());
+            .find(|kind| Header::guess(*kind, &names, map).missing_field().is_none());
         let kind = kind.or(fitting);
         let mut header = Header::guess(kind.unwrap_or(ImportKind::Items), &names, map);
         header.problem = match row {
-            Ok(row) => header.fault(map).map(|why| unusable(row.line, &why, kind)),
+            Ok(row) => header
+                .find_error(map)
+                .map(|why| header_problem(row.line, &why, kind)),
             Err(problem) => Some(problem),
         };
         header
     }
 
     fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
-        let mut plain: Vec<String> = names.iter().map(|name| plain_name(name)).collect();
+        let mut plain: Vec<String> = names
+            .iter()
+            .map(|name| normalize_column_name(name))
+            .collect();
         let has = |wanted: &str| plain.iter().any(|name| name == wanted);
         let (is_square, is_lightspeed_r) = (has("token"), has("system_id"));
         let (has_default_price, has_category) = (has("default_price"), has("category"));
@@ -163,7 +168,7 @@ impl Header {
         for (plain, name) in plain.iter_mut().zip(names) {
             match plain.as_str() {
                 _ if map.contains_key(name) => plain.clear(),
-                // Beside a name, a description is the text of a web page.
+                // If there is also a name column, the description is long-form text for a web page.
                 "description" if has_name => plain.clear(),
                 "item" if has_description && !has_name && !is_lightspeed_r => {
                     *plain = "item_code".to_owned()
@@ -175,7 +180,7 @@ impl Header {
                 _ if name.starts_with("Tax - ") => *plain = "tax_flag".to_owned(),
                 "department" if is_lightspeed_r && has_category => plain.clear(),
                 "tax" if is_lightspeed_r => *plain = "taxable".to_owned(),
-                // Square and Loyverse name the location.
+                // Square and Loyverse append the location to the name of the price column.
                 _ if (is_square || has_default_price) && name.starts_with("Price ") => {
                     *plain = "local_price".to_owned()
                 }
@@ -183,7 +188,7 @@ impl Header {
                 _ => {}
             }
         }
-        let mut meant: Vec<_> = names
+        let mut mapped: Vec<_> = names
             .iter()
             .map(|name| {
                 map.get(name)
@@ -197,10 +202,10 @@ impl Header {
                         .strip_suffix('*')
                         .map_or(name == alias, |start| name.starts_with(start));
                     if fits
-                        && meant[place].is_none()
-                        && (MANY.contains(&field) || !meant.contains(&Some(field)))
+                        && mapped[place].is_none()
+                        && (MULTI_COLUMN_FIELDS.contains(&field) || !mapped.contains(&Some(field)))
                     {
-                        meant[place] = Some(field);
+                        mapped[place] = Some(field);
                     }
                 }
             }
@@ -208,29 +213,29 @@ impl Header {
         Header {
             kind,
             names: names.to_vec(),
-            fields: meant,
+            fields: mapped,
             is_foreign,
             problem: None,
         }
     }
 
-    pub fn place(&self, field: &str) -> Option<usize> {
-        self.fields.iter().position(|meant| *meant == Some(field))
+    pub fn column_index(&self, field: &str) -> Option<usize> {
+        self.fields.iter().position(|mapped| *mapped == Some(field))
     }
 
-    /// The column of taxes, if Odoo wrote the file.
+    /// Returns the index of the tax column if the file was exported by Odoo.
     pub fn odoo_taxes(&self) -> Option<usize> {
-        self.place("tax").filter(|place| {
-            let name = plain_name(&self.names[*place]);
+        self.column_index("tax").filter(|place| {
+            let name = normalize_column_name(&self.names[*place]);
             ["taxes_id", "customer_taxes", "sales_taxes"]
                 .iter()
                 .any(|start| name.starts_with(start))
         })
     }
 
-    /// The columns without which a row of this kind says nothing.
-    fn lacks(&self) -> Option<&'static str> {
-        let has = |field| self.place(field).is_some();
+    /// Returns the first required field that has no column.
+    fn missing_field(&self) -> Option<&'static str> {
+        let has = |field| self.column_index(field).is_some();
         let needed: &[&str] = match self.kind {
             ImportKind::Items if self.fields.iter().flatten().count() < 2 => {
                 return Some("item_id, description or price");
@@ -238,7 +243,7 @@ impl Header {
             ImportKind::Items if has("gtin") || (has("description") && has("price")) => &[],
             ImportKind::Items => &["item_id"],
             ImportKind::Departments => &["department_id"],
-            // An export of goods may have a tax_id, too.
+            // An item export may also have a tax_id column.
             ImportKind::Taxes if self.fields.contains(&None) => &["tax_id", "rate"],
             ImportKind::Taxes => &["tax_id"],
             ImportKind::Employees => &["employee_id"],
@@ -248,33 +253,32 @@ impl Header {
         needed.iter().copied().find(|field| !has(field))
     }
 
-    fn fault(&self, map: &ColumnMap) -> Option<String> {
+    fn find_error(&self, map: &ColumnMap) -> Option<String> {
         if let Some(field) = map
             .values()
             .find(|wanted| !wanted.is_empty() && !fields(self.kind).any(|field| field == *wanted))
         {
+            return Some(format!("the map refers to an unknown field {field}"));
+        }
+        if let Some(field) = self.missing_field() {
             return Some(format!(
-                "the map names the field {field}, which there is not"
+                "the columns are not understood: no column matches {field}"
             ));
         }
-        if let Some(field) = self.lacks() {
-            return Some(format!(
-                "the columns are not understood: there is none for {field}"
-            ));
-        }
-        let meant = || self.fields.iter().flatten();
-        let has_tax = meant().any(|field| field.starts_with("tax"));
-        let is_twice = |name: &String, field: &&str| {
-            // A map may name several taxes, which add up.
-            let may_repeat = MANY.contains(field) || (*field == "tax" && map.contains_key(name));
+        let mapped = || self.fields.iter().flatten();
+        let has_tax = mapped().any(|field| field.starts_with("tax"));
+        let is_duplicate = |name: &String, field: &&str| {
+            // A map may assign several columns to `tax`. Their rates are added up.
+            let may_repeat =
+                MULTI_COLUMN_FIELDS.contains(field) || (*field == "tax" && map.contains_key(name));
             !may_repeat
                 && (self.names.iter().filter(|other| *other == name).count() > 1
-                    || meant().filter(|other| *other == field).count() > 1)
+                    || mapped().filter(|other| *other == field).count() > 1)
         };
         let mut columns = self.names.iter().zip(&self.fields);
         columns.find_map(|(name, field)| match field {
-            Some(field) if is_twice(name, field) => {
-                Some(format!("the column {field} is there twice"))
+            Some(field) if is_duplicate(name, field) => {
+                Some(format!("the column {field} appears twice"))
             }
             None if self.kind == ImportKind::Items
                 && !map.contains_key(name)
@@ -289,9 +293,10 @@ impl Header {
     }
 }
 
-/// Whether a column that is not understood may be a tax. Beside one that is, only a bare name such as `PST` or `Tax 2` is.
+/// Returns whether an unrecognized column might be a tax. If the file already has a tax column, only a bare
+/// name such as `PST` or `Tax 2` counts.
 fn may_be_tax(column: &str, has_tax: bool) -> bool {
-    let name = plain_name(column);
+    let name = normalize_column_name(column);
     if has_tax {
         let bare = name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '_');
         return bare == "tax" || TAX_WORDS.contains(&bare);
@@ -306,13 +311,13 @@ fn delimiter(line: &[u8]) -> u8 {
     (*b"|\t;,").into_iter().max_by_key(count).unwrap_or(b',')
 }
 
-/// A column's name as it is compared: `Price per kg` is `price_per_kg`.
-fn plain_name(name: &str) -> String {
+/// Normalizes a column name for comparison: `Price per kg` becomes `price_per_kg`.
+fn normalize_column_name(name: &str) -> String {
     super::words::slug(name).replace('-', "_")
 }
 
-/// The problem of a header, with the fields that there are.
-fn unusable(row: u64, why: &str, kind: Option<ImportKind>) -> ImportProblem {
+/// Builds the error for an unusable header, including the list of valid fields.
+fn header_problem(row: u64, why: &str, kind: Option<ImportKind>) -> ImportProblem {
     let kinds = ImportKind::ALL
         .into_iter()
         .filter(|of| kind.is_none_or(|kind| kind == *of));
@@ -320,10 +325,11 @@ fn unusable(row: u64, why: &str, kind: Option<ImportKind>) -> ImportProblem {
         .map(|kind| format!("for {kind}: {}", Vec::from_iter(fields(kind)).join(", ")))
         .collect();
     let known = known.join("; ");
-    ImportProblem::of_row(
+    ImportProblem::for_row(
         row,
         format!(
-            "{why}. Name the columns in the first line, or say what they mean with --map FILE. Fields {known}"
+            "{why}. Name the columns in the first line, or map them to fields with --map \
+             FILE. Fields {known}"
         ),
     )
 }

@@ -1,4 +1,5 @@
-//! Lays what a file says over what the store holds. Silence is not deletion: only an empty cell clears a field.
+//! Merges a file's rows into the store's existing records. A missing column leaves a field unchanged; only an
+//! empty cell clears it.
 
 mod codes;
 mod tax_names;
@@ -16,37 +17,37 @@ use super::{ImportKind, ImportProblem, Problems, RowPatch, Seen, people, referen
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::{CustomerField, Item, ItemCode, Record, Reference, Settings, TaxCategory};
 
-/// Where goods go that name no department.
+/// The department of items that do not specify one.
 pub(super) const OTHER_DEPARTMENT: &str = "Other";
-/// The most different notes of one file.
+/// The maximum number of distinct notes per file.
 const NOTES_MAX: usize = 200;
 const PRICES: [&str; 3] = ["price", "price_per_kg", "price_per_lb"];
 
-/// What a file changes.
+/// A summary of the changes that an import makes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ImportSummary {
     pub new: u64,
     pub changed: u64,
     pub unchanged: u64,
-    /// How many records get another value, by field.
+    /// For each field, the number of records whose value changes.
     pub changes: BTreeMap<String, u64>,
-    /// How many records lose their value, by field.
-    pub losses: BTreeMap<String, u64>,
-    /// What was assumed or should be looked at, a sentence each.
+    /// For each field, the number of records whose value is cleared.
+    pub cleared: BTreeMap<String, u64>,
+    /// Assumptions that were made and things to review, one sentence each.
     pub notes: Vec<String>,
 }
 
-/// Makes records of the rows of one file.
+/// Turns the rows of one file into records.
 #[derive(Default)]
 pub struct Merger {
     seen: Seen,
     taxes: Vec<TaxCategory>,
-    /// The standard tax, or the only one, before the file added any.
-    usual_tax: Option<String>,
+    /// The store's standard (or only) tax category, as it was before this file added any.
+    default_tax: Option<String>,
     summary: ImportSummary,
-    /// With the first line and the number of rows.
+    /// Each note, with the first line it applies to and the number of affected rows.
     notes: BTreeMap<String, (u64, u64)>,
-    /// Whether the file has shown that it keeps UPCs without their check digit.
+    /// Whether the file has been seen to store UPCs without their check digit.
     lacks_check_digits: bool,
 }
 
@@ -54,16 +55,16 @@ type Store<'a> = Option<&'a dyn Reference>;
 type Fields = Vec<(&'static str, String)>;
 
 impl Merger {
-    /// For a store with these tax categories.
+    /// Creates a merger for a store with these tax categories.
     pub fn new(taxes: Vec<TaxCategory>) -> Merger {
         Merger {
-            usual_tax: tax_names::usual_tax(&taxes),
+            default_tax: tax_names::default_tax(&taxes),
             taxes,
             ..Merger::default()
         }
     }
 
-    /// What the rows so far change.
+    /// Summarizes the changes made by the rows so far.
     pub fn summary(&self) -> ImportSummary {
         let notes = self.notes.iter().map(|(note, at)| match at {
             (line, 1) => format!("{note} (line {line})."),
@@ -85,13 +86,14 @@ impl Merger {
         self.notes.entry(note.to_owned()).or_insert((line, 0)).1 += 1;
     }
 
-    /// The problems of the fields that a row has. Those that it lacks, a store may have.
+    /// Validates the fields that the row has. Missing fields are not errors, because a store may already have
+    /// values for them.
     pub(super) fn check(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
         let mut whole = patch.clone();
         if !whole.has("description") {
             whole.set("description", "");
         }
-        // What there is to note depends on the store.
+        // Discard the notes from this check, because notes depend on the store's data.
         let notes = std::mem::take(&mut self.notes);
         let mut problems = self.records(whole, None).err().unwrap_or_default();
         self.notes = notes;
@@ -108,7 +110,7 @@ impl Merger {
         }
     }
 
-    /// The records of one row, in the order in which they must take effect.
+    /// Returns the records for one row, in the order in which they must be applied.
     pub fn records(
         &mut self,
         mut patch: RowPatch,
@@ -118,7 +120,7 @@ impl Merger {
             self.read_barcodes(&mut patch, store);
             identify(&mut patch, store);
         }
-        let old = store.and_then(|store| held(&patch, store));
+        let old = store.and_then(|store| existing_record(&patch, store));
         let before = old.as_ref().map(fields);
         let stated: Vec<_> = before
             .iter()
@@ -131,10 +133,10 @@ impl Merger {
                 "sold_by" => {
                     PRICES[1..].iter().any(|field| !patch.get(field).is_empty())
                         || (is_stated("weighed")
-                            && patch.yes("weighed") == Ok(false)
+                            && patch.flag("weighed") == Ok(false)
                             && matches!(text.as_str(), "kg" | "lb"))
                 }
-                // Other systems say so in the price column.
+                // Other systems mark an open price in the price column.
                 "open_price" => {
                     patch.is_foreign
                         && !matches!(patch.get("price"), "" | "0")
@@ -160,7 +162,7 @@ impl Merger {
             (ImportKind::Recalls, _) => self.recall(&mut patch, store),
         };
         let records = made.map_err(|Problems(problems)| problems)?;
-        for record in records.iter().filter(|record| patch.kind.is(record)) {
+        for record in records.iter().filter(|record| patch.kind.matches(record)) {
             self.note_overlaps(patch.row, record, store);
             match &before {
                 Some(before) => self.summary.count(before, &fields(record)),
@@ -170,22 +172,25 @@ impl Merger {
         Ok(records)
     }
 
-    /// A recall notice names goods by their barcode as often as by their number.
+    /// Reads a recall row. Recall notices identify an item by barcode as often as by item number, so both are
+    /// accepted.
     fn recall(&mut self, patch: &mut RowPatch, store: Store<'_>) -> Result<Vec<Record>, Problems> {
         let named = patch.get("item_id");
-        let by_code = |store: &dyn Reference| store.item_by_code(&reference::any_code(named).ok()?);
+        let by_code =
+            |store: &dyn Reference| store.item_by_code(&reference::parse_code(named).ok()?);
         match store.map(|store| store.item(&named.into()).or_else(|| by_code(store))) {
             Some(Some(item)) => patch.set("item_id", item.id.0),
             Some(None) => self.note(
                 patch.row,
                 &format!(
-                    "The store has no item {named}, so this recall stops nothing: check the number"
+                    "The store has no item {named}, so this recall has no effect: check the \
+                     number"
                 ),
             ),
             None => {}
         }
-        let held = store.and_then(|store| store.recall(&patch.get("item_id").into()));
-        reference::recall(patch, held, &mut self.seen)
+        let existing_record = store.and_then(|store| store.recall(&patch.get("item_id").into()));
+        reference::recall(patch, existing_record, &mut self.seen)
     }
 
     fn tax_with_old_parts(
@@ -208,10 +213,11 @@ impl Merger {
         Ok(records)
     }
 
-    /// What a row says is on hand, in thousandths.
+    /// Returns the row's stock on hand, in thousandths of a unit.
     fn stock_milli(&mut self, patch: &RowPatch) -> Option<i64> {
         let text = patch.get("stock");
-        // Square writes "No" where it does not count, and WooCommerce "parent" where the product is counted.
+        // Square writes "No" for untracked stock, and WooCommerce writes "parent" when stock is tracked on
+        // the parent product.
         if matches!(text.to_lowercase().as_str(), "" | "no" | "parent") {
             return None;
         }
@@ -220,22 +226,23 @@ impl Merger {
         if milli.is_none() {
             self.note(
                 patch.row,
-                "The stock is not understood and stays as it is: write a number such as 12 or 2.5",
+                "The stock is not understood and is left unchanged: write a number such as \
+                 12 or 2.5",
             );
         }
         milli
     }
 
-    /// Fills in what a row of items leaves open, and notes it.
-    fn complete(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
+    /// Fills in defaults for an item row, and adds a note for each assumption.
+    fn fill_defaults(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
         if !patch.has("department") {
             patch.set("department", OTHER_DEPARTMENT);
         }
         if let Some((end, _)) = patch.get("description").char_indices().nth(TEXT_CHARS_MAX) {
             patch.set("description", patch.get("description")[..end].to_owned());
-            self.note(patch.row, "The description was cut to 200 characters");
+            self.note(patch.row, "The description was truncated to 200 characters");
         }
-        if patch.yes("weighed")? && matches!(patch.get("sold_by"), "" | "each") {
+        if patch.flag("weighed")? && matches!(patch.get("sold_by"), "" | "each") {
             let unit = if patch.currency == Currency::USD {
                 "lb"
             } else {
@@ -244,7 +251,9 @@ impl Merger {
             patch.set("sold_by", unit);
             self.note(
                 patch.row,
-                &format!("The price is taken to be per {unit}; a column sold_by can say otherwise"),
+                &format!(
+                    "The price is assumed to be per {unit}; add a sold_by column to change that"
+                ),
             );
         }
         if !patch.get("sale_price").is_empty() {
@@ -253,7 +262,7 @@ impl Merger {
                 "Has a sale price and is sold at its regular price: write a promotion for the sale",
             );
         }
-        if patch.yes("alcohol")? && patch.get("age_min").is_empty() {
+        if patch.flag("alcohol")? && patch.get("age_min").is_empty() {
             self.note(
                 patch.row,
                 "Contains alcohol and is sold without an age check: add a column age_min",
@@ -276,17 +285,25 @@ impl Merger {
                 )
                 .into());
         }
-        self.complete(patch)?;
-        let twin = store
+        self.fill_defaults(patch)?;
+        let lookalike = store
             .filter(|_| old.is_none() && patch.has("other_id"))
             .and_then(|store| store.item(&patch.get("other_id").into()));
-        if let Some(twin) = twin.filter(|twin| twin.description == patch.get("description")) {
-            let (old, new) = (twin.id, patch.get("item_id"));
-            self.note(patch.row, &format!("New item {new} may be item {old}, which came in without a SKU and keeps its old price"));
+        if let Some(lookalike) =
+            lookalike.filter(|lookalike| lookalike.description == patch.get("description"))
+        {
+            let (old, new) = (lookalike.id, patch.get("item_id"));
+            self.note(
+                patch.row,
+                &format!(
+                    "New item {new} may be item {old}, which was imported without a SKU and keeps \
+             its old price"
+                ),
+            );
         }
         let stock = self.stock_milli(patch);
         let new_tax = match store {
-            Some(_) => self.name_tax(patch, old)?,
+            Some(_) => self.resolve_tax(patch, old)?,
             None => None,
         };
         let mut records = reference::item(patch, patch.currency, &mut self.seen)?;
@@ -295,10 +312,10 @@ impl Merger {
         if is_counted && stock.is_some_and(|milli| milli % 1000 != 0) {
             self.note(
                 patch.row,
-                "Stock is no whole number of pieces: write thousands without a point or comma",
+                "Stock is not a whole number of units: write thousands without a point or comma",
             );
         }
-        // What the store has already keeps its name.
+        // Departments and taxes that already exist keep their names.
         records.retain(|record| match (record, store) {
             (Record::Department(new), Some(store)) => store.department(&new.id).is_none(),
             (Record::Tax(new), Some(store)) => store.tax(&new.id).is_none(),
@@ -329,14 +346,14 @@ impl Merger {
 }
 
 impl ImportSummary {
-    /// Adds what further rows change.
+    /// Adds the summary of additional rows.
     pub fn add(&mut self, more: ImportSummary) {
         self.new += more.new;
         self.changed += more.changed;
         self.unchanged += more.unchanged;
         for (all, more) in [
             (&mut self.changes, more.changes),
-            (&mut self.losses, more.losses),
+            (&mut self.cleared, more.cleared),
         ] {
             for (field, count) in more {
                 *all.entry(field).or_default() += count;
@@ -358,7 +375,7 @@ impl ImportSummary {
             .filter(|(before, after)| before != after)
         {
             let counts = if now.is_empty() {
-                &mut self.losses
+                &mut self.cleared
             } else {
                 &mut self.changes
             };
@@ -367,16 +384,17 @@ impl ImportSummary {
     }
 }
 
-/// Gives a row without an item number one: that of the item with its barcode, or else whatever names it best.
+/// Assigns an item number to a row that has none: the number of the existing item with the same barcode, or
+/// else the row's best identifier.
 fn identify(patch: &mut RowPatch, store: Store<'_>) {
     if !patch.get("item_id").is_empty() || (patch.has("item_id") && !patch.is_foreign) {
         return;
     }
     let barcode = patch.get("gtin").split(';').next().unwrap_or_default();
-    let known = reference::any_code(barcode)
+    let known = reference::parse_code(barcode)
         .ok()
         .and_then(|code| store?.item_by_code(&code));
-    // Two products may have one title, but never one handle.
+    // Two products may share a title, but never a handle.
     let name = match patch.get("group") {
         "" => slug(patch.get("description")),
         handle => slug(&format!("{handle} {}", patch.get("option"))),
@@ -390,11 +408,11 @@ fn identify(patch: &mut RowPatch, store: Store<'_>) {
         .into_iter()
         .find(|name| !name.is_empty())
         .unwrap_or_default();
-    // Variations differ at the end.
+    // Keep the end of the name, because that is where variants differ.
     let end = best
         .chars()
         .skip(best.chars().count().saturating_sub(INTERNAL_CHARS_MAX));
-    // A barcode that only says which item is meant leaves that item's other barcodes alone.
+    // A barcode that is only used to identify the item must not replace the item's other barcodes.
     let is_only_key = known.is_some() && !patch.has("item_id") && !patch.get("gtin").contains(';');
     let id: String = known.map_or_else(|| end.collect(), |item| item.id.0);
     if is_only_key {
@@ -403,8 +421,8 @@ fn identify(patch: &mut RowPatch, store: Store<'_>) {
     patch.set("item_id", id);
 }
 
-/// The record that a row is about.
-fn held(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
+/// Returns the store's existing record for a row.
+fn existing_record(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
     match patch.kind {
         ImportKind::Items => store.item(&patch.get("item_id").into()).map(Record::Item),
         ImportKind::Departments => store
@@ -423,15 +441,15 @@ fn held(patch: &RowPatch, store: &dyn Reference) -> Option<Record> {
     }
 }
 
-fn yes(is_so: bool) -> String {
-    if is_so { "yes" } else { "" }.to_owned()
+fn format_bool(value: bool) -> String {
+    if value { "yes" } else { "" }.to_owned()
 }
 
 fn joined<T: ToString>(parts: impl IntoIterator<Item = T>, between: &str) -> String {
     Vec::from_iter(parts.into_iter().map(|part| part.to_string())).join(between)
 }
 
-/// A record as a row would state it.
+/// Converts a record to the field values of an equivalent row.
 fn fields(record: &Record) -> Fields {
     match record {
         Record::Item(item) => item_fields(item),
@@ -439,13 +457,13 @@ fn fields(record: &Record) -> Fields {
         Record::Tax(tax) => vec![
             ("name", tax.name.clone()),
             ("rate", tax.rate.to_string()),
-            ("included", yes(tax.included)),
+            ("included", format_bool(tax.included)),
         ],
         Record::Employee(person) => vec![
             ("name", person.name.clone()),
             ("role", format!("{:?}", person.role)),
             ("pin", person.pin_hash.clone()),
-            ("left", yes(person.left)),
+            ("left", format_bool(person.left)),
         ],
         Record::Customer(customer) => CustomerField::ALL
             .map(|field| (field.name(), customer.text(field)))
@@ -503,33 +521,34 @@ fn item_fields(item: &Item) -> Fields {
         codes("gtin"),
         codes("plu"),
         codes("codes"),
-        ("open_price", yes(how.open_price)),
-        ("ask_serial", yes(how.ask_serial)),
-        ("not_returnable", yes(how.not_returnable)),
+        ("open_price", format_bool(how.open_price)),
+        ("ask_serial", format_bool(how.ask_serial)),
+        ("not_returnable", format_bool(how.not_returnable)),
         ("linked", joined(&how.linked, ";")),
         ("kit", joined(kit, ";")),
         ("choose", joined(choices, ";")),
         ("tare", how.tare_grams.to_string()),
         ("floor", joined(how.floor, "")),
-        ("gift_card", yes(how.gift_card)),
+        ("gift_card", format_bool(how.gift_card)),
         ("attributes", joined(attributes, " ")),
-        ("fee", yes(how.fee)),
-        ("is_deposit", yes(how.is_deposit)),
-        ("by_lot", yes(how.by_lot)),
+        ("fee", format_bool(how.fee)),
+        ("is_deposit", format_bool(how.is_deposit)),
+        ("by_lot", format_bool(how.by_lot)),
     ]
 }
 
-/// `old` with the settings that `named` has. Tables are merged, and an empty one goes back to its defaults.
+/// Returns `old` updated with the settings in `named`. Tables are merged recursively, and an empty table is
+/// reset to its defaults.
 pub fn merge_settings(
     old: &Settings,
     named: serde_json::Map<String, Value>,
 ) -> Result<(Settings, ImportSummary), serde_json::Error> {
     fn merge(old: &mut Value, named: serde_json::Map<String, Value>) {
         for (name, value) in named {
-            // A card brand may be spelled otherwise than before.
+            // A card brand may be spelled differently than before.
             if let Some(old) = old.as_object_mut() {
                 old.retain(|other, _| {
-                    *other == name || crate::plain_brand(other) != crate::plain_brand(&name)
+                    *other == name || crate::normalize_brand(other) != crate::normalize_brand(&name)
                 });
             }
             match value {
@@ -546,9 +565,14 @@ pub fn merge_settings(
     merge(&mut merged, named);
     let settings: Settings = serde_json::from_value(merged)?;
     let after = json!(settings);
-    let losses = names
+    let cleared = names
         .iter()
-        .map(|name| (name.clone(), rules_lost(&before[name], &after[name])))
+        .map(|name| {
+            (
+                name.clone(),
+                count_removed_rules(&before[name], &after[name]),
+            )
+        })
         .filter(|(_, lost)| *lost > 0)
         .collect();
     let changes = names
@@ -560,7 +584,7 @@ pub fn merge_settings(
         settings,
         ImportSummary {
             changes,
-            losses,
+            cleared,
             changed: u64::from(before != after),
             unchanged: u64::from(before == after),
             ..ImportSummary::default()
@@ -568,8 +592,8 @@ pub fn merge_settings(
     ))
 }
 
-/// How many rules of a list or a table are gone, such as a sales ban that a new list does not repeat.
-fn rules_lost(before: &Value, after: &Value) -> u64 {
+/// Counts the rules that were removed from a list or table, such as a sales ban that the new list omits.
+fn count_removed_rules(before: &Value, after: &Value) -> u64 {
     let lost = match before {
         Value::Array(rules) => {
             let is_kept = |rule| after.as_array().is_some_and(|now| now.contains(rule));

@@ -1,4 +1,4 @@
-//! A row in our own fields and spellings, whichever system wrote it.
+//! A row translated into Lanemesh's fields and formats, regardless of which system exported it.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -8,16 +8,16 @@ use serde::{Deserialize, Serialize};
 
 use super::header::Header;
 use super::rows::Row;
-use super::text::{cell_text, plain_amount, plain_number, yes_or_no};
-use super::{ImportKind, ImportProblem, MapPin};
+use super::text::{cell_text, normalize_amount, normalize_number, yes_or_no};
+use super::{ImportKind, ImportProblem, PinHasher};
 use crate::Employee;
-use crate::card_data::{CODE_FIELDS, code_holds_card_data, holds_card_data};
+use crate::card_data::{CODE_FIELDS, code_contains_card_data, contains_card_data};
 
-/// The most characters of a cell that an error message shows.
+/// The maximum number of characters of a cell to show in an error message.
 const SHOWN_CHARS_MAX: usize = 60;
-/// The most characters of a cell.
+/// The maximum length of a cell, in characters.
 pub(super) const TEXT_CHARS_MAX: usize = 200;
-/// What a variation takes from its product where it says nothing itself.
+/// The fields that a variant inherits from its parent product when its own are empty.
 const INHERITED: [&str; 9] = [
     "active",
     "gift_card",
@@ -32,23 +32,25 @@ const INHERITED: [&str; 9] = [
 
 pub(super) type CellTexts = BTreeMap<Cow<'static, str>, String>;
 
-/// What one row of a file says about a record. A field that it lacks stays as it is; an empty one is cleared.
+/// The changes that one row makes to a record. A missing field is left unchanged, and an empty field is
+/// cleared.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RowPatch {
     pub(super) kind: ImportKind,
-    /// The line of the file, from 1.
+    /// The 1-based line number in the file.
     pub(super) row: u64,
     pub(super) currency: Currency,
-    /// Whether another system wrote it.
+    /// Whether the row was exported by another system.
     pub(super) is_foreign: bool,
-    /// A PIN is here as its hash.
+    /// The cell values by field. PINs are already hashed.
     pub(super) cells: CellTexts,
 }
 
 impl RowPatch {
-    /// Empty where the row has no such field.
+    /// Returns a field's value, or an empty string if the row lacks the field.
     pub(super) fn get(&self, field: &str) -> &str {
-        // A row has few fields, and most names differ in length: faster than a search by order.
+        // A row has few fields and most names differ in length, so a linear scan is faster than a tree
+        // lookup.
         let cell = self.cells.iter().find(|(name, _)| *name == field);
         cell.map_or("", |(_, text)| text)
     }
@@ -61,7 +63,7 @@ impl RowPatch {
         self.cells.insert(field.into(), text.into());
     }
 
-    /// The text of a field that is kept as it is written.
+    /// Returns the value of a free-text field, checking its length.
     pub(super) fn text(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.get(field) {
             text if text.chars().count() > TEXT_CHARS_MAX => Err(self.problem(
@@ -72,38 +74,38 @@ impl RowPatch {
         }
     }
 
-    /// The same where it must not be empty.
-    pub(super) fn needed(&self, field: &str) -> Result<&str, ImportProblem> {
+    /// Like [`Self::text`], but fails if the field is empty.
+    pub(super) fn required(&self, field: &str) -> Result<&str, ImportProblem> {
         match self.text(field)? {
             "" => Err(self.problem(field, "it is empty")),
             text => Ok(text),
         }
     }
 
-    /// Whether a field says yes; no where it is empty.
-    pub(super) fn yes(&self, field: &str) -> Result<bool, ImportProblem> {
+    /// Parses a yes/no field. An empty field means no.
+    pub(super) fn flag(&self, field: &str) -> Result<bool, ImportProblem> {
         yes_or_no(self.get(field)).ok_or_else(|| self.problem(field, "write yes or no"))
     }
 
-    /// The entries of a field, at most `most`, separated by `;`. `why` is the problem if `read` fails.
+    /// Parses a list of at most `max` entries separated by `;`. `why` is the error message if `read` fails.
     pub(super) fn list<T>(
         &self,
         field: &str,
-        most: usize,
+        max: usize,
         why: &str,
         read: impl Fn(&str) -> Option<T>,
     ) -> Result<Vec<T>, ImportProblem> {
         let texts = self.get(field).split(';').map(str::trim);
         let read: Option<Vec<T>> = texts.filter(|text| !text.is_empty()).map(read).collect();
         match read {
-            Some(list) if list.len() <= most => Ok(list),
-            Some(_) => Err(self.problem(field, format!("write at most {most}"))),
+            Some(list) if list.len() <= max => Ok(list),
+            Some(_) => Err(self.problem(field, format!("write at most {max}"))),
             None => Err(self.problem(field, why)),
         }
     }
 
-    /// A problem with a field. Of employees no cell with a digit is shown: where a comma is missing, the PIN is in
-    /// another column.
+    /// Builds an error for a field. In employee files, a cell that contains a digit is never shown, because a
+    /// missing comma shifts the PIN into another column.
     pub(super) fn problem(&self, field: &str, message: impl Into<String>) -> ImportProblem {
         let text = self.get(field);
         let is_secret = self.kind == ImportKind::Employees
@@ -122,26 +124,29 @@ impl RowPatch {
 pub(super) struct Translator {
     pub currency: Currency,
     pub delimiter: u8,
-    pub map_pin: MapPin,
-    /// What products hand down to their variations, by the name under which those refer to them.
+    pub map_pin: PinHasher,
+    /// The fields that parent products pass on to their variants, keyed by the name that the variants use to
+    /// refer to the parent.
     pub products: BTreeMap<String, CellTexts>,
 }
 
 impl Translator {
-    /// None for a row that is nothing to sell: a picture, the product above variations, or an archived item.
+    /// Translates a row. Returns `None` if the row is not a sellable item: an image, the parent of variants,
+    /// or an archived item.
     pub fn patch(&mut self, header: &Header, row: &Row) -> Result<Option<RowPatch>, ImportProblem> {
         let (has, wants) = (row.cells.len(), header.names.len());
         let is_short = has < wants && header.kind == ImportKind::Employees;
         if is_short || row.cells.iter().skip(wants).any(|cell| !cell.is_empty()) {
             let why = format!(
-                "the row has {has} cells and the header {wants}: is a comma missing, or not in quotes?"
+                "the row has {has} cells but the header has {wants}: is a comma missing, or \
+                 not in quotes?"
             );
-            return Err(ImportProblem::of_row(row.line, why));
+            return Err(ImportProblem::for_row(row.line, why));
         }
         if row.swallows_rows(wants, self.delimiter) {
-            let why = "a quote is opened in this row and closed in a later one, so all rows up to there are left out: \
-                       close it, or remove it";
-            return Err(ImportProblem::of_row(row.line, why));
+            let why = "a quote is opened in this row and closed in a later one, so all rows up to \
+             there are skipped: close it, or remove it";
+            return Err(ImportProblem::for_row(row.line, why));
         }
         let mut patch = RowPatch {
             kind: header.kind,
@@ -152,13 +157,13 @@ impl Translator {
         };
         for ((field, name), cell) in header.fields.iter().zip(&header.names).zip(&row.cells) {
             let Some(field) = *field else { continue };
-            let text = self.spelled(field, name, cell_text(cell));
-            let holds = if CODE_FIELDS.contains(&field) {
-                code_holds_card_data
+            let text = self.normalize(field, name, cell_text(cell));
+            let contains_card = if CODE_FIELDS.contains(&field) {
+                code_contains_card_data
             } else {
-                holds_card_data
+                contains_card_data
             };
-            if holds(&text) {
+            if contains_card(&text) {
                 return Err(patch.problem(
                     field,
                     "it looks like a payment card number, which is never stored: remove it",
@@ -173,27 +178,27 @@ impl Translator {
         if header.kind != ImportKind::Items {
             return Ok(Some(patch));
         }
-        let is_picture = patch.has("group")
+        let is_image = patch.has("group")
             && ["description", "item_id", "gtin", "price", "option"]
                 .iter()
                 .all(|field| patch.get(field).is_empty());
         self.inherit(&mut patch);
-        if is_picture
+        if is_image
             || matches!(patch.get("row_type"), "variable" | "grouped")
-            || patch.yes("archived")?
+            || patch.flag("archived")?
             || is_inactive(patch.get("active"))
         {
             return Ok(None);
         }
-        fold_item(&mut patch)?;
+        convert_foreign_fields(&mut patch)?;
         Ok(Some(patch))
     }
 
-    /// Whether a row is a variation of a product that has not been read yet.
-    pub fn lacks_product(&self, header: &Header, row: &Row) -> bool {
+    /// Returns whether the row is a variant whose parent product has not been read yet.
+    pub fn is_missing_parent(&self, header: &Header, row: &Row) -> bool {
         let cell = |field| {
             header
-                .place(field)
+                .column_index(field)
                 .and_then(|place| row.cells.get(place))
                 .map(|cell| cell_text(cell))
         };
@@ -201,12 +206,13 @@ impl Translator {
             && cell("parent").is_some_and(|parent| !self.products.contains_key(&parent))
     }
 
-    /// What cannot be read stays as it is, and is refused with the rest of the row.
-    fn spelled(&mut self, field: &str, column: &str, text: String) -> String {
+    /// Normalizes a cell's value. A value that cannot be parsed is left as it is, and is reported later with
+    /// the row's other errors.
+    fn normalize(&mut self, field: &str, column: &str, text: String) -> String {
         let comma_is_decimal = self.delimiter != b',';
         match field {
             "price" | "local_price" | "price_per_kg" | "price_per_lb" | "deposit" | "floor" => {
-                plain_amount(&text, self.currency, comma_is_decimal).unwrap_or(text)
+                normalize_amount(&text, self.currency, comma_is_decimal).unwrap_or(text)
             }
             "stock"
                 if !comma_is_decimal
@@ -215,14 +221,14 @@ impl Translator {
             {
                 text.replace(',', "")
             }
-            "rate" | "stock" => plain_number(text.trim_end_matches(['%', ' '])).unwrap_or(text),
-            "pin" if Employee::may_have_pin(&text) => (self.map_pin)(&text),
+            "rate" | "stock" => normalize_number(text.trim_end_matches(['%', ' '])).unwrap_or(text),
+            "pin" if Employee::is_valid_pin(&text) => (self.map_pin)(&text),
             "pin" => String::new(),
             "tax_flag" if text.is_empty() => text,
             "tax_flag" if yes_or_no(&text) == Some(false) => "none".to_owned(),
             "tax_flag" => column.trim_start_matches("Tax - ").replace(['"', ';'], ""),
             "option" if matches!(text.as_str(), "Regular" | "Default Title") => String::new(),
-            // What WooCommerce and Lightspeed R call the standard tax.
+            // The names that WooCommerce and Lightspeed R use for the standard tax.
             "tax"
                 if matches!(
                     (column, text.as_str()),
@@ -241,7 +247,8 @@ impl Translator {
         let product = ["parent", "group"]
             .iter()
             .find_map(|field| self.products.get(patch.get(field)));
-        // WooCommerce lists the attributes of every product, and most variations have theirs in their name.
+        // WooCommerce lists the attributes of every product, but most variants already include them in their
+        // name.
         let name = patch.get("description");
         let has_own_name = product.is_none_or(|product| {
             !name.is_empty() && product.get("description").is_none_or(|of| of != name)
@@ -256,7 +263,7 @@ impl Translator {
                 }
             }
         } else if !patch.get("group").is_empty() {
-            // Such variations follow their product at once.
+            // These variants immediately follow their parent, so only the latest parent is kept.
             self.products = [(patch.get("group").to_owned(), patch.cells.clone())].into();
         } else if patch.get("row_type") == "variable" {
             let names = [
@@ -278,8 +285,8 @@ fn is_inactive(status: &str) -> bool {
         || (!status.is_empty() && yes_or_no(status) == Some(false))
 }
 
-/// Folds the fields that only other systems have into ours.
-fn fold_item(patch: &mut RowPatch) -> Result<(), ImportProblem> {
+/// Converts the fields that only other systems have into Lanemesh's fields.
+fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
     if !patch.get("option").is_empty() && patch.has("description") {
         patch.set(
             "description",
@@ -311,7 +318,7 @@ fn fold_item(patch: &mut RowPatch) -> Result<(), ImportProblem> {
         "" => None,
         "taxable" => Some(true),
         "none" | "shipping" => Some(false),
-        _ => Some(patch.yes("taxable")?),
+        _ => Some(patch.flag("taxable")?),
     };
     match taxable {
         Some(false) => patch.set("tax", ""),
@@ -319,7 +326,7 @@ fn fold_item(patch: &mut RowPatch) -> Result<(), ImportProblem> {
         _ => {}
     }
     if patch.is_foreign && patch.has("department") {
-        // The end of a path such as `All / Drinks`.
+        // Use the last segment of a path such as `All / Drinks`.
         let last = patch
             .get("department")
             .rsplit('>')

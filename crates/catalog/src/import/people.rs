@@ -1,4 +1,4 @@
-//! Rows that are employees and customers.
+//! Imports employee and customer rows.
 
 use super::RowPatch;
 use super::{ImportProblem, Problems, Seen, both};
@@ -6,7 +6,7 @@ use crate::{Customer, CustomerField, CustomerId, Employee, EmployeeId, ItemCode,
 
 pub(super) fn employee(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
     let role = cells
-        .needed("role")
+        .required("role")
         .and_then(|role| match role.to_lowercase().as_str() {
             "cashier" => Ok(Role::Cashier),
             "supervisor" => Ok(Role::Supervisor),
@@ -14,12 +14,12 @@ pub(super) fn employee(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>,
             _ => Err(cells.problem("role", "write cashier, supervisor or manager")),
         });
     let pin = cells
-        .needed("pin")
+        .required("pin")
         .map_err(|_| cells.problem("pin", "a PIN has 4 to 8 digits and nothing else"));
-    let left = cells.yes("left");
-    let named = both(id(cells, "employee_id"), cells.needed("name"));
+    let left = cells.flag("left");
+    let named = both(id(cells, "employee_id"), cells.required("name"));
     let ((id, name), (role, (pin, left))) = both(named, both(role, both(pin, left)))?;
-    seen.note(cells, &[("employee_id", id.clone())])?;
+    seen.record(cells, &[("employee_id", id.clone())])?;
     Ok(vec![Record::Employee(Employee {
         id: EmployeeId(id),
         name: name.to_owned(),
@@ -31,23 +31,23 @@ pub(super) fn employee(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>,
 
 pub(super) fn customer(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
     let mut customer = Customer::new(CustomerId(String::new()));
-    let mut told: Result<(), Problems> = Ok(());
+    let mut result: Result<(), Problems> = Ok(());
     for field in CustomerField::ALL {
         let set = cells.text(field.name()).and_then(|text| {
             let set = customer.set(field, text);
-            set.map_err(|error| cells.problem(field.name(), error.why))
+            set.map_err(|error| cells.problem(field.name(), error.hint))
         });
-        told = both(told, set).map(|_| ());
+        result = both(result, set).map(|_| ());
     }
-    let (id, ()) = both(id(cells, "customer_id"), told)?;
-    seen.note(cells, &[("customer_id", id.clone())])?;
+    let (id, ()) = both(id(cells, "customer_id"), result)?;
+    seen.record(cells, &[("customer_id", id.clone())])?;
     customer.id = CustomerId(id);
     Ok(vec![Record::Customer(customer)])
 }
 
-/// An id must be easy to type and fit on a card, like an internal code.
+/// Reads an id, which follows the rules for internal codes so that it is easy to type and fits on a card.
 fn id(cells: &RowPatch, field: &str) -> Result<String, ImportProblem> {
-    let text = cells.needed(field)?;
+    let text = cells.required(field)?;
     match ItemCode::parse_internal(text) {
         Ok(_) => Ok(text.to_owned()),
         Err(_) => Err(cells.problem(field, "write at most 48 letters, digits and dashes")),

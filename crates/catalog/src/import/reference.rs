@@ -1,51 +1,52 @@
-//! Rows that are items, departments and recalls.
+//! Imports item, department and recall rows.
 
 use money::{Currency, Money, Rate, Unit};
 
 use super::RowPatch;
 use super::selling::selling;
-use super::units::unit_named;
-use super::words::{nice, size, slug};
+use super::units::parse_unit;
+use super::words::{display_name, size, slug};
 use super::{ImportProblem, Problems, Seen, both};
 use crate::{
     BookVersion, CodeError, Department, DepartmentId, Item, ItemCode, ItemId, Recall, Record,
-    Selling, TaxCategory, TaxId,
+    SellingOptions, TaxCategory, TaxId,
 };
 
-/// The tax of items for which no tax is stated.
+/// The tax category of items that do not specify one.
 pub(super) const NO_TAX: &str = "none";
 
-/// An item, after its department and tax where it is the first in the file to name them.
+/// Returns the item's record, preceded by records for its department and tax if this is the first row to
+/// mention them.
 pub(super) fn item(
     cells: &RowPatch,
     currency: Currency,
     seen: &mut Seen,
 ) -> Result<Vec<Record>, Problems> {
     let named = both(
-        own_number(cells),
+        item_number(cells),
         both(department_named(cells), description(cells)),
     );
-    let told = both(cells.text("brand"), both(cells.text("tax"), age_min(cells)));
+    let details = both(cells.text("brand"), both(cells.text("tax"), age_min(cells)));
     let sold = selling(cells).and_then(|selling| {
         let priced = priced(cells, selling.open_price, currency)?;
         let floor = floor(cells, priced.price, currency)?;
         if selling.gift_card && priced.sold_by.is_measured() {
-            let why = "a gift card is sold by the piece";
+            let why = "a gift card must be sold by the piece";
             return Err(cells.problem("gift_card", why).into());
         }
         if selling.is_deposit && (priced.sold_by.is_measured() || priced.deposit.is_some()) {
-            let why = "a deposit is sold by the piece, and has none itself";
+            let why = "a deposit must be sold by the piece and cannot have a deposit itself";
             return Err(cells.problem("is_deposit", why).into());
         }
-        Ok((priced, Selling { floor, ..selling }))
+        Ok((priced, SellingOptions { floor, ..selling }))
     });
     let ((own, (department, description)), ((brand, (tax, age_min)), (priced, selling))) =
-        both(named, both(told, sold))?;
+        both(named, both(details, sold))?;
     let tax = match slug(tax) {
         none if none.is_empty() => TaxId::from(NO_TAX),
         tax => TaxId(tax),
     };
-    let Priced {
+    let PricedFields {
         codes,
         price,
         sold_by,
@@ -68,16 +69,17 @@ pub(super) fn item(
     };
     let mut keys = vec![("item_id", ItemCode::Internal(own.to_owned()).key())];
     keys.extend(codes.iter().map(|(field, code)| (*field, code.key())));
-    seen.note(cells, &keys)?;
-    Ok(with_what_it_names(item, department, seen))
+    seen.record(cells, &keys)?;
+    Ok(with_dependencies(item, department, seen))
 }
 
-/// An item's own number may have any letters: a scan is first looked up exactly as it is.
+/// Returns whether `text` is a valid item number. Any characters are allowed, because a scan is first looked
+/// up verbatim.
 pub(super) fn is_item_number(text: &str) -> bool {
     (1..=crate::code::INTERNAL_CHARS_MAX).contains(&text.chars().count()) && !is_rounded(text)
 }
 
-/// Whether a spreadsheet has written a long number as `4.00638E+12`.
+/// Returns whether a spreadsheet has turned a long number into something like `4.00638E+12`.
 fn is_rounded(text: &str) -> bool {
     text.to_uppercase().contains("E+") && text.replace(',', ".").parse::<f64>().is_ok()
 }
@@ -85,31 +87,35 @@ fn is_rounded(text: &str) -> bool {
 const ROUNDED: &str =
     "a spreadsheet has rounded this number: format the column as text and export it again";
 
-fn own_number(cells: &RowPatch) -> Result<&str, ImportProblem> {
-    match cells.needed("item_id")? {
+fn item_number(cells: &RowPatch) -> Result<&str, ImportProblem> {
+    match cells.required("item_id")? {
         text if is_item_number(text) => Ok(text),
         text if is_rounded(text) => Err(cells.problem("item_id", ROUNDED)),
         _ => Err(cells.problem("item_id", "write at most 48 characters")),
     }
 }
 
-/// A code as the store keeps it.
-pub(super) fn any_code(text: &str) -> Result<ItemCode, CodeError> {
+/// Parses a code in the form in which the store keeps it.
+pub(super) fn parse_code(text: &str) -> Result<ItemCode, CodeError> {
     match text.strip_prefix("i:").filter(|own| is_item_number(own)) {
         Some(own) => Ok(ItemCode::Internal(own.to_owned())),
         None => ItemCode::parse(text),
     }
 }
 
-/// The codes and amounts of a row, which must fit together.
-struct Priced {
+/// The codes and amounts of a row, which are validated together.
+struct PricedFields {
     codes: Vec<(&'static str, ItemCode)>,
     price: Money,
     sold_by: Unit,
     deposit: Option<Money>,
 }
 
-fn priced(cells: &RowPatch, open_price: bool, currency: Currency) -> Result<Priced, Problems> {
+fn priced(
+    cells: &RowPatch,
+    open_price: bool,
+    currency: Currency,
+) -> Result<PricedFields, Problems> {
     let costs = both(price(cells, currency), deposit(cells, currency));
     let (codes, ((field, price, sold_by), deposit)) = both(codes(cells), costs)?;
     let is_embedded = |(_, code): &(_, ItemCode)| matches!(code, ItemCode::Embedded(_));
@@ -118,10 +124,10 @@ fn priced(cells: &RowPatch, open_price: bool, currency: Currency) -> Result<Pric
         return Err(cells.problem(field, why).into());
     }
     if deposit.is_some() && sold_by.is_measured() {
-        let why = "what is sold by weight has no deposit per piece";
+        let why = "an item sold by weight cannot have a deposit";
         return Err(cells.problem("deposit", why).into());
     }
-    Ok(Priced {
+    Ok(PricedFields {
         codes,
         price,
         sold_by,
@@ -129,21 +135,21 @@ fn priced(cells: &RowPatch, open_price: bool, currency: Currency) -> Result<Pric
     })
 }
 
-/// The least that the item may cost.
+/// Reads the item's minimum price.
 fn floor(cells: &RowPatch, price: Money, currency: Currency) -> Result<Option<Money>, Problems> {
     let floor = match cells.text("floor")? {
         "" => return Ok(None),
         text => Money::parse(text, currency).ok(),
     };
-    let why = "write an amount such as 2.49, over zero and at most the price";
-    let sound = floor.filter(|floor| !floor.is_zero() && !floor.is_negative() && *floor <= price);
-    match sound {
+    let why = "write an amount such as 2.49, above zero and at most the price";
+    let valid = floor.filter(|floor| !floor.is_zero() && !floor.is_negative() && *floor <= price);
+    match valid {
         Some(floor) => Ok(Some(floor)),
         None => Err(cells.problem("floor", why).into()),
     }
 }
 
-fn with_what_it_names(item: Item, department: Department, seen: &mut Seen) -> Vec<Record> {
+fn with_dependencies(item: Item, department: Department, seen: &mut Seen) -> Vec<Record> {
     let mut records = Vec::new();
     if item.tax.0 == NO_TAX && !seen.no_tax {
         seen.no_tax = true;
@@ -163,7 +169,7 @@ fn with_what_it_names(item: Item, department: Department, seen: &mut Seen) -> Ve
 }
 
 fn department_named(cells: &RowPatch) -> Result<Department, ImportProblem> {
-    let text = cells.needed("department")?;
+    let text = cells.required("department")?;
     named(text).ok_or_else(|| cells.problem("department", "it has no letter or digit"))
 }
 
@@ -171,39 +177,39 @@ fn named(text: &str) -> Option<Department> {
     let id = slug(text);
     (!id.is_empty()).then(|| Department {
         id: DepartmentId(id),
-        name: nice(text),
+        name: display_name(text),
     })
 }
 
-/// The description, or one made of type, brand and size.
+/// Returns the row's description, or builds one from the product type, brand and size.
 fn description(cells: &RowPatch) -> Result<String, ImportProblem> {
     let stated = cells.text("description")?;
     if !stated.is_empty() {
         return Ok(stated.to_owned());
     }
-    let what = match cells.text("product_type")? {
+    let base_name = match cells.text("product_type")? {
         "" => {
             let (department, id) = (cells.text("department")?, cells.text("item_id")?);
-            format!("{} {id}", nice(department))
+            format!("{} {id}", display_name(department))
         }
-        product_type => nice(product_type),
+        product_type => display_name(product_type),
     };
     let parts = [
-        what,
-        nice(cells.text("brand")?),
+        base_name,
+        display_name(cells.text("brand")?),
         size(cells.text("package_size")?),
     ];
     let filled: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
     Ok(filled.join(", "))
 }
 
-/// Every code of the row with its column.
+/// Returns every code in the row, with the column it came from.
 fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
     type Parse = fn(&str) -> Result<ItemCode, CodeError>;
     let columns: [(&'static str, Parse); 3] = [
-        ("gtin", any_code),
+        ("gtin", parse_code),
         ("plu", ItemCode::parse_plu),
-        ("codes", any_code),
+        ("codes", parse_code),
     ];
     let mut codes: Result<Vec<(&'static str, ItemCode)>, Problems> = Ok(Vec::new());
     for (field, parse) in columns {
@@ -230,31 +236,37 @@ fn codes(cells: &RowPatch) -> Result<Vec<(&'static str, ItemCode)>, Problems> {
     codes
 }
 
-/// What to do about a wrong code in a file; a cashier would be told to scan it again.
+/// Explains how to fix an invalid code in a file. The error's own message is for cashiers and says to scan
+/// again.
 fn advice(error: &CodeError) -> String {
     match error {
         CodeError::WrongCheckDigit { text, expected } => {
-            format!("the check digit of {text} does not match: it would be {expected}. If the label is so, write i:{text}")
+            format!(
+                "the check digit of {text} does not match: expected {expected}. If the label is \
+             printed that way, write i:{text}"
+            )
         }
         CodeError::NotAPlu(_) => {
-            "PLU codes run from 3000 to 4999, with an 8 or a 9 in front for some: write other short codes into the column codes".to_owned()
+            "PLU codes range from 3000 to 4999, optionally prefixed with 8 or 9: put other \
+             short codes in the codes column"
+                .to_owned()
         }
         CodeError::NotACode(text) if is_rounded(text) => ROUNDED.to_owned(),
-        _ => "write codes like 4006381333931, 4011, HAM-2 or e:12345, several divided by ;".to_owned(),
+        _ => "write codes like 4006381333931, 4011, HAM-2 or e:12345, separated by ;".to_owned(),
     }
 }
 
-/// The column with the price, the price, and the unit that it is for.
+/// Returns the name of the price column, the price, and the unit that the price refers to.
 fn price(
     cells: &RowPatch,
     currency: Currency,
 ) -> Result<(&'static str, Money, Unit), ImportProblem> {
     let stated = match cells.text("sold_by")? {
         "" => None,
-        text => Some(unit_named(text).ok_or_else(|| {
+        text => Some(parse_unit(text).ok_or_else(|| {
             cells.problem(
                 "sold_by",
-                "write each, kg, lb, m, l or h, and the price of one of them",
+                "write each, kg, lb, m, l or h, and give the price per that unit",
             )
         })?),
     };
@@ -282,10 +294,10 @@ fn price(
     Ok((field, amount(cells, field, currency)?, sold_by))
 }
 
-/// An amount that is not negative.
+/// Parses a non-negative amount.
 fn amount(cells: &RowPatch, field: &str, currency: Currency) -> Result<Money, ImportProblem> {
     let wrong = |_| {
-        let message = format!("write an amount such as 12.34, as {currency} has it");
+        let message = format!("write an amount in {currency}, such as 12.34");
         cells.problem(field, message)
     };
     let amount = Money::parse(cells.text(field)?, currency).map_err(wrong)?;
@@ -325,26 +337,26 @@ fn deposit(cells: &RowPatch, currency: Currency) -> Result<Option<Money>, Import
 
 pub(super) fn department(cells: &RowPatch, seen: &mut Seen) -> Result<Vec<Record>, Problems> {
     let field = "department_id";
-    let department = cells.needed(field).and_then(|text| {
+    let department = cells.required(field).and_then(|text| {
         named(text).ok_or_else(|| cells.problem(field, "it has no letter or digit"))
     });
     let (mut department, name) = both(department, cells.text("name"))?;
     if !name.is_empty() {
         department.name = name.to_owned();
     }
-    seen.note(cells, &[(field, department.id.0.clone())])?;
+    seen.record(cells, &[(field, department.id.0.clone())])?;
     Ok(vec![Record::Department(department)])
 }
 
-/// Goods that must not be sold: an item and its lots, or `*` for all of it. They are added to the lots that are
-/// recalled already. Only an empty cell lifts the item's recall.
+/// Reads a recall: an item and its lots, or `*` for all lots. The lots are added to those already recalled.
+/// Only an empty cell lifts the item's recall.
 pub(super) fn recall(
     cells: &RowPatch,
-    held: Option<Recall>,
+    existing: Option<Recall>,
     seen: &mut Seen,
 ) -> Result<Vec<Record>, Problems> {
     let field = "recalled_lots";
-    let (id, reason) = both(own_number(cells), cells.text("reason"))?;
+    let (id, reason) = both(item_number(cells), cells.text("reason"))?;
     if !cells.has(field) {
         return Err(cells.problem(field, "write the lots, or * for all").into());
     }
@@ -353,19 +365,19 @@ pub(super) fn recall(
         .recalls
         .get(id)
         .cloned()
-        .or(held)
+        .or(existing)
         .filter(|_| !text.is_empty());
     let (mut all_lots, mut lots) = before
         .map(|old| (old.all_lots, old.lots))
         .unwrap_or_default();
-    // A comma may be part of a lot, or stand between two.
+    // A comma may be part of a lot number or may separate two, so recall both readings.
     for lot in text.split(';').chain(text.split([';', ','])).map(str::trim) {
         all_lots |= lot == "*";
         if !matches!(lot, "" | "*") && !lots.iter().any(|known| known == lot) {
             lots.push(lot.to_owned());
         }
         if lots.len() > Recall::LOTS_MAX {
-            return Err(cells.problem(field, "recall all of it with *").into());
+            return Err(cells.problem(field, "recall all lots with *").into());
         }
     }
     let recall = Recall {

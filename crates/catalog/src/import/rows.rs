@@ -1,56 +1,55 @@
-//! The rows of a CSV file, even a damaged one.
+//! Splits a CSV file into rows, tolerating damage.
 //!
-//! Splitting is done here and not by the `csv` crate for one reason: a quote that is never closed must not
-//! swallow the rest of the file. A row with unbalanced quotes is given up at its first line, and the next line
-//! is tried as a row of its own. Well-formed files are read exactly as that crate reads them (a test compares
-//! the two).
+//! This module exists, instead of the `csv` crate, for one reason: an unclosed quote must not swallow the
+//! rest of the file. A row with unbalanced quotes is reported at its first line, and parsing resumes at the
+//! next line. Well-formed files are read exactly as the `csv` crate reads them (a test compares the two).
 
 use std::collections::VecDeque;
 use std::io::{BufRead, BufReader, Read};
 
 use super::ImportProblem;
 
-/// The longest line read, in bytes.
+/// The maximum length of a line, in bytes.
 const LINE_BYTES_MAX: usize = 64 * 1024;
-/// The most lines that one row may span inside quotes.
+/// The maximum number of lines that a row with quoted line breaks may span.
 const ROW_LINES_MAX: usize = 500;
 
-/// One row: its cells, not yet known to be UTF-8.
+/// A row of raw cells, which are not necessarily UTF-8.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Row {
-    /// The line at which it begins, from 1.
+    /// The 1-based line number at which the row starts.
     pub line: u64,
     pub cells: Vec<Vec<u8>>,
 }
 
 impl Row {
-    /// Whether exactly this cell is filled.
-    pub fn has_only(&self, place: usize) -> bool {
+    /// Returns whether the cell at `index` is the only non-empty one.
+    pub fn has_only(&self, index: usize) -> bool {
         (0..self.cells.len())
             .filter(|at| !self.cells[*at].is_empty())
-            .eq([place])
+            .eq([index])
     }
 
-    /// Whether the lines of one of its cells are really rows of this many cells, with an amount among them. That
-    /// happens when an inch mark closes a quote that was left open.
+    /// Returns whether a multi-line cell appears to contain other rows: its lines each have `cells` cells,
+    /// and one of those is an amount. This happens when an inch mark closes a quote that was left open.
     pub fn swallows_rows(&self, cells: usize, delimiter: u8) -> bool {
         let mut long = self
             .cells
             .iter()
             .enumerate()
             .filter(|(_, cell)| cell.contains(&b'\n'));
-        long.any(|(place, cell)| {
+        long.any(|(index, cell)| {
             let lines = cell.split(|b| *b == b'\n');
             let counts = Vec::from_iter(lines.map(|line| line.split(|b| *b == delimiter).count()));
             let is_amount = |part: &[u8]| part.first().is_some_and(u8::is_ascii_digit) && !part.iter().any(u8::is_ascii_alphabetic);
             matches!(&counts[..], [first, whole @ .., last]
-                if *first > 1 && place + first == cells && *last == place + 1 && whole.iter().all(|count| *count == cells))
+                if *first > 1 && index + first == cells && *last == index + 1 && whole.iter().all(|count| *count == cells))
                 && cell.split(|b| [delimiter, b'\n'].contains(b)).any(is_amount)
         })
     }
 }
 
-/// A line without its end, or what was wrong with it.
+/// A line without its terminator, or the error that occurred while reading it.
 pub(super) struct Line {
     number: u64,
     text: Result<Vec<u8>, String>,
@@ -59,7 +58,7 @@ pub(super) struct Line {
 pub(super) struct Rows<R> {
     reader: BufReader<R>,
     lines_read: u64,
-    /// Lines put back by a row with unbalanced quotes.
+    /// Lines that were read ahead and pushed back after a row with unbalanced quotes.
     ahead: VecDeque<Line>,
     pub delimiter: u8,
     ended: bool,
@@ -76,7 +75,7 @@ impl<R: Read> Rows<R> {
         }
     }
 
-    /// The next line unsplit, to choose the delimiter from it.
+    /// Returns the next raw line without consuming it, so that the delimiter can be detected.
     pub fn peek(&mut self) -> Option<&[u8]> {
         if self.ahead.is_empty()
             && let Some(line) = self.line()
@@ -132,7 +131,7 @@ impl<R: Read> Rows<R> {
         Some(Line { number, text })
     }
 
-    /// Skips the rest of a line. Errors come back when the next line is read.
+    /// Skips the rest of a line. An I/O error is ignored here, because it recurs on the next read.
     fn skip_line(&mut self) {
         loop {
             let Ok(buffer) = self.reader.fill_buf() else {
@@ -149,7 +148,7 @@ impl<R: Read> Rows<R> {
         }
     }
 
-    /// Reads lines until the quotes of the row that begins with `first` are closed.
+    /// Reads lines until all quotes are closed in the row that starts with `first`.
     fn row(&mut self, number: u64, first: Vec<u8>) -> Result<Row, ImportProblem> {
         let mut text = first;
         let mut taken = Vec::new();
@@ -161,10 +160,10 @@ impl<R: Read> Rows<R> {
                         cells,
                     });
                 }
-                Err(Quotes::Stray) => {
-                    break "a quote stands inside a quoted cell: write it twice, or leave it out";
+                Err(QuoteError::Stray) => {
+                    break "a quoted cell contains a quote: double it, or remove it";
                 }
-                Err(Quotes::Open) => {}
+                Err(QuoteError::Open) => {}
             }
             let next = (taken.len() + 1 < ROW_LINES_MAX && text.len() < LINE_BYTES_MAX)
                 .then(|| self.line())
@@ -185,41 +184,41 @@ impl<R: Read> Rows<R> {
         for line in taken.into_iter().rev() {
             self.ahead.push_front(line);
         }
-        Err(ImportProblem::of_row(number, why))
+        Err(ImportProblem::for_row(number, why))
     }
 }
 
 impl<R: Read> Iterator for Rows<R> {
     type Item = Result<Row, ImportProblem>;
 
-    /// The next row that is not empty.
+    /// Returns the next non-empty row.
     fn next(&mut self) -> Option<Self::Item> {
         loop {
             let Line { number, text } = self.line()?;
             let first = match text {
                 Ok(first) => first,
-                Err(message) => return Some(Err(ImportProblem::of_row(number, message))),
+                Err(message) => return Some(Err(ImportProblem::for_row(number, message))),
             };
             match self.row(number, first) {
                 Ok(row) if row.cells.iter().all(|cell| cell.trim_ascii().is_empty()) => {}
-                answer => return Some(answer),
+                result => return Some(result),
             }
         }
     }
 }
 
-/// Why a text is not a complete row.
+/// The reason why text cannot be parsed as a complete row.
 #[derive(Debug, PartialEq, Eq)]
-enum Quotes {
-    /// A quoted cell goes on past the end.
+enum QuoteError {
+    /// A quoted cell is not closed.
     Open,
     /// Something other than a delimiter follows a closing quote.
     Stray,
 }
 
-/// The cells of a row (RFC 4180). A quote inside a cell that does not begin with one is an ordinary
+/// Splits a row into cells (RFC 4180). In a cell that does not start with a quote, a quote is an ordinary
 /// character, as in `Nail 3"`.
-fn split(text: &[u8], delimiter: u8) -> Result<Vec<Vec<u8>>, Quotes> {
+fn split(text: &[u8], delimiter: u8) -> Result<Vec<Vec<u8>>, QuoteError> {
     let mut cells = Vec::new();
     let mut rest = text;
     loop {
@@ -235,16 +234,19 @@ fn split(text: &[u8], delimiter: u8) -> Result<Vec<Vec<u8>>, Quotes> {
         match after.split_first() {
             None => return Ok(cells),
             Some((first, after)) if *first == delimiter => rest = after,
-            Some(_) => return Err(Quotes::Stray),
+            Some(_) => return Err(QuoteError::Stray),
         }
     }
 }
 
-/// A cell up to its closing quote, and what follows it.
-fn quoted_cell(mut rest: &[u8]) -> Result<(Vec<u8>, &[u8]), Quotes> {
+/// Returns the contents of a quoted cell and the bytes after its closing quote.
+fn quoted_cell(mut rest: &[u8]) -> Result<(Vec<u8>, &[u8]), QuoteError> {
     let mut cell = Vec::new();
     loop {
-        let end = rest.iter().position(|b| *b == b'"').ok_or(Quotes::Open)?;
+        let end = rest
+            .iter()
+            .position(|b| *b == b'"')
+            .ok_or(QuoteError::Open)?;
         cell.extend_from_slice(&rest[..end]);
         rest = &rest[end + 1..];
         match rest.strip_prefix(b"\"") {
@@ -263,7 +265,7 @@ mod tests {
 
     use super::*;
 
-    fn shown(text: &[u8]) -> Vec<String> {
+    fn render(text: &[u8]) -> Vec<String> {
         Rows::new(text)
             .map(|row| match row {
                 Ok(row) => {
@@ -276,9 +278,9 @@ mod tests {
     }
 
     #[test]
-    fn rows_are_split() {
+    fn splits_rows() {
         let check = |text: &str, expected: &[&str]| {
-            assert_eq!(shown(text.as_bytes()), expected, "{text:?}");
+            assert_eq!(render(text.as_bytes()), expected, "{text:?}");
         };
         check("", &[]);
         check("a,b\r\nc,d", &["1: a|b", "2: c|d"]);
@@ -289,11 +291,11 @@ mod tests {
     }
 
     #[test]
-    fn damage_stays_where_it_is() {
+    fn a_damaged_row_does_not_affect_other_rows() {
         let open = "a quote is opened in this row and not closed";
-        let stray = "a quote stands inside a quoted cell: write it twice, or leave it out";
+        let stray = "a quoted cell contains a quote: double it, or remove it";
         let check = |text: &str, expected: &[&str]| {
-            assert_eq!(shown(text.as_bytes()), expected, "{text:?}");
+            assert_eq!(render(text.as_bytes()), expected, "{text:?}");
         };
         check(
             "a,b\n1,\"x\n2,y\n3,z",
@@ -305,17 +307,17 @@ mod tests {
         );
         check("1,\"x\"y,2\n2,z", &[&format!("line 1: {stray}"), "2: 2|z"]);
         let long_after = format!("\"x\n{}last,1\n", "row,1\n".repeat(40));
-        let rows = shown(long_after.as_bytes());
+        let rows = render(long_after.as_bytes());
         assert_eq!(rows.len(), 42);
         assert_eq!(rows[0], format!("line 1: {open}"));
         assert_eq!(rows[41], "42: last|1");
     }
 
     #[test]
-    fn an_endless_line_is_left_out() {
+    fn skips_an_overlong_line() {
         let mut text = vec![b'x'; 3 * LINE_BYTES_MAX];
         text.extend_from_slice(b"\na,b\n");
-        let rows = shown(&text);
+        let rows = render(&text);
         assert!(
             rows[0].starts_with("line 1: the line is longer"),
             "{rows:?}"
@@ -324,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_that_fails_ends_the_file_with_a_problem() {
+    fn a_read_error_ends_the_file_with_a_problem() {
         struct Fails;
         impl Read for Fails {
             fn read(&mut self, _: &mut [u8]) -> std::io::Result<usize> {
@@ -339,7 +341,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn well_formed_rows_read_as_the_csv_crate_reads_them(
+        fn matches_the_csv_crate_on_well_formed_rows(
             rows in prop::collection::vec(
                 prop::collection::vec("[a,\" é\n]{0,6}", 2..5), 0..8)
         ) {

@@ -1,7 +1,10 @@
-//! The columns of an item about how it is sold: `open_price`, `ask_serial`, `not_returnable`, `gift_card`,
-//! `fee`, `is_deposit` and `by_lot` are yes or no; `linked` names items divided by `;`; `kit` is parts such as
-//! `4711 x 2; 4712 x 0.5`; `choose` is what the buyer chooses for a kit, such as `6 of 4801 4802 4803; 1 of
-//! 4901 4902`; `tare` is in grams; `attributes` are words such as `organic=yes size=xl`.
+//! Reads the columns that describe how an item is sold:
+//! - `open_price`, `ask_serial`, `not_returnable`, `gift_card`, `fee`, `is_deposit` and `by_lot`: yes or no;
+//! - `linked`: item numbers separated by `;`;
+//! - `kit`: components, such as `4711 x 2; 4712 x 0.5`;
+//! - `choose`: the buyer's choices for a kit, such as `6 of 4801 4802 4803; 1 of 4901 4902`;
+//! - `tare`: a weight in grams;
+//! - `attributes`: pairs such as `organic=yes size=xl`.
 
 use std::collections::BTreeSet;
 
@@ -9,15 +12,15 @@ use money::{Quantity, Unit};
 
 use super::RowPatch;
 use super::{ImportProblem, Problems, both};
-use crate::{Attributes, ItemId, KitChoice, KitPart, Selling};
+use crate::{Attributes, ItemId, KitChoice, KitPart, SellingOptions};
 
-/// The heaviest packaging, in grams.
+/// The maximum tare weight, in grams.
 const TARE_GRAMS_MAX: i64 = 100_000;
 
-pub(super) fn selling(cells: &RowPatch) -> Result<Selling, Problems> {
-    let asked = both(
-        cells.yes("open_price"),
-        both(cells.yes("ask_serial"), cells.yes("gift_card")),
+pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
+    let prompts = both(
+        cells.flag("open_price"),
+        both(cells.flag("ask_serial"), cells.flag("gift_card")),
     );
     let parts = both(
         linked(cells),
@@ -26,14 +29,16 @@ pub(super) fn selling(cells: &RowPatch) -> Result<Selling, Problems> {
     let known = both(
         attributes(cells),
         both(
-            cells.yes("fee"),
-            both(cells.yes("is_deposit"), cells.yes("by_lot")),
+            cells.flag("fee"),
+            both(cells.flag("is_deposit"), cells.flag("by_lot")),
         ),
     );
-    let ((open_price, (ask_serial, gift_card)), (not_returnable, parts)) =
-        both(asked, both(cells.yes("not_returnable"), both(parts, known)))?;
+    let ((open_price, (ask_serial, gift_card)), (not_returnable, parts)) = both(
+        prompts,
+        both(cells.flag("not_returnable"), both(parts, known)),
+    )?;
     let ((linked, (kit, (choices, tare_grams))), (attributes, (fee, (is_deposit, by_lot)))) = parts;
-    Ok(Selling {
+    Ok(SellingOptions {
         open_price,
         ask_serial,
         not_returnable,
@@ -55,16 +60,16 @@ fn item(text: &str) -> Option<ItemId> {
 }
 
 fn linked(cells: &RowPatch) -> Result<Vec<ItemId>, ImportProblem> {
-    let why = "write item numbers divided by ;";
-    cells.list("linked", Selling::PARTS_MAX, why, item)
+    let why = "write item numbers separated by ;";
+    cells.list("linked", SellingOptions::PARTS_MAX, why, item)
 }
 
 fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
     let why = "write parts like: 4711 x 2; 4712 x 0.5";
-    cells.list("kit", Selling::PARTS_MAX, why, |text| {
-        let (id, much) = text.rsplit_once(" x ").unwrap_or((text, "1"));
-        // Parts sold by the piece and by weight are both kept in thousandths.
-        let quantity = Quantity::parse(much, Unit::Kilogram).ok()?;
+    cells.list("kit", SellingOptions::PARTS_MAX, why, |text| {
+        let (id, quantity_text) = text.rsplit_once(" x ").unwrap_or((text, "1"));
+        // Quantities are stored in thousandths, whether the component is sold by the piece or by weight.
+        let quantity = Quantity::parse(quantity_text, Unit::Kilogram).ok()?;
         Some(KitPart {
             item: item(id.trim())?,
             milli: quantity.milli(),
@@ -74,18 +79,18 @@ fn kit(cells: &RowPatch) -> Result<Vec<KitPart>, ImportProblem> {
 
 fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
     let why = "write choices like: 6 of 4801 4802 4803; 1 of 4901 4902";
-    let choices = cells.list("choose", Selling::PARTS_MAX, why, |text| {
+    let choices = cells.list("choose", SellingOptions::PARTS_MAX, why, |text| {
         let (pieces, of) = text.split_once(" of ")?;
         let pieces = pieces.trim().parse().ok();
         let pieces = pieces.filter(|pieces| (1..=KitChoice::PIECES_MAX).contains(pieces))?;
         let of: Vec<ItemId> = of.split_whitespace().map(item).collect::<Option<_>>()?;
-        let is_one = (1..=Selling::PARTS_MAX).contains(&of.len());
-        is_one.then_some(KitChoice { pieces, of })
+        let is_valid = (1..=SellingOptions::PARTS_MAX).contains(&of.len());
+        is_valid.then_some(KitChoice { pieces, of })
     })?;
     let mut seen = BTreeSet::new();
     let mut items = choices.iter().flat_map(|choice| &choice.of);
     match items.find(|id| !seen.insert(*id)) {
-        Some(twice) => Err(cells.problem("choose", format!("{twice} is there twice"))),
+        Some(twice) => Err(cells.problem("choose", format!("{twice} appears twice"))),
         None => Ok(choices),
     }
 }
@@ -103,8 +108,8 @@ fn tare(cells: &RowPatch) -> Result<i64, ImportProblem> {
 fn attributes(cells: &RowPatch) -> Result<Attributes, ImportProblem> {
     let read = Attributes::parse(cells.text("attributes")?);
     read.ok_or_else(|| {
-        let most = Attributes::COUNT_MAX;
-        let why = format!("write at most {most} words like organic=yes size=xl, each name once");
+        let max = Attributes::COUNT_MAX;
+        let why = format!("write at most {max} words like organic=yes size=xl, each name once");
         cells.problem("attributes", why)
     })
 }

@@ -1,19 +1,19 @@
-//! Rows that are tax categories, with the parts of those that several authorities share.
+//! Imports tax category rows, including taxes that are split among several authorities.
 //!
-//! A part is written as `City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100`: the
-//! authority, its percentage, a threshold (`exempt-below` or `only-above` a price per piece) and any
-//! number of holidays, each with the dearest piece for which it holds. Parts are divided by `;`.
+//! A part is written as `City 4.5 exempt-below 110 holiday 2026-08-01 2026-08-07 up-to 100`: the authority,
+//! its percentage, a threshold (`exempt-below` or `only-above` a unit price), and any number of tax holidays,
+//! each with the maximum unit price that it applies to. Parts are separated by `;`.
 
 use money::{Currency, Money, Rate};
 
 use super::RowPatch;
 use super::reference::NO_TAX;
-use super::words::{nice, slug};
+use super::words::{display_name, slug};
 use super::{ImportProblem, Problems, Seen, both};
-use crate::gs1::days_of_month;
+use crate::gs1::days_in_month;
 use crate::{Record, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold};
 
-/// The most authorities that share one tax, and the most holidays of one of them.
+/// The maximum number of authorities per tax, and of holidays per authority.
 const PARTS_MAX: usize = 10;
 const HOLIDAYS_MAX: usize = 20;
 
@@ -23,23 +23,23 @@ pub(super) fn tax(
     seen: &mut Seen,
 ) -> Result<Vec<Record>, Problems> {
     let field = "tax_id";
-    let named = cells.needed(field).and_then(|text| match slug(text) {
+    let named = cells.required(field).and_then(|text| match slug(text) {
         none if none.is_empty() => Err(cells.problem(field, "it has no letter or digit")),
         id => Ok((text, id)),
     });
-    let rate = cells.needed("rate").and_then(|text| {
+    let rate = cells.required("rate").and_then(|text| {
         let why = "write a percentage from 0 to 100, such as 8.25";
         rate(text).ok_or_else(|| cells.problem("rate", why))
     });
-    let rates = both(rate, both(cells.yes("included"), parts(cells, currency)));
+    let rates = both(rate, both(cells.flag("included"), parts(cells, currency)));
     let (((text, id), name), (rate, (included, parts))) =
         both(both(named, cells.text("name")), rates)?;
     let name = match name {
-        "" => nice(text),
+        "" => display_name(text),
         name => name.to_owned(),
     };
     if id == NO_TAX && rate != Rate::ZERO {
-        let why = "'none' is the tax of items without one: its rate is 0";
+        let why = "'none' is reserved for untaxed items: its rate must be 0";
         return Err(cells.problem(field, why).into());
     }
     let sum: i64 = parts.iter().map(|part| part.rate.millionths()).sum();
@@ -47,7 +47,7 @@ pub(super) fn tax(
         let why = "the rates of the parts do not add up to the rate";
         return Err(cells.problem("parts", why).into());
     }
-    seen.note(cells, &[(field, id.clone())])?;
+    seen.record(cells, &[(field, id.clone())])?;
     Ok(vec![Record::Tax(TaxCategory {
         id: TaxId(id),
         name,
@@ -68,7 +68,7 @@ fn parts(cells: &RowPatch, currency: Currency) -> Result<Vec<TaxPart>, ImportPro
 
 fn part(text: &str, currency: Currency) -> Option<TaxPart> {
     let words: Vec<&str> = text.split_whitespace().collect();
-    // A name may have digits: its rate is the last word before the clauses.
+    // A name may contain digits, so the rate is the last word before the clauses.
     let clauses = ["exempt-below", "only-above", "holiday"];
     let end = words.iter().position(|word| clauses.contains(word));
     let at = end
@@ -88,7 +88,7 @@ fn part(text: &str, currency: Currency) -> Option<TaxPart> {
     Some(part)
 }
 
-/// Reads one clause and gives what follows it.
+/// Parses one clause and returns the remaining words.
 fn clause<'w, 't>(
     part: &mut TaxPart,
     words: &'w [&'t str],
@@ -126,7 +126,7 @@ fn clause<'w, 't>(
     }
 }
 
-/// Whether a text is a date as ISO 8601 writes it. Such dates sort as text.
+/// Returns whether `text` is an ISO 8601 date. Such dates sort correctly as strings.
 fn is_date(text: &str) -> bool {
     let mut fields = text.split('-').map(|field| {
         let digits = field.bytes().all(|b| b.is_ascii_digit());
@@ -138,7 +138,7 @@ fn is_date(text: &str) -> bool {
         }
         _ => return false,
     };
-    days_of_month(year, month).is_some_and(|longest| (1..=longest).contains(&day))
+    days_in_month(year, month).is_some_and(|longest| (1..=longest).contains(&day))
 }
 
 #[cfg(test)]
@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn dates_are_days_of_the_calendar() {
+    fn accepts_only_valid_calendar_dates() {
         let check = |text: &str, expected: bool| assert_eq!(is_date(text), expected, "{text}");
         check("2026-08-01", true);
         check("2028-02-29", true);

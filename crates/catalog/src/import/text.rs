@@ -1,4 +1,4 @@
-//! Text and numbers as other programs write them.
+//! Decodes text and numbers in the formats that other programs export.
 
 use std::collections::VecDeque;
 use std::io::{self, Read};
@@ -9,7 +9,8 @@ use rust_decimal::Decimal;
 
 const CHUNK_BYTES: u64 = 16 * 1024;
 
-/// A file without its byte order mark, with UTF-16 turned into UTF-8 and every line ended by a line feed.
+/// A reader that strips the byte order mark, converts UTF-16 to UTF-8, and normalizes line endings to line
+/// feeds.
 pub(super) struct PlainText<R> {
     file: R,
     has_begun: bool,
@@ -31,7 +32,7 @@ impl<R: Read> PlainText<R> {
         }
     }
 
-    fn take_in(&mut self, bytes: &[u8]) {
+    fn decode_chunk(&mut self, bytes: &[u8]) {
         let mut chunk = bytes;
         if !std::mem::replace(&mut self.has_begun, true) {
             chunk = chunk.strip_prefix(b"\xef\xbb\xbf").unwrap_or(chunk);
@@ -76,13 +77,14 @@ impl<R: Read> Read for PlainText<R> {
             if chunk.is_empty() && self.failure.is_none() {
                 break;
             }
-            self.take_in(&chunk);
+            self.decode_chunk(&chunk);
         }
         self.ready.read(buffer)
     }
 }
 
-/// A cell on one line, without what keeps a spreadsheet from reading it as a number.
+/// Decodes a cell into a single line, removing the escapes (`="…"` and a leading `'`) that stop spreadsheets
+/// from treating it as a number.
 pub(super) fn cell_text(cell: &[u8]) -> String {
     let text = std::str::from_utf8(cell).map_or_else(
         |_| WINDOWS_1252.decode_without_bom_handling(cell).0,
@@ -103,8 +105,9 @@ pub(super) fn cell_text(cell: &[u8]) -> String {
         .to_owned()
 }
 
-/// An amount as `1299.5`. None where it has another currency's sign or can be read in two ways.
-pub(super) fn plain_amount(
+/// Normalizes an amount to the form `1299.5`. Returns `None` if it has another currency's symbol or is
+/// ambiguous.
+pub(super) fn normalize_amount(
     text: &str,
     currency: Currency,
     comma_is_decimal: bool,
@@ -140,31 +143,33 @@ pub(super) fn plain_amount(
     match bare.split_once(['.', ',']) {
         Some((whole, rest)) if rest.len() == 3 && whole.len() <= 3 && whole != "0" => {
             match currency.minor_digits() {
-                0 => plain_number(&format!("{whole}{rest}")),
+                0 => normalize_number(&format!("{whole}{rest}")),
                 _ if bare.contains(',') && !comma_is_decimal && groups_by_comma => {
-                    plain_number(&format!("{whole}{rest}"))
+                    normalize_number(&format!("{whole}{rest}"))
                 }
-                3 => plain_number(bare),
+                3 => normalize_number(bare),
                 _ => None,
             }
         }
-        _ => plain_number(bare).map(without_float_noise),
+        _ => normalize_number(bare).map(without_float_noise),
     }
 }
 
-/// Programs that keep amounts in binary write 2.3 as `2.3000000000000003`.
+/// Removes floating-point noise. Programs that store amounts as floats may write 2.3 as `2.3000000000000003`.
 fn without_float_noise(number: String) -> String {
-    const DECIMALS_MEANT_MAX: u32 = 9;
+    const SIGNIFICANT_DECIMALS_MAX: u32 = 9;
     match number.parse::<Decimal>() {
-        Ok(exact) if exact.scale() > DECIMALS_MEANT_MAX => {
-            exact.round_dp(DECIMALS_MEANT_MAX).normalize().to_string()
-        }
+        Ok(exact) if exact.scale() > SIGNIFICANT_DECIMALS_MAX => exact
+            .round_dp(SIGNIFICANT_DECIMALS_MAX)
+            .normalize()
+            .to_string(),
         _ => number,
     }
 }
 
-/// A number with a decimal point and no grouping. The last point or comma is the decimal sign unless it is repeated.
-pub(super) fn plain_number(text: &str) -> Option<String> {
+/// Normalizes a number to use a decimal point and no grouping. The last point or comma is the decimal
+/// separator, unless it occurs more than once.
+pub(super) fn normalize_number(text: &str) -> Option<String> {
     let last = text
         .rfind(['.', ','])
         .filter(|at| text.matches(&text[*at..=*at]).count() == 1);
@@ -175,7 +180,7 @@ pub(super) fn plain_number(text: &str) -> Option<String> {
     let groups: Vec<&str> = whole
         .split(|c: char| c.is_whitespace() || ".,'’".contains(c))
         .collect();
-    // In India all groups but the last have two digits.
+    // In India, all groups except the last have two digits.
     let is_grouped = match &groups[1..] {
         [] => true,
         [inner @ .., last] => {
@@ -207,7 +212,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_are_read_or_refused_but_never_guessed() {
+    fn parses_amounts_and_rejects_ambiguous_ones() {
         for (text, currency, comma, expected) in [
             ("1,09", "EUR", true, Some("1.09")),
             ("1.299,00 €", "EUR", true, Some("1299")),
@@ -231,7 +236,7 @@ mod tests {
             ("$", "USD", false, None),
         ] {
             assert_eq!(
-                plain_amount(text, currency.parse().unwrap(), comma).as_deref(),
+                normalize_amount(text, currency.parse().unwrap(), comma).as_deref(),
                 expected,
                 "{text}"
             );

@@ -1,7 +1,7 @@
-//! The units that other systems sell by.
+//! Recognizes other systems' names for units of sale.
 //!
-//! Grams and ounces are not among them: `100 g` is as often the size of a pack, and a later price list would not
-//! say that its prices must be converted.
+//! Grams and ounces are deliberately omitted: `100 g` is just as often a package size, and a later price list
+//! would give no indication that its prices need converting.
 
 use money::Unit;
 
@@ -15,18 +15,19 @@ const UNITS: [(Unit, &str); 6] = [
     ),
     (Unit::Kilogram, "kg kilo kilogram kilogramm"),
     (Unit::Pound, "lb pound"),
-    (Unit::Metre, "m metre meter"),
-    (Unit::Litre, "l litre liter"),
+    (Unit::Meter, "m metre meter"),
+    (Unit::Liter, "l litre liter"),
     (Unit::Hour, "h hour"),
 ];
 
-/// The unit that a text such as `Pound (0.01)` or `Boxes` names. `case/kg` names two.
-pub(super) fn unit_named(text: &str) -> Option<Unit> {
+/// Parses a unit from text such as `Pound (0.01)` or `Boxes`. Rejects text such as `case/kg`, which names two
+/// units.
+pub(super) fn parse_unit(text: &str) -> Option<Unit> {
     let name = slug(text);
     let word = name.split('-').next().filter(|_| !text.contains('/'))?;
-    let is_meant = |name: &str| word == name || word.strip_suffix('s') == Some(name);
+    let is_match = |name: &str| word == name || word.strip_suffix('s') == Some(name);
     let (unit, _) = UNITS
         .iter()
-        .find(|(_, names)| names.split(' ').any(is_meant))?;
+        .find(|(_, names)| names.split(' ').any(is_match))?;
     Some(*unit)
 }

@@ -1,19 +1,20 @@
-//! Ids and readable names from the spellings of other systems' files.
+//! Derives ids and display names from the text in other systems' files.
 
-/// A short code from a name: `DRUG GM` gives `drug-gm`. Empty if it has no letter or digit.
+/// Converts a name to an id: `DRUG GM` becomes `drug-gm`. Returns an empty string if the name has no letters
+/// or digits.
 pub(super) fn slug(text: &str) -> String {
     let words: Vec<String> = text
         .split(|c: char| !c.is_alphanumeric())
         .filter(|word| !word.is_empty())
-        // A small İ has a dot that is no letter, and an id must give itself again.
+        // Lowercasing İ adds a combining dot, which is not a letter. Remove it so that `slug` is idempotent.
         .map(|word| word.to_lowercase().replace('\u{307}', ""))
         .collect();
     words.join("-")
 }
 
-/// A name as a person would write it. A name in mixed case is left alone; `DRUG GM` and `drug-gm` become `Drug
-/// GM` and `Drug GM`.
-pub(super) fn nice(text: &str) -> String {
+/// Converts a name to title case, unless it is already in mixed case. Both `DRUG GM` and `drug-gm` become
+/// `Drug GM`.
+pub(super) fn display_name(text: &str) -> String {
     let text = text.trim();
     if text == slug(text) {
         return title(&text.replace('-', " "));
@@ -24,7 +25,7 @@ pub(super) fn nice(text: &str) -> String {
     title(text)
 }
 
-/// A package size as it is printed on packages: `22 LB` gives `22 lb`.
+/// Formats a package size as it is printed on packaging: `22 LB` becomes `22 lb`.
 pub(super) fn size(text: &str) -> String {
     text.split_whitespace()
         .map(|word| match word {
@@ -51,7 +52,8 @@ fn title(text: &str) -> String {
     out.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// `GROCERY` gives `Grocery`; two letters without a vowel, such as `GM`, are an abbreviation.
+/// Capitalizes a word: `GROCERY` becomes `Grocery`. Two letters without a vowel, such as `GM`, are treated as
+/// an abbreviation.
 fn title_word(word: &str) -> String {
     let abbreviation = word.chars().count() == 2
         && word
@@ -68,7 +70,7 @@ fn title_word(word: &str) -> String {
 }
 
 impl crate::DepartmentId {
-    /// The id that an import gives the department with this name: `beer-wine` for `Beer & Wine`.
+    /// Returns the id that an import assigns to the department with this name: `beer-wine` for `Beer & Wine`.
     pub fn from_name(name: &str) -> Self {
         Self(slug(name))
     }
@@ -79,9 +81,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_made_pleasant() {
+    fn derives_ids_and_display_names() {
         let check = |text: &str, id: &str, name: &str| {
-            assert_eq!((slug(text).as_str(), nice(text).as_str()), (id, name));
+            assert_eq!(
+                (slug(text).as_str(), display_name(text).as_str()),
+                (id, name)
+            );
         };
         check("DRUG GM", "drug-gm", "Drug GM");
         check("drug-gm", "drug-gm", "Drug GM");

@@ -1,12 +1,12 @@
-//! What is fuzzed: bytes from scanners and from files become codes and records, and nothing may
-//! panic, hang or say what cannot be. The targets of cargo-fuzz and a randomised test drive the same
-//! bodies.
+//! The bodies of the fuzz targets. Parsing arbitrary bytes as a scan or a file must never panic, hang or
+//! produce an invalid result. The cargo-fuzz targets and a randomized test share these functions.
 
-use catalog::{CodeRules, EmbeddedLayout, Embeds, Import, ImportKind, ItemCode, ScannedCode};
+use catalog::{
+    CodeRules, EmbeddedLayout, EmbeddedValueKind, Import, ImportKind, ItemCode, ScannedCode,
+};
 use money::Currency;
 
-/// What a new store understands of the labels of scales, and labels with a check digit of the value's
-/// own and with a count.
+/// Returns the default scale label layouts, plus one with a value check digit and one with a count.
 fn layouts() -> Vec<EmbeddedLayout> {
     let layout = |prefix: &str, value_digits, embeds, value_check| EmbeddedLayout {
         prefix: prefix.to_owned(),
@@ -16,13 +16,12 @@ fn layouts() -> Vec<EmbeddedLayout> {
         value_check,
     };
     let mut layouts = EmbeddedLayout::defaults();
-    layouts.push(layout("20", 4, Embeds::Price, true));
-    layouts.push(layout("27", 5, Embeds::Count, false));
+    layouts.push(layout("20", 4, EmbeddedValueKind::Price, true));
+    layouts.push(layout("27", 5, EmbeddedValueKind::Count, false));
     layouts
 }
 
-/// Bytes as what a scanner sends: an item that can be looked up again and sold, a coupon, or a
-/// refusal.
+/// Parses bytes as a scan. The result must be a sellable item whose code round-trips, a coupon, or an error.
 pub fn scan(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let rules = CodeRules {
@@ -31,7 +30,11 @@ pub fn scan(bytes: &[u8]) {
         this_year: 2026,
     };
     let scanned = ScannedCode::parse(&text, &rules);
-    assert_eq!(ScannedCode::parse(&text, &rules), scanned, "twice the same");
+    assert_eq!(
+        ScannedCode::parse(&text, &rules),
+        scanned,
+        "parsing must be deterministic"
+    );
     match scanned {
         Ok(ScannedCode::Item(item)) => {
             assert_eq!(ItemCode::parse(&item.code.key()), Ok(item.code));
@@ -44,14 +47,15 @@ pub fn scan(bytes: &[u8]) {
     }
 }
 
-/// Bytes as a CSV file of any kind: the first says which, or leaves it to the header.
+/// Imports bytes as a CSV file. The first byte selects the kind of file, or leaves it to be inferred from the
+/// header.
 pub fn import(bytes: &[u8]) {
     let Some((kind, file)) = bytes.split_first() else {
         return;
     };
     let kind = ImportKind::ALL.get(usize::from(kind % 8)).copied();
     let hash = Box::new(|pin: &str| format!("hash of {} digits", pin.len()));
-    let answers = Import::new(file, kind, Currency::USD, hash).count();
-    // A row gives an item with its department, its codes and its tax, or its problems, one a column.
-    assert!(answers <= 1 + 4 * file.len(), "{answers}");
+    let results = Import::new(file, kind, Currency::USD, hash).count();
+    // A row yields either an item with its department, codes and tax, or at most one problem per column.
+    assert!(results <= 1 + 4 * file.len(), "{results}");
 }

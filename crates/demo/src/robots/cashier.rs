@@ -1,4 +1,4 @@
-//! One robot at one lane: signs in, rings a basket up, has it paid.
+//! A robot cashier at one lane. It signs in, rings up baskets and takes payment.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -6,37 +6,37 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::Done;
-use baskets::{Ring, ShoppingTrip};
+use api::CommandOutput;
+use baskets::{ShoppingTrip, TripScan};
 use catalog::{CustomerId, EmployeeId, Role};
 use money::{Currency, Money};
 use sale::{Cart, CartId, Command, Event, Pin, Receipt, Refusal, Register};
 use tokio::sync::watch;
 
 use super::crew::RobotReport;
-use super::patience::{PatientLane, Trouble};
-use super::work::{Aside, RobotJob, Work};
+use super::retrying_client::{RetryingClient, RobotError};
+use super::work::{RobotJob, SuspendedJob, WorkQueue};
 use crate::sample::{self, Person};
 
-/// How long to wait for a person to finish a sale on the robot's lane before looking again.
-const LOOK_AGAIN: Duration = Duration::from_millis(500);
-/// Between two sales that are taken up at the end.
-const HEARD_AFTER: Duration = Duration::from_millis(50);
-/// Times a basket is begun anew after a person has taken its cart away.
+/// How often to check whether a person has finished their sale on the robot's lane.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// The delay between resuming suspended sales at the end of a shift.
+const REPLICATION_DELAY: Duration = Duration::from_millis(50);
+/// The maximum number of attempts at a basket whose cart a person keeps voiding or paying.
 const ATTEMPTS_MAX: u32 = 5;
-/// Tries to sign in, [`LOOK_AGAIN`] apart.
+/// The maximum number of sign-in attempts, [`POLL_INTERVAL`] apart.
 const SIGN_IN_TRIES: u32 = 20;
 
-/// How often a lane may ask for more before it takes an item.
-const ASKED_MAX: u32 = 4;
-/// What goods cost that have no price of their own, per piece or kilogram.
+/// The maximum number of prompts that a robot answers for one item.
+const PROMPTS_MAX: u32 = 4;
+/// The price entered for open-price items, per unit or kilogram.
 const OPEN_PRICE: &str = "12.50";
 
 const OVERRIDE_REASON: &str = "shelf price of the day";
-/// Why somebody with another role approves what has no reason of its own.
+/// The reason given for approvals.
 const APPROVED_REASON: &str = "the customer asked for it";
 
-/// How long a robot rests, in milliseconds.
+/// The ranges of a robot's pauses, in milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pace {
     pub between_scans_ms: Range<u64>,
@@ -44,7 +44,7 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// As fast as the lane answers.
+    /// Works as fast as the lane responds.
     pub fn fastest() -> Pace {
         Pace {
             between_scans_ms: 0..0,
@@ -52,7 +52,7 @@ impl Pace {
         }
     }
 
-    /// As a good cashier works.
+    /// Works at the pace of a good human cashier.
     pub fn human() -> Pace {
         Pace {
             between_scans_ms: 200..800,
@@ -61,73 +61,73 @@ impl Pace {
     }
 }
 
-/// A robot and where it works.
+/// A robot cashier and the lane it works at.
 #[derive(Clone, Debug)]
 pub struct RobotCashier {
-    /// The lane's data folder.
-    pub folder: PathBuf,
-    /// The folder's name, under which the robot's progress is kept.
+    /// The lane's data directory.
+    pub dir: PathBuf,
+    /// The name of the lane's directory, which identifies the robot in the progress file.
     pub lane: String,
-    /// Who it signs in as. What this person may not do alone, somebody else approves.
+    /// The employee that the robot signs in as. Another employee approves anything that this one may not do.
     pub person: Person,
     pub pace: Pace,
-    /// Whether it opens, empties and counts the drawer.
-    pub keeps_drawer: bool,
+    /// Whether the robot opens the drawer, makes cash drops and counts it.
+    pub manages_drawer: bool,
 }
 
-/// Why a basket was not finished.
-pub(super) enum Broken {
-    /// A person has voided or paid the robot's cart.
+/// The reason that a basket was not finished.
+pub(super) enum BasketError {
+    /// A person voided or paid the robot's cart.
     CartGone,
-    /// It cannot go on at all.
-    Trouble(Trouble),
+    /// The robot cannot continue.
+    Lane(RobotError),
 }
 
-impl From<Trouble> for Broken {
-    fn from(trouble: Trouble) -> Broken {
-        match &trouble {
-            Trouble::Refused {
+impl From<RobotError> for BasketError {
+    fn from(lane_error: RobotError) -> BasketError {
+        match &lane_error {
+            RobotError::Refused {
                 refusal: Refusal::NoSale | Refusal::NoSuchLine { .. } | Refusal::Paying { .. },
                 ..
-            } => Broken::CartGone,
-            _ => Broken::Trouble(trouble),
+            } => BasketError::CartGone,
+            _ => BasketError::Lane(lane_error),
         }
     }
 }
 
-/// What became of a basket.
-pub(super) struct Rung {
+/// The line count and gross total of a finished basket.
+pub(super) struct FinishedBasket {
     pub lines: u64,
     pub gross: Money,
 }
 
 impl RobotCashier {
-    /// Works until nothing is left to take, or it is asked to stop.
-    pub async fn work(self, work: Arc<Work>, stop: watch::Receiver<bool>) -> RobotReport {
-        let mut at = AtLane {
-            lane: PatientLane::new(&self.folder),
+    /// Rings up baskets until none are left or the robot is asked to stop.
+    pub async fn work(self, work: Arc<WorkQueue>, stop: watch::Receiver<bool>) -> RobotReport {
+        let mut at = Shift {
+            lane: RetryingClient::new(&self.dir),
             cashier: &self,
             work: &work,
             report: RobotReport::default(),
             currency: sample::CURRENCY,
-            did: Register::default(),
+            shadow_register: Register::default(),
             gift_cards: Vec::new(),
-            rests: 0,
+            pauses: 0,
             stop: stop.clone(),
         };
         while !*stop.borrow() {
-            if let Some(aside) = work.take_up(&self.lane)
-                && let Err(trouble) = at.take_up(aside).await
+            if let Some(suspended) = work.take_suspended(&self.lane)
+                && let Err(lane_error) = at.resume(suspended).await
             {
-                at.report.problem(format!("{}: {trouble}", self.lane));
+                at.report.problem(format!("{}: {lane_error}", self.lane));
                 break;
             }
             let job = match work.take(&self.lane) {
                 Ok(Some(job)) => job,
                 Ok(None) => break,
                 Err(error) => {
-                    let what = "the progress of the robots cannot be written";
-                    at.report.problem(format!("{what}: {error}"));
+                    let message = "cannot write the robots' progress file";
+                    at.report.problem(format!("{message}: {error}"));
                     break;
                 }
             };
@@ -135,12 +135,12 @@ impl RobotCashier {
                 at.report.problem(format!("{}: {problem}", self.lane));
                 break;
             }
-            at.rest(&self.pace.between_baskets_ms).await;
+            at.pause(&self.pace.between_baskets_ms).await;
         }
-        if let Err(trouble) = at.go_home().await {
-            at.report.problem(format!("{}: {trouble}", self.lane));
+        if let Err(lane_error) = at.end_shift().await {
+            at.report.problem(format!("{}: {lane_error}", self.lane));
         }
-        let AtLane { lane, report, .. } = at;
+        let Shift { lane, report, .. } = at;
         RobotReport {
             retries: lane.retries(),
             ..report
@@ -148,94 +148,98 @@ impl RobotCashier {
     }
 }
 
-pub(super) struct AtLane<'a> {
-    pub lane: PatientLane,
+pub(super) struct Shift<'a> {
+    pub lane: RetryingClient,
     cashier: &'a RobotCashier,
-    work: &'a Work,
+    work: &'a WorkQueue,
     pub report: RobotReport,
-    /// The store's.
+    /// The store's currency.
     pub currency: Currency,
-    /// What the robot did, as a register keeps it.
-    pub did: Register,
-    /// The numbers of gift cards that were sold here, and are still to be spent.
+    /// A register that replays the robot's own events.
+    pub shadow_register: Register,
+    /// The numbers of the unspent gift cards sold at this lane.
     pub gift_cards: Vec<String>,
-    rests: u64,
+    pauses: u64,
     stop: watch::Receiver<bool>,
 }
 
-impl AtLane<'_> {
-    /// Rings a basket up to its receipt, beginning anew where a person took the cart away.
+impl Shift<'_> {
+    /// Rings up and completes a basket, starting over if a person takes the cart away.
     async fn ring_up(&mut self, job: RobotJob) -> Result<(), String> {
         let work = self.work;
         let RobotJob {
             basket,
             mut attempt,
-            begun,
+            is_started,
         } = job;
-        let write = |error: std::io::Error| format!("the progress cannot be written: {error}");
-        if begun
+        let write = |error: std::io::Error| format!("cannot write the progress file: {error}");
+        if is_started
             && !self
-                .goes_on(&basket, attempt)
+                .can_continue(&basket, attempt)
                 .await
                 .map_err(|e| e.to_string())?
         {
             attempt += 1;
-            work.begin_again(&self.cashier.lane, &basket.id, attempt)
+            work.record_retry(&self.cashier.lane, &basket.id, attempt)
                 .map_err(write)?;
         }
         loop {
             match self.attempt(&basket, attempt).await {
-                Ok(rung) => {
-                    if let Some(rung) = rung {
-                        self.note(&basket, &rung);
+                Ok(finished) => {
+                    if let Some(finished) = finished {
+                        self.record_basket(&basket, &finished);
                     }
                     return work.done(&basket.id).map_err(write);
                 }
-                Err(Broken::Trouble(trouble)) => return Err(trouble.to_string()),
-                Err(Broken::CartGone) if attempt < ATTEMPTS_MAX => {
-                    let note = format!("basket {} was taken away and is begun anew", basket.id);
+                Err(BasketError::Lane(lane_error)) => return Err(lane_error.to_string()),
+                Err(BasketError::CartGone) if attempt < ATTEMPTS_MAX => {
+                    let note =
+                        format!("basket {} was taken away and is being restarted", basket.id);
                     self.report.problem(note);
                     attempt += 1;
-                    work.begin_again(&self.cashier.lane, &basket.id, attempt)
+                    work.record_retry(&self.cashier.lane, &basket.id, attempt)
                         .map_err(write)?;
                 }
-                Err(Broken::CartGone) => {
+                Err(BasketError::CartGone) => {
                     return Err(format!("basket {} was taken away too often", basket.id));
                 }
             }
         }
     }
 
-    fn note(&mut self, basket: &ShoppingTrip, rung: &Rung) {
+    fn record_basket(&mut self, basket: &ShoppingTrip, finished: &FinishedBasket) {
         self.report.baskets += 1;
-        self.report.lines += rung.lines;
-        self.report.gross_minor += rung.gross.minor();
-        let gross = rung.gross;
-        if let Some(expected) = basket.expected().filter(|expected| *expected != gross) {
+        self.report.lines += finished.lines;
+        self.report.gross_minor += finished.gross.minor();
+        let gross = finished.gross;
+        if let Some(expected) = basket
+            .expected_total()
+            .filter(|expected| *expected != gross)
+        {
             let id = &basket.id;
-            let note = format!("basket {id} came to {gross}, not to the expected {expected}");
+            let note = format!("basket {id} came to {gross} instead of the expected {expected}");
             self.report.problem(note);
         }
     }
 
-    /// Goes on with a sale that was put aside.
-    async fn take_up(&mut self, aside: Aside) -> Result<(), Trouble> {
-        if let Err(trouble) = self.wait_for_own_turn(&aside.basket).await {
-            self.work.put_back(aside);
-            return Err(trouble);
+    /// Resumes and finishes a suspended sale.
+    async fn resume(&mut self, suspended: SuspendedJob) -> Result<(), RobotError> {
+        if let Err(lane_error) = self.wait_for_turn(&suspended.basket).await {
+            self.work.requeue_suspended(suspended);
+            return Err(lane_error);
         }
-        let slip = aside.slip.clone();
-        let resume = Command::Resume { slip };
-        let resumed = self.step(&aside.basket, aside.attempt, "again", resume);
+        let ticket = suspended.ticket.clone();
+        let resume = Command::Resume { ticket };
+        let resumed = self.step(&suspended.basket, suspended.attempt, "again", resume);
         let done = match resumed.await {
             Ok(done) => done,
-            Err(Trouble::Refused { .. }) => {
-                self.work.put_back(aside);
+            Err(RobotError::Refused { .. }) => {
+                self.work.requeue_suspended(suspended);
                 return Ok(());
             }
-            Err(trouble) => {
-                self.work.put_back(aside);
-                return Err(trouble);
+            Err(lane_error) => {
+                self.work.requeue_suspended(suspended);
+                return Err(lane_error);
             }
         };
         let cart = done.events.iter().find_map(|event| match event {
@@ -245,109 +249,114 @@ impl AtLane<'_> {
         let Some(cart) = cart else {
             return Ok(());
         };
-        self.report.add_to_mix("sales-taken-up");
-        match self.pay(&aside.basket, aside.attempt, cart).await {
-            Ok(rung) => self.note(&aside.basket, &rung),
-            Err(Broken::CartGone) => {
-                let note = format!("basket {} was taken away", aside.basket.id);
+        self.report.add_to_mix("sales-resumed");
+        match self.pay(&suspended.basket, suspended.attempt, cart).await {
+            Ok(finished) => self.record_basket(&suspended.basket, &finished),
+            Err(BasketError::CartGone) => {
+                let note = format!("basket {} was taken away", suspended.basket.id);
                 self.report.problem(note);
             }
-            Err(Broken::Trouble(trouble)) => return Err(trouble),
+            Err(BasketError::Lane(lane_error)) => return Err(lane_error),
         }
         Ok(())
     }
 
-    /// Leaves nothing behind that was put aside, and counts the drawer.
-    async fn go_home(&mut self) -> Result<(), Trouble> {
-        while let Some(aside) = self.work.take_up_any() {
-            self.take_up(aside).await?;
-            // The lane may not have heard of it yet, and is then asked again.
-            tokio::time::sleep(HEARD_AFTER).await;
+    /// Finishes all remaining suspended sales and counts the drawer.
+    async fn end_shift(&mut self) -> Result<(), RobotError> {
+        while let Some(suspended) = self.work.take_any_suspended() {
+            self.resume(suspended).await?;
+            // The sale may not have reached this lane yet, in which case it is retried.
+            tokio::time::sleep(REPLICATION_DELAY).await;
         }
         self.count_drawer().await
     }
 
-    /// Whether what an earlier robot began can be gone on with under the same command ids: its cart
-    /// is open, or its receipt is printed, or nothing of it was carried out.
-    async fn goes_on(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<bool, Trouble> {
+    /// Returns whether an earlier robot's attempt can continue under the same command ids, because its cart
+    /// is still open or it has already been paid or suspended.
+    async fn can_continue(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<bool, RobotError> {
         let register = self.lane.view().await?.register;
         if register
             .cart
             .as_ref()
-            .is_some_and(|cart| belongs(cart, basket))
+            .is_some_and(|cart| belongs_to(cart, basket))
         {
             return Ok(true);
         }
         if register.cart.is_some() {
-            self.wait_for_own_turn(basket).await?;
+            self.wait_for_turn(basket).await?;
         }
         let last = register.last_receipt;
         if last.is_some_and(|last| last.reference.as_deref() == Some(basket.id.as_str())) {
             return Ok(true);
         }
-        // With no cart open, these are refused, or answered as they were when they were carried out.
+        // With no cart open, these commands are refused unless they already ran, in which case the original
+        // response is replayed.
         let pay = Command::TenderCash { amount: None };
         for (step, command) in [("pay", pay), ("aside", Command::Suspend)] {
             match self.step(basket, attempt, step, command).await {
                 Ok(_) => return Ok(true),
-                Err(Trouble::Refused { .. }) => {}
-                Err(trouble) => return Err(trouble),
+                Err(RobotError::Refused { .. }) => {}
+                Err(lane_error) => return Err(lane_error),
             }
         }
         Ok(false)
     }
 
-    /// Rings a basket up; gives nothing where it was put aside.
+    /// Rings up a basket. Returns `None` if the sale was suspended.
     async fn attempt(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
-    ) -> Result<Option<Rung>, Broken> {
-        self.wait_for_own_turn(basket).await?;
-        if self.cashier.keeps_drawer {
-            self.tend_drawer(basket, attempt).await?;
+    ) -> Result<Option<FinishedBasket>, BasketError> {
+        self.wait_for_turn(basket).await?;
+        if self.cashier.manages_drawer {
+            self.manage_drawer(basket, attempt).await?;
         }
         let cart = self.open(basket, attempt).await?;
         if let Some(customer) = &basket.customer {
             let customer = CustomerId::from(customer.as_str());
             let set = Command::SetCustomer { customer };
-            self.optional(basket, attempt, "customer", set).await?;
+            self.optional_step(basket, attempt, "customer", set).await?;
         }
         let mut ages = BTreeSet::new();
         let mut lines = Vec::new();
-        for (place, ring) in basket.rings().iter().enumerate() {
-            self.rest(&self.cashier.pace.between_scans_ms).await;
-            let line = self.ring(basket, attempt, cart, place + 1, ring, &mut ages);
+        for (place, ring) in basket.scans().iter().enumerate() {
+            self.pause(&self.cashier.pace.between_scans_ms).await;
+            let line = self.scan_item(basket, attempt, cart, place + 1, ring, &mut ages);
             lines.extend(line.await?);
         }
         if let Some(slip) = self.before_paying(basket, attempt, &lines).await? {
-            let aside = Aside::new(basket, attempt, slip, &self.cashier.lane);
-            self.work.put_aside(aside);
+            let suspended = SuspendedJob::new(basket, attempt, slip, &self.cashier.lane);
+            self.work.push_suspended(suspended);
             return Ok(None);
         }
         self.pay(basket, attempt, cart).await.map(Some)
     }
 
-    /// Waits until no other cart is open and the robot or an equal is signed in.
-    async fn wait_for_own_turn(&mut self, basket: &ShoppingTrip) -> Result<(), Trouble> {
+    /// Waits until no other cart is open and the robot, or someone with at least its role, is signed in.
+    async fn wait_for_turn(&mut self, basket: &ShoppingTrip) -> Result<(), RobotError> {
         loop {
             let view = self.lane.view().await?;
             self.currency = view.currency;
             let register = view.register;
             match (&register.cart, &register.cashier) {
-                (Some(cart), Some(_)) if belongs(cart, basket) => return Ok(()),
-                // The terminal still has to say what became of a card.
-                (Some(_), Some(_)) if register.cards.open.is_some() => {
-                    tokio::time::sleep(LOOK_AGAIN).await;
+                (Some(cart), Some(_)) if belongs_to(cart, basket) => return Ok(()),
+                // A card payment is still pending.
+                (Some(_), Some(_)) if register.cards.in_flight.is_some() => {
+                    tokio::time::sleep(POLL_INTERVAL).await;
                 }
-                // A cart with a reference was opened by a robot that is not coming back.
+                // A cart with a reference was left open by an earlier robot.
                 (Some(cart), Some(_)) if cart.reference.is_some() => {
                     self.send(Command::CancelTender).await?;
                     let reason = "left open by an earlier robot".to_owned();
                     self.send(Command::VoidCart { reason }).await?;
                 }
                 // A person is selling.
-                (Some(_), Some(_)) => tokio::time::sleep(LOOK_AGAIN).await,
+                (Some(_), Some(_)) => tokio::time::sleep(POLL_INTERVAL).await,
                 (None, Some(cashier)) if cashier.role >= self.cashier.person.role => return Ok(()),
                 (None, Some(_)) => self.send(Command::SignOut).await?,
                 (_, None) => self.sign_in().await?,
@@ -355,9 +364,9 @@ impl AtLane<'_> {
         }
     }
 
-    /// Signs in, unless somebody did meanwhile. A lane that has just joined may not know its people
-    /// for a moment.
-    async fn sign_in(&mut self) -> Result<(), Trouble> {
+    /// Signs in, unless someone else already has. A lane that has just joined may not have the employee list
+    /// yet, so a wrong PIN is retried.
+    async fn sign_in(&mut self) -> Result<(), RobotError> {
         let person = &self.cashier.person;
         let sign_in = Command::SignIn {
             employee: EmployeeId::from(person.number.as_str()),
@@ -366,85 +375,85 @@ impl AtLane<'_> {
         for tries in 1.. {
             let answer = self.lane.command(None, sign_in.clone()).await;
             match answer {
-                Err(Trouble::Refused {
+                Err(RobotError::Refused {
                     refusal: Refusal::WrongPin,
                     ..
-                }) if tries < SIGN_IN_TRIES => tokio::time::sleep(LOOK_AGAIN).await,
+                }) if tries < SIGN_IN_TRIES => tokio::time::sleep(POLL_INTERVAL).await,
                 Ok(_)
-                | Err(Trouble::Refused {
+                | Err(RobotError::Refused {
                     refusal: Refusal::AlreadySignedIn { .. },
                     ..
                 }) => return Ok(()),
-                Err(trouble) => return Err(trouble),
+                Err(lane_error) => return Err(lane_error),
             }
         }
         Ok(())
     }
 
-    /// Sends a command whose refusal only means that things have changed meanwhile.
-    pub(super) async fn send(&mut self, command: Command) -> Result<(), Trouble> {
+    /// Sends a command and ignores a refusal, which only means that the state has changed in the meantime.
+    pub(super) async fn send(&mut self, command: Command) -> Result<(), RobotError> {
         match self.lane.command(None, command).await {
-            Ok(_) | Err(Trouble::Refused { .. }) => Ok(()),
-            Err(trouble) => Err(trouble),
+            Ok(_) | Err(RobotError::Refused { .. }) => Ok(()),
+            Err(lane_error) => Err(lane_error),
         }
     }
 
-    /// Carries out one step of an attempt, once, with somebody's leave where it needs that.
+    /// Executes one step of an attempt exactly once, adding an approval if the lane requires one.
     pub(super) async fn step(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
         step: &str,
         command: Command,
-    ) -> Result<Done, Trouble> {
+    ) -> Result<CommandOutput, RobotError> {
         let id = command_id(&basket.id, attempt, step);
         let mut command = command;
         loop {
             let answer = self.lane.command(Some(id.clone()), command.clone()).await;
-            let trouble = match answer {
+            let lane_error = match answer {
                 Ok(done) => {
-                    self.keep_in_mind(&done);
+                    self.track(&done);
                     return Ok(done);
                 }
-                Err(trouble) => trouble,
+                Err(lane_error) => lane_error,
             };
-            let Trouble::Refused { refusal, .. } = &trouble else {
-                return Err(trouble);
+            let RobotError::Refused { refusal, .. } = &lane_error else {
+                return Err(lane_error);
             };
             if *refusal == Refusal::NotSignedIn {
                 self.sign_in().await?;
             } else if let Some(approved) = approved(&command, refusal) {
                 command = approved;
             } else {
-                return Err(trouble);
+                return Err(lane_error);
             }
         }
     }
 
-    /// A step without which the basket is still worth ringing up.
-    async fn optional(
+    /// Executes a step that the basket can do without. A refusal is reported as a problem but is not fatal.
+    async fn optional_step(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
         step: &str,
         command: Command,
-    ) -> Result<Option<Done>, Broken> {
+    ) -> Result<Option<CommandOutput>, BasketError> {
         match self
             .step(basket, attempt, step, command)
             .await
-            .map_err(Broken::from)
+            .map_err(BasketError::from)
         {
             Ok(done) => Ok(Some(done)),
-            Err(Broken::Trouble(trouble @ Trouble::Refused { .. })) => {
+            Err(BasketError::Lane(lane_error @ RobotError::Refused { .. })) => {
                 self.report
-                    .problem(format!("basket {}: {trouble}", basket.id));
+                    .problem(format!("basket {}: {lane_error}", basket.id));
                 Ok(None)
             }
             Err(broken) => Err(broken),
         }
     }
 
-    async fn open(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<CartId, Broken> {
+    async fn open(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<CartId, BasketError> {
         let open = Command::OpenCart {
             reference: Some(basket.id.clone()),
         };
@@ -456,37 +465,37 @@ impl AtLane<'_> {
                     Event::CartOpened { cart, .. } => Some(*cart),
                     _ => None,
                 })
-                .ok_or(Broken::CartGone),
-            // Opened so long ago that the lane has forgotten the id.
-            Err(Trouble::Refused {
+                .ok_or(BasketError::CartGone),
+            // The cart was opened so long ago that the lane has forgotten the command id.
+            Err(RobotError::Refused {
                 refusal: Refusal::SaleOpen,
                 ..
             }) => {
                 let register = self.lane.view().await?.register;
-                let own = register.cart.filter(|cart| belongs(cart, basket));
-                own.map(|cart| cart.id).ok_or(Broken::CartGone)
+                let own = register.cart.filter(|cart| belongs_to(cart, basket));
+                own.map(|cart| cart.id).ok_or(BasketError::CartGone)
             }
-            Err(trouble) => Err(trouble.into()),
+            Err(lane_error) => Err(lane_error.into()),
         }
     }
 
-    async fn ring(
+    async fn scan_item(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
         cart: CartId,
         place: usize,
-        ring: &Ring,
+        ring: &TripScan,
         ages: &mut BTreeSet<u8>,
-    ) -> Result<Option<u32>, Broken> {
+    ) -> Result<Option<u32>, BasketError> {
         let mut command = Command::Scan {
             code: ring.code.clone(),
             quantity: ring.quantity.clone(),
         };
         let step = place.to_string();
         let mut answer = self.step(basket, attempt, &step, command.clone()).await;
-        for _ in 0..ASKED_MAX {
-            let Err(Trouble::Refused { refusal, .. }) = &answer else {
+        for _ in 0..PROMPTS_MAX {
+            let Err(RobotError::Refused { refusal, .. }) = &answer else {
                 break;
             };
             if let Refusal::AgeCheck { years, .. } = refusal
@@ -495,24 +504,25 @@ impl AtLane<'_> {
                 let confirm = Command::ConfirmAge { years: *years };
                 self.step(basket, attempt, &format!("{place}-age"), confirm)
                     .await?;
-            } else if let Some(told) = told(ring, refusal, &command, &basket.id, place) {
-                command = told;
+            } else if let Some(answered) = answer_prompt(ring, refusal, &command, &basket.id, place)
+            {
+                command = answered;
             } else {
                 break;
             }
             answer = self.step(basket, attempt, &step, command.clone()).await;
         }
-        let done = match answer.map_err(Broken::from) {
+        let done = match answer.map_err(BasketError::from) {
             Ok(done) => done,
-            Err(Broken::Trouble(trouble @ Trouble::Refused { .. })) => {
+            Err(BasketError::Lane(lane_error @ RobotError::Refused { .. })) => {
                 self.report
-                    .problem(format!("basket {}: {trouble}", basket.id));
+                    .problem(format!("basket {}: {lane_error}", basket.id));
                 return Ok(None);
             }
             Err(broken) => return Err(broken),
         };
-        let Some((number, price)) = added(&done, cart) else {
-            return Err(Broken::CartGone);
+        let Some((number, price)) = added_line(&done, cart) else {
+            return Err(BasketError::CartGone);
         };
         if let Some(wanted) = ring.unit_price.filter(|wanted| *wanted != price) {
             let set = Command::OverridePrice {
@@ -521,21 +531,22 @@ impl AtLane<'_> {
                 reason: OVERRIDE_REASON.to_owned(),
             };
             let step = format!("{place}-price");
-            self.optional(basket, attempt, &step, set).await?;
+            self.optional_step(basket, attempt, &step, set).await?;
         }
         Ok(Some(number))
     }
 
-    /// Rests between two ends, the same in every run; not at all once the robot is to stop.
-    async fn rest(&mut self, range_ms: &Range<u64>) {
+    /// Pauses for a deterministic pseudorandom time within the range. Returns immediately if the robot is
+    /// asked to stop.
+    async fn pause(&mut self, range_ms: &Range<u64>) {
         if range_ms.is_empty() {
             return;
         }
-        self.rests += 1;
-        let hash = blake3::hash(format!("{}/{}", self.cashier.lane, self.rests).as_bytes());
-        let throw = u64::from(u16::from_le_bytes([hash.as_bytes()[0], hash.as_bytes()[1]]));
+        self.pauses += 1;
+        let hash = blake3::hash(format!("{}/{}", self.cashier.lane, self.pauses).as_bytes());
+        let random = u64::from(u16::from_le_bytes([hash.as_bytes()[0], hash.as_bytes()[1]]));
         let span = range_ms.end - range_ms.start;
-        let rest_ms = range_ms.start + throw * span / (u64::from(u16::MAX) + 1);
+        let rest_ms = range_ms.start + random * span / (u64::from(u16::MAX) + 1);
         tokio::select! {
             () = tokio::time::sleep(Duration::from_millis(rest_ms)) => {}
             _ = self.stop.wait_for(|stop| *stop) => {}
@@ -543,7 +554,7 @@ impl AtLane<'_> {
     }
 }
 
-/// A command that was refused to its cashier, with the leave of somebody who may give it.
+/// Wraps a refused command in the approval of an employee who has the required role.
 fn approved(command: &Command, refusal: &Refusal) -> Option<Command> {
     let needs = match refusal {
         Refusal::NotAllowed { needs } | Refusal::DiscountLimit { needs, .. } => *needs,
@@ -562,19 +573,20 @@ fn approved(command: &Command, refusal: &Refusal) -> Option<Command> {
         command: asked,
         reason: APPROVED_REASON.to_owned(),
     };
-    // Not even that was enough.
+    // Give up if this same approval was already refused.
     (approved != *command).then_some(approved)
 }
 
-/// The sale of an item with what the lane asked for; `None` for what a robot cannot tell.
-fn told(
-    ring: &Ring,
+/// Adds the detail that the lane prompted for to a sell command. Returns `None` if a robot cannot answer the
+/// prompt.
+fn answer_prompt(
+    ring: &TripScan,
     refusal: &Refusal,
     before: &Command,
     basket: &str,
     place: usize,
 ) -> Option<Command> {
-    let mut told = match before {
+    let mut sell = match before {
         Command::Sell { .. } => before.clone(),
         _ => Command::Sell {
             code: ring.code.clone(),
@@ -591,7 +603,7 @@ fn told(
         chosen,
         lot,
         ..
-    } = &mut told
+    } = &mut sell
     else {
         return None;
     };
@@ -608,14 +620,14 @@ fn told(
         }
         _ => return None,
     }
-    Some(told)
+    Some(sell)
 }
 
-fn belongs(cart: &Cart, basket: &ShoppingTrip) -> bool {
+fn belongs_to(cart: &Cart, basket: &ShoppingTrip) -> bool {
     cart.reference.as_deref() == Some(basket.id.as_str())
 }
 
-/// The id of a step's command: the same whenever the step is sent again, never that of another.
+/// Returns a command id that is unique to this step and stable across retries.
 fn command_id(basket: &str, attempt: u32, step: &str) -> String {
     match attempt {
         1 => format!("{basket}/{step}"),
@@ -623,15 +635,15 @@ fn command_id(basket: &str, attempt: u32, step: &str) -> String {
     }
 }
 
-pub(super) fn receipt_of(done: &Done) -> Option<&Receipt> {
+pub(super) fn receipt_of(done: &CommandOutput) -> Option<&Receipt> {
     done.events.iter().find_map(|event| match event {
         Event::Completed { receipt, .. } => Some(receipt.as_ref()),
         _ => None,
     })
 }
 
-/// The line that a scan added to this cart, and its price.
-fn added(done: &Done, to: CartId) -> Option<(u32, Money)> {
+/// Returns the number and price of the line that a scan added to this cart.
+fn added_line(done: &CommandOutput, to: CartId) -> Option<(u32, Money)> {
     done.events.iter().find_map(|event| match event {
         Event::LineAdded { cart, line } if *cart == to => Some((line.number, line.unit_price)),
         _ => None,
@@ -643,7 +655,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_step_has_one_id_and_an_attempt_its_own() {
+    fn command_ids_are_unique_per_step_and_attempt() {
         assert_eq!(command_id("31198481877", 1, "open"), "31198481877/open");
         assert_eq!(
             command_id("31198481877", 1, "12-price"),

@@ -1,4 +1,4 @@
-//! All robots together, and what they have done.
+//! Runs all robots and aggregates their reports.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -8,22 +8,22 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 use super::cashier::RobotCashier;
-use super::work::Work;
+use super::work::WorkQueue;
 
-/// Problems kept for the report; more are only counted.
+/// The maximum number of problems kept in a report. Further problems are only counted.
 const PROBLEMS_MAX: usize = 20;
 
-/// What robots have done.
+/// Statistics about the robots' work.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RobotReport {
     pub baskets: u64,
     pub lines: u64,
-    /// Σ gross of the receipts, in minor units.
+    /// The sum of the receipts' gross totals, in minor units.
     pub gross_minor: i64,
-    /// Times that something had to be asked again, because the lane was away.
+    /// The number of requests that were retried because the lane was unavailable.
     pub retries: u64,
-    /// What the day was mixed of, and how often: kinds of tenders as [`sale::Tender::kind`] names them,
-    /// `approvals`, `drawers-counted`, and `sales-taken-up` after they had been put aside.
+    /// Counts by activity: each tender kind as named by [`sale::Tender::kind`], plus `approvals`,
+    /// `drawers-counted` and `sales-resumed`.
     pub mix: BTreeMap<&'static str, u64>,
     pub problems: Vec<String>,
     pub problem_count: u64,
@@ -37,8 +37,8 @@ impl RobotReport {
         }
     }
 
-    pub(super) fn add_to_mix(&mut self, what: &'static str) {
-        *self.mix.entry(what).or_default() += 1;
+    pub(super) fn add_to_mix(&mut self, activity: &'static str) {
+        *self.mix.entry(activity).or_default() += 1;
     }
 
     fn add(&mut self, other: RobotReport) {
@@ -46,14 +46,14 @@ impl RobotReport {
         self.lines += other.lines;
         self.gross_minor += other.gross_minor;
         self.retries += other.retries;
-        for (what, times) in other.mix {
-            *self.mix.entry(what).or_default() += times;
+        for (activity, times) in other.mix {
+            *self.mix.entry(activity).or_default() += times;
         }
-        let untold = other.problem_count - other.problems.len() as u64;
+        let omitted = other.problem_count - other.problems.len() as u64;
         for problem in other.problems {
             self.problem(problem);
         }
-        self.problem_count += untold;
+        self.problem_count += omitted;
     }
 }
 
@@ -64,8 +64,8 @@ pub struct Crew {
 }
 
 impl Crew {
-    /// Sets robots to work.
-    pub fn start(cashiers: Vec<RobotCashier>, work: &Arc<Work>) -> Crew {
+    /// Starts the robots.
+    pub fn start(cashiers: Vec<RobotCashier>, work: &Arc<WorkQueue>) -> Crew {
         let (stop, stopping) = watch::channel(false);
         let mut robots = JoinSet::new();
         for cashier in cashiers {
@@ -74,21 +74,20 @@ impl Crew {
         Crew { stop, robots }
     }
 
-    /// Whether every robot has gone home.
+    /// Returns whether all robots have finished.
     pub fn is_idle(&mut self) -> bool {
         self.robots.is_empty()
     }
 
-    /// Adds the reports of the robots that have ended by now.
+    /// Adds the reports of the robots that have finished so far.
     pub fn collect(&mut self, report: &mut RobotReport) {
         while let Some(ended) = self.robots.try_join_next() {
             add(report, ended);
         }
     }
 
-    /// Asks the robots to finish the baskets they are at. One that cannot within `limit` is stopped
-    /// in the middle, and its basket is finished by the next robot on its lane; a sale that had been put aside
-    /// and taken up again is voided.
+    /// Asks the robots to finish their current baskets. A robot that takes longer than `limit` is aborted,
+    /// and the next robot on its lane finishes the basket, or voids it if it was a resumed sale.
     pub async fn finish(mut self, limit: Duration, report: &mut RobotReport) {
         self.stop.send_replace(true);
         let all = async {

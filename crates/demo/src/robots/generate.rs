@@ -1,45 +1,45 @@
-//! Made-up shoppers for a store whose baskets nobody has recorded.
+//! Generates shoppers for a store that has no recorded baskets.
 //!
-//! The same items and the same number give the same basket, on every machine.
+//! The same items and shopper number produce the same basket on every machine.
 
-use baskets::{Habit, LineAmount, ShoppingTrip, TripLine};
-use catalog::{Customer, EmbeddedLayout, Embeds, Gtin, Item, ItemCode, Selling};
+use baskets::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
+use catalog::{Customer, EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode, SellingOptions};
 use money::{Money, Quantity, Rounding};
 
-/// Lines of the largest basket.
+/// The maximum number of lines in a basket.
 const LINES_MAX: u64 = 24;
-/// Weights on the scale, in grams.
+/// The range of weights on the scale, in grams.
 const GRAMS: std::ops::RangeInclusive<u64> = 150..=2400;
-/// One in so many lines is of goods that are sold in a way of their own.
+/// One in this many lines is an item with special selling rules.
 const SPECIAL_ONE_IN: u64 = 20;
-/// Of a hundred shoppers, those with a loyalty card.
+/// The percentage of shoppers who have a loyalty card.
 const WITH_CARD_PERCENT: u64 = 40;
-/// One in so many of them is a customer of whom more is known than a name. They come often.
+/// One in this many loyalty shoppers is a regular, meaning a customer with extra details on file.
 const REGULAR_ONE_IN: u64 = 4;
-/// One in so many shoppers buys a gift card, too.
+/// One in this many shoppers also buys a gift card.
 const GIFT_CARD_ONE_IN: u64 = 12;
 
-/// The shoppers of a store.
+/// A deterministic generator of baskets.
 #[derive(Clone, Debug)]
 pub struct Shoppers {
     items: Vec<Item>,
-    /// Those that are sold in a way of their own, too.
+    /// The subset of `items` with special selling rules.
     special: Vec<Item>,
     /// The code of a gift card that is loaded with its price.
     gift_card: Option<String>,
     customers: Vec<Customer>,
-    /// Those who may buy on account, are in a group and so on.
+    /// Customers with extra details, such as an account or a group membership.
     regulars: Vec<Customer>,
     seed: u64,
 }
 
 impl Shoppers {
-    /// Shoppers for whom these items and customers exist. `None` without an item.
+    /// Creates a generator for these items and customers. Returns `None` if there are no items to buy.
     pub fn new(items: Vec<Item>, customers: Vec<Customer>, seed: u64) -> Option<Shoppers> {
         // Nobody buys a deposit by itself.
         let items = items.into_iter().filter(|item| !item.selling.is_deposit);
         let items: Vec<Item> = items.collect();
-        let special = items.iter().filter(|item| !item.selling.is_plain());
+        let special = items.iter().filter(|item| !item.selling.is_default());
         let is_loaded = |item: &&Item| item.selling.gift_card && !item.price.is_zero();
         let regulars = customers.iter().filter(|known| !known.detail.is_empty());
         (!items.is_empty()).then_some(Shoppers {
@@ -52,14 +52,14 @@ impl Shoppers {
         })
     }
 
-    /// The basket of shopper `number`, from 1.
+    /// Returns the basket of shopper `number`, starting from 1.
     pub fn basket(&self, number: u64) -> ShoppingTrip {
-        let mut dice = Dice(self.seed ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
-        // Two throws: many small baskets, few large ones.
-        let lines = 1 + dice.up_to(LINES_MAX).min(dice.up_to(LINES_MAX));
-        let customer = self.customer(&mut dice);
-        let mut lines: Vec<TripLine> = (0..lines).map(|_| self.line(&mut dice)).collect();
-        if let (0, Some(code)) = (dice.up_to(GIFT_CARD_ONE_IN), &self.gift_card) {
+        let mut rng = SplitMix64(self.seed ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        // Take the smaller of two random numbers to get many small baskets and few large ones.
+        let lines = 1 + rng.below(LINES_MAX).min(rng.below(LINES_MAX));
+        let customer = self.customer(&mut rng);
+        let mut lines: Vec<TripLine> = (0..lines).map(|_| self.line(&mut rng)).collect();
+        if let (0, Some(code)) = (rng.below(GIFT_CARD_ONE_IN), &self.gift_card) {
             lines.push(TripLine {
                 code: code.clone(),
                 quantity: LineAmount::Pieces(1),
@@ -70,57 +70,57 @@ impl Shoppers {
             id: Shoppers::id(number),
             customer: customer.map(|known| known.id.0.clone()),
             lines,
-            habit: habit(customer, &mut dice),
+            behavior: habit(customer, &mut rng),
         }
     }
 
-    /// Whose loyalty card the shopper has.
-    fn customer(&self, dice: &mut Dice) -> Option<&Customer> {
-        if dice.up_to(100) >= WITH_CARD_PERCENT {
+    /// Picks the loyalty customer for a shopper, if any.
+    fn customer(&self, rng: &mut SplitMix64) -> Option<&Customer> {
+        if rng.below(100) >= WITH_CARD_PERCENT {
             return None;
         }
-        let from = match dice.up_to(REGULAR_ONE_IN) {
+        let from = match rng.below(REGULAR_ONE_IN) {
             0 if !self.regulars.is_empty() => &self.regulars,
             _ => &self.customers,
         };
-        (!from.is_empty()).then(|| dice.choose(from))
+        (!from.is_empty()).then(|| rng.choose(from))
     }
 
-    /// The id of shopper `number`'s basket.
+    /// Returns the id of shopper `number`'s basket.
     pub fn id(number: u64) -> String {
         format!("robot-{number:06}")
     }
 
-    /// The number in such an id.
+    /// Extracts the shopper number from a basket id.
     pub fn number(id: &str) -> Option<u64> {
         id.strip_prefix("robot-")?.parse().ok()
     }
 
-    fn line(&self, dice: &mut Dice) -> TripLine {
-        let item = match dice.up_to(SPECIAL_ONE_IN) {
-            0 if !self.special.is_empty() => dice.choose(&self.special),
-            _ => dice.choose(&self.items),
+    fn line(&self, rng: &mut SplitMix64) -> TripLine {
+        let item = match rng.below(SPECIAL_ONE_IN) {
+            0 if !self.special.is_empty() => rng.choose(&self.special),
+            _ => rng.choose(&self.items),
         };
-        let grams = dice.within(GRAMS);
+        let grams = rng.within(GRAMS);
         let (code, quantity) = match item.codes.iter().find(|code| is_label(code)) {
             Some(ItemCode::Embedded(number)) => (
                 label(*number, label_price(item, grams)),
-                LineAmount::OnTheLabel,
+                LineAmount::InBarcode,
             ),
             _ if item.sold_by.is_measured() => {
                 let weight = format!("{}.{:03}", grams / 1000, grams % 1000);
                 (code_of(item), LineAmount::Weighed(weight))
             }
-            _ if has_number(&item.selling) || item.selling.fee => {
+            _ if has_serial_number(&item.selling) || item.selling.fee => {
                 (code_of(item), LineAmount::Pieces(1))
             }
-            // Most things are bought singly; what is bought in twos and more meets the offers.
+            // Most items are bought singly. Larger quantities trigger the multi-buy offers.
             _ => {
-                let pieces = match dice.up_to(10) {
+                let pieces = match rng.below(10) {
                     0..=6 => 1,
                     7 => 2,
                     8 => 3,
-                    _ => 2 + dice.up_to(5),
+                    _ => 2 + rng.below(5),
                 };
                 (
                     code_of(item),
@@ -136,30 +136,30 @@ impl Shoppers {
     }
 }
 
-fn habit(customer: Option<&Customer>, dice: &mut Dice) -> Habit {
-    let throw = dice.up_to(24);
-    if let (Some(known), 0..12) = (customer, throw)
+fn habit(customer: Option<&Customer>, rng: &mut SplitMix64) -> ShopperBehavior {
+    let roll = rng.below(24);
+    if let (Some(known), 0..12) = (customer, roll)
         && !known.detail.is_empty()
     {
         return match known.detail.on_account {
-            true => Habit::PaysLater,
-            false => Habit::PaysInParts,
+            true => ShopperBehavior::PaysOnAccount,
+            false => ShopperBehavior::SplitsTender,
         };
     }
-    match throw {
-        0 => Habit::ChangesMind,
-        1 | 2 => Habit::SetsAside,
-        3 | 4 => Habit::PaysInParts,
-        5 => Habit::BringsBack,
-        6 | 7 => Habit::BringsEmpties,
-        8 => Habit::FindsDamage,
-        9..=15 => Habit::PaysByCard,
-        _ => Habit::Plain,
+    match roll {
+        0 => ShopperBehavior::ChangesMind,
+        1 | 2 => ShopperBehavior::SuspendsSale,
+        3 | 4 => ShopperBehavior::SplitsTender,
+        5 => ShopperBehavior::ReturnsItem,
+        6 | 7 => ShopperBehavior::ReturnsBottles,
+        8 => ShopperBehavior::FindsDamage,
+        9..=15 => ShopperBehavior::PaysByCard,
+        _ => ShopperBehavior::Plain,
     }
 }
 
-/// Whether each piece has a number of its own.
-fn has_number(selling: &Selling) -> bool {
+/// Returns whether each unit has its own serial number.
+fn has_serial_number(selling: &SellingOptions) -> bool {
     selling.ask_serial || selling.gift_card
 }
 
@@ -167,7 +167,7 @@ fn is_label(code: &ItemCode) -> bool {
     matches!(code, ItemCode::Embedded(_))
 }
 
-/// What a scanner or a cashier would enter for the item.
+/// Returns the code that a scanner or cashier would enter for the item.
 fn code_of(item: &Item) -> String {
     match item.codes.first() {
         Some(ItemCode::Gtin(gtin)) => format!("{:013}", gtin.0),
@@ -177,8 +177,8 @@ fn code_of(item: &Item) -> String {
     }
 }
 
-/// What the scale behind the counter prints on the label: the weight's price, or one out of the
-/// weight's figures for an item whose price only the label knows.
+/// Returns the price that a deli scale would print on the label. For an item without a catalog price, the
+/// weight in grams is used as the price in minor units.
 fn label_price(item: &Item, grams: u64) -> Money {
     let grams = i64::try_from(grams).unwrap_or(1000);
     match item.price.is_zero() {
@@ -189,11 +189,11 @@ fn label_price(item: &Item, grams: u64) -> Money {
     }
 }
 
-/// A label with a price, in the first layout that every new store understands.
+/// Builds a price-embedded barcode in the first default layout.
 fn label(item: u32, price: Money) -> String {
     let layout = EmbeddedLayout::defaults()
         .into_iter()
-        .find(|layout| layout.embeds == Embeds::Price);
+        .find(|layout| layout.embeds == EmbeddedValueKind::Price);
     let Some(layout) = layout else {
         return item.to_string();
     };
@@ -210,10 +210,10 @@ fn label(item: u32, price: Money) -> String {
 
 /// SplitMix64. Source: Steele, Lea and Flood, "Fast splittable pseudorandom number generators",
 /// OOPSLA 2014.
-struct Dice(u64);
+struct SplitMix64(u64);
 
-impl Dice {
-    fn throw(&mut self) -> u64 {
+impl SplitMix64 {
+    fn next_u64(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
         mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -221,18 +221,18 @@ impl Dice {
         mixed ^ (mixed >> 31)
     }
 
-    /// From 0 to below `end`.
-    fn up_to(&mut self, end: u64) -> u64 {
-        self.throw() % end
+    /// Returns a number in `0..end`.
+    fn below(&mut self, end: u64) -> u64 {
+        self.next_u64() % end
     }
 
     fn within(&mut self, range: std::ops::RangeInclusive<u64>) -> u64 {
-        range.start() + self.up_to(range.end() - range.start() + 1)
+        range.start() + self.below(range.end() - range.start() + 1)
     }
 
-    /// `from` is not empty.
+    /// Picks a random element. `from` must not be empty.
     fn choose<'a, T>(&mut self, from: &'a [T]) -> &'a T {
-        let place = self.up_to(from.len() as u64);
+        let place = self.below(from.len() as u64);
         &from[usize::try_from(place).unwrap_or(0)]
     }
 }
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_and_a_seed_make_a_basket() {
+    fn baskets_are_determined_by_seed_and_number() {
         let baskets = |seed: u64| -> Vec<ShoppingTrip> {
             let shoppers = shoppers(seed);
             (1..=50).map(|n| shoppers.basket(n)).collect()
@@ -266,15 +266,16 @@ mod tests {
         let shoppers = shoppers(1);
         let baskets: Vec<ShoppingTrip> = (1..=300).map(|n| shoppers.basket(n)).collect();
         let lines = || baskets.iter().flat_map(|basket| &basket.lines);
-        let has = |what: &dyn Fn(&LineAmount) -> bool| lines().any(|line| what(&line.quantity));
+        let has =
+            |predicate: &dyn Fn(&LineAmount) -> bool| lines().any(|line| predicate(&line.quantity));
         assert!(has(&|amount| matches!(amount, LineAmount::Pieces(1))));
         assert!(has(&|amount| matches!(amount, LineAmount::Pieces(2..))));
         assert!(has(&|amount| matches!(amount, LineAmount::Weighed(_))));
-        assert!(has(&|amount| matches!(amount, LineAmount::OnTheLabel)));
+        assert!(has(&|amount| matches!(amount, LineAmount::InBarcode)));
         assert!(baskets.iter().any(|basket| basket.customer.is_some()));
         assert!(baskets.iter().any(|basket| basket.customer.is_none()));
-        let habits: std::collections::BTreeSet<Habit> =
-            baskets.iter().map(|basket| basket.habit).collect();
+        let habits: std::collections::BTreeSet<ShopperBehavior> =
+            baskets.iter().map(|basket| basket.behavior).collect();
         assert_eq!(habits.len(), 9, "{habits:?}");
     }
 

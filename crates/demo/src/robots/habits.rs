@@ -1,57 +1,64 @@
-//! What robots' shoppers do besides putting goods down and paying.
+//! Shopper behaviors other than scanning and paying, such as voids, suspends and returns.
 //!
-//! Whatever of it the lane refuses is left out, such as bringing back what is not taken back.
+//! Anything that the lane refuses, such as returning a non-returnable item, is skipped.
 
-use api::Done;
-use baskets::{Habit, ShoppingTrip};
+use api::CommandOutput;
+use baskets::{ShopperBehavior, ShoppingTrip};
 use money::Money;
 use sale::{Command, Event, Receipt};
 
-use super::cashier::{AtLane, Broken, receipt_of};
-use super::patience::Trouble;
+use super::cashier::{BasketError, Shift, receipt_of};
+use super::retrying_client::RobotError;
 
-const BROUGHT_BACK: &str = "not as expected";
-/// What is taken off for a damaged packing: more than a cashier may give alone.
+const RETURN_REASON: &str = "not as expected";
+/// The discount for damaged packaging, which is more than a cashier may give without approval.
 const DAMAGED_PERCENT: &str = "10";
 
-impl AtLane<'_> {
-    /// What happens once everything is rung up; gives the number of the slip where the sale was put aside.
+impl Shift<'_> {
+    /// Applies the shopper's habit after all items are scanned. Returns the ticket number if the sale was
+    /// suspended.
     pub(super) async fn before_paying(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
         lines: &[u32],
-    ) -> Result<Option<String>, Broken> {
-        match (basket.habit, lines) {
-            (Habit::ChangesMind, [_, .., last]) => {
+    ) -> Result<Option<String>, BasketError> {
+        match (basket.behavior, lines) {
+            (ShopperBehavior::ChangesMind, [_, .., last]) => {
                 let void = Command::VoidLine { line: *last };
-                self.tried(basket, attempt, "mind", void).await?;
+                self.try_step(basket, attempt, "mind", void).await?;
             }
-            (Habit::FindsDamage, [.., last]) => {
+            (ShopperBehavior::FindsDamage, [.., last]) => {
                 let discount = Command::Discount {
                     line: Some(*last),
                     percent: Some(DAMAGED_PERCENT.to_owned()),
                     amount: None,
-                    reason: "damaged packing".to_owned(),
+                    reason: "damaged packaging".to_owned(),
                 };
-                self.tried(basket, attempt, "damage", discount).await?;
+                self.try_step(basket, attempt, "damage", discount).await?;
             }
-            (Habit::SetsAside, [_, ..]) => return self.set_aside(basket, attempt).await,
-            (Habit::BringsEmpties, [_, ..]) => self.bring_empties(basket, attempt).await?,
+            (ShopperBehavior::SuspendsSale, [_, ..]) => return self.suspend(basket, attempt).await,
+            (ShopperBehavior::ReturnsBottles, [_, ..]) => {
+                self.return_bottles(basket, attempt).await?
+            }
             _ => {}
         }
         Ok(None)
     }
 
-    /// Hands an empty in of the first thing that has a deposit.
-    async fn bring_empties(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<(), Broken> {
+    /// Returns an empty bottle for the first item that has a deposit.
+    async fn return_bottles(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<(), BasketError> {
         for (place, line) in basket.lines.iter().enumerate() {
-            let empties = Command::ReturnEmpties {
+            let empties = Command::BottleReturn {
                 code: line.code.clone(),
                 quantity: None,
             };
             let step = format!("empties-{place}");
-            let taken = self.tried(basket, attempt, &step, empties).await?;
+            let taken = self.try_step(basket, attempt, &step, empties).await?;
             if taken.is_some() {
                 break;
             }
@@ -59,34 +66,35 @@ impl AtLane<'_> {
         Ok(())
     }
 
-    /// Forgot something, and lets the next one go first; gives the number of the slip.
-    async fn set_aside(
+    /// Suspends the sale, as if the shopper forgot something, and returns the ticket number.
+    async fn suspend(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
-    ) -> Result<Option<String>, Broken> {
-        let aside = self.tried(basket, attempt, "aside", Command::Suspend);
+    ) -> Result<Option<String>, BasketError> {
+        let aside = self.try_step(basket, attempt, "aside", Command::Suspend);
         let done = aside.await?;
         let events = done.into_iter().flat_map(|done| done.events);
         let mut slips = events.filter_map(|event| match event {
-            Event::Suspended { slip, .. } => Some(slip),
+            Event::Suspended { ticket, .. } => Some(ticket),
             _ => None,
         });
         Ok(slips.next())
     }
 
-    /// Brings the first thing back; gives what the second receipt comes to.
+    /// Returns the first item if the shopper has that habit. The result is the gross total of the refund
+    /// receipt.
     pub(super) async fn after_paying(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
         receipt: &Receipt,
-    ) -> Result<Option<Money>, Broken> {
+    ) -> Result<Option<Money>, BasketError> {
         let line = receipt.lines.iter().find(|line| !line.voided);
-        let Some(line) = line.filter(|_| basket.habit == Habit::BringsBack) else {
+        let Some(line) = line.filter(|_| basket.behavior == ShopperBehavior::ReturnsItem) else {
             return Ok(None);
         };
-        // Under a reference, so that a robot which comes later voids what this one left open.
+        // Use a reference so that a later robot voids the cart if this one leaves it open.
         let open = Command::OpenCart {
             reference: Some(format!("{}-back", basket.id)),
         };
@@ -94,18 +102,18 @@ impl AtLane<'_> {
             receipt: receipt.id.clone(),
             line: line.number,
             quantity: None,
-            reason: BROUGHT_BACK.to_owned(),
+            reason: RETURN_REASON.to_owned(),
             restock: true,
             serial: None,
         };
         let refund = Command::TenderCash { amount: None };
         let mut done = None;
         for (step, command) in [("back-open", open), ("back", back), ("refund", refund)] {
-            done = self.tried(basket, attempt, step, command).await?;
+            done = self.try_step(basket, attempt, step, command).await?;
             if done.is_none() {
-                let reason = BROUGHT_BACK.to_owned();
+                let reason = RETURN_REASON.to_owned();
                 let void = Command::VoidCart { reason };
-                self.tried(basket, attempt, "back-void", void).await?;
+                self.try_step(basket, attempt, "back-void", void).await?;
                 break;
             }
         }
@@ -113,18 +121,18 @@ impl AtLane<'_> {
         Ok(refunded.map(|receipt| receipt.totals.gross))
     }
 
-    /// A step that the lane may refuse.
-    pub(super) async fn tried(
+    /// Executes a step, and returns `None` if the lane refuses it.
+    pub(super) async fn try_step(
         &mut self,
         basket: &ShoppingTrip,
         attempt: u32,
         step: &str,
         command: Command,
-    ) -> Result<Option<Done>, Broken> {
+    ) -> Result<Option<CommandOutput>, BasketError> {
         match self.step(basket, attempt, step, command).await {
             Ok(done) => Ok(Some(done)),
-            Err(Trouble::Refused { .. }) => Ok(None),
-            Err(trouble) => Err(trouble.into()),
+            Err(RobotError::Refused { .. }) => Ok(None),
+            Err(error) => Err(error.into()),
         }
     }
 }

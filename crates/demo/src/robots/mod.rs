@@ -1,25 +1,24 @@
-//! Robot cashiers: they ring up baskets on running lanes, through the local API and nothing else.
+//! Robot cashiers that ring up baskets on running lanes, using only the local API.
 //!
-//! Invariant: a basket is rung up once. One robot takes it and finishes it on one lane, or puts it aside there
-//! for the next robot of any lane to finish; every
-//! command carries an id made of the basket and the step, and is sent again under that id until the
-//! lane answers, so a lane may be killed at any moment. What was taken is written down before the
-//! first command, so that robots started later go on where these were stopped.
+//! Invariant: each basket is rung up exactly once. One robot claims it and either finishes it on one lane or
+//! suspends it for a robot on any lane to finish. Every command has an id derived from the basket and the
+//! step, and is retried under that id until the lane responds, so a lane may be killed at any moment. Claims
+//! are written to disk before the first command, so robots started later continue where earlier ones stopped.
 //!
 //! Robots do not start, stop or repair lanes.
 
 mod cashier;
 mod crew;
+mod drawer;
 mod generate;
 mod habits;
-mod patience;
-mod paying;
+mod payment;
 mod progress;
-mod till;
+mod retrying_client;
 mod work;
 
 pub use cashier::{Pace, RobotCashier};
 pub use crew::{Crew, RobotReport};
 pub use generate::Shoppers;
-pub use progress::{Begin, ProgressFile};
-pub use work::{BasketSource, Work};
+pub use progress::{ProgressFile, SalesBaseline};
+pub use work::{BasketSource, WorkQueue};

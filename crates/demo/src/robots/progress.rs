@@ -1,7 +1,8 @@
-//! What robots have taken and finished, on disk, so that robots started later go on from there.
+//! Records on disk which baskets the robots have claimed and finished, so that later robots can continue from
+//! there.
 //!
-//! One JSON object a line, appended and never changed. A line that was cut off when its writer was
-//! killed is left out; what it said is found out again from the lane.
+//! The file is append-only, with one JSON object per line. A line that was truncated by a crash is ignored,
+//! and its information is recovered from the lane.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{File, OpenOptions};
@@ -10,9 +11,9 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-/// What the store had sold before the first of these baskets, in minor units.
+/// The store's gross sales before the first of these baskets, in minor units.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Begin {
+pub struct SalesBaseline {
     pub lanes_gross: i64,
     pub hq_gross: i64,
 }
@@ -20,7 +21,7 @@ pub struct Begin {
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Line {
-    Begin(Begin),
+    Begin(SalesBaseline),
     Taken {
         basket: String,
         lane: String,
@@ -31,27 +32,27 @@ enum Line {
     },
 }
 
-/// A basket that a robot has taken and not finished.
+/// A basket that a robot has claimed but not finished.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pending {
+pub struct PendingBasket {
     pub basket: String,
-    /// Ringing it up is begun for the so-manieth time, from 1.
+    /// The attempt number, starting from 1.
     pub attempt: u32,
 }
 
-/// The file and what it says.
+/// The progress file and the state read from it.
 #[derive(Debug)]
 pub struct ProgressFile {
     file: File,
-    begin: Option<Begin>,
-    /// By the lane's folder name: a robot has one basket at a time.
-    pending: BTreeMap<String, Pending>,
+    baseline: Option<SalesBaseline>,
+    /// The unfinished basket of each lane, by directory name. A robot works on one basket at a time.
+    pending: BTreeMap<String, PendingBasket>,
     taken: BTreeSet<String>,
     done: usize,
 }
 
 impl ProgressFile {
-    /// Opens the file, made where there is none.
+    /// Opens the file, creating it if necessary.
     pub fn open(path: &Path) -> std::io::Result<ProgressFile> {
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder)?;
@@ -65,7 +66,7 @@ impl ProgressFile {
         file.read_to_string(&mut text)?;
         let mut progress = ProgressFile {
             file,
-            begin: None,
+            baseline: None,
             pending: BTreeMap::new(),
             taken: BTreeSet::new(),
             done: 0,
@@ -74,7 +75,7 @@ impl ProgressFile {
             .lines()
             .filter_map(|line| serde_json::from_str(line).ok())
         {
-            progress.fold(line);
+            progress.apply(line);
         }
         if !text.is_empty() && !text.ends_with('\n') {
             progress.file.write_all(b"\n")?;
@@ -82,16 +83,16 @@ impl ProgressFile {
         Ok(progress)
     }
 
-    fn fold(&mut self, line: Line) {
+    fn apply(&mut self, line: Line) {
         match line {
-            Line::Begin(begin) => self.begin = Some(begin),
+            Line::Begin(begin) => self.baseline = Some(begin),
             Line::Taken {
                 basket,
                 lane,
                 attempt,
             } => {
                 self.taken.insert(basket.clone());
-                self.pending.insert(lane, Pending { basket, attempt });
+                self.pending.insert(lane, PendingBasket { basket, attempt });
             }
             Line::Done { basket } => {
                 self.pending.retain(|_, pending| pending.basket != basket);
@@ -104,24 +105,24 @@ impl ProgressFile {
         let mut text = serde_json::to_string(&line)?;
         text.push('\n');
         self.file.write_all(text.as_bytes())?;
-        self.fold(line);
+        self.apply(line);
         Ok(())
     }
 
-    pub fn begin(&self) -> Option<Begin> {
-        self.begin
+    pub fn baseline(&self) -> Option<SalesBaseline> {
+        self.baseline
     }
 
-    pub fn note_begin(&mut self, begin: Begin) -> std::io::Result<()> {
+    pub fn record_baseline(&mut self, begin: SalesBaseline) -> std::io::Result<()> {
         self.write(Line::Begin(begin))
     }
 
-    /// What the robot on this lane was at when it was stopped.
-    pub fn pending(&self, lane: &str) -> Option<&Pending> {
+    /// Returns the unfinished basket of the robot on this lane.
+    pub fn pending(&self, lane: &str) -> Option<&PendingBasket> {
         self.pending.get(lane)
     }
 
-    /// Lanes with a basket under way.
+    /// Returns the lanes that have a basket in progress.
     pub fn pending_lanes(&self) -> impl Iterator<Item = &str> {
         self.pending.keys().map(String::as_str)
     }
@@ -130,7 +131,7 @@ impl ProgressFile {
         self.taken.contains(basket)
     }
 
-    /// Every basket that was ever taken.
+    /// Returns the id of every basket that was ever claimed.
     pub fn taken(&self) -> impl Iterator<Item = &str> {
         self.taken.iter().map(String::as_str)
     }
@@ -139,8 +140,8 @@ impl ProgressFile {
         self.done
     }
 
-    /// To be called before the first command of an attempt.
-    pub fn note_taken(&mut self, basket: &str, lane: &str, attempt: u32) -> std::io::Result<()> {
+    /// Records a claim. Call this before the first command of an attempt.
+    pub fn record_taken(&mut self, basket: &str, lane: &str, attempt: u32) -> std::io::Result<()> {
         self.write(Line::Taken {
             basket: basket.to_owned(),
             lane: lane.to_owned(),
@@ -148,7 +149,7 @@ impl ProgressFile {
         })
     }
 
-    pub fn note_done(&mut self, basket: &str) -> std::io::Result<()> {
+    pub fn record_done(&mut self, basket: &str) -> std::io::Result<()> {
         self.write(Line::Done {
             basket: basket.to_owned(),
         })
@@ -160,25 +161,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_noted_is_there_again() {
+    fn progress_survives_reopening() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("robots/a.jsonl");
         let mut first = ProgressFile::open(&path).unwrap();
-        assert_eq!(first.begin(), None);
-        let begin = Begin {
+        assert_eq!(first.baseline(), None);
+        let begin = SalesBaseline {
             lanes_gross: 12,
             hq_gross: 7,
         };
-        first.note_begin(begin).unwrap();
-        first.note_taken("b1", "lane-1", 1).unwrap();
-        first.note_taken("b2", "lane-2", 1).unwrap();
-        first.note_done("b1").unwrap();
-        first.note_taken("b3", "lane-1", 1).unwrap();
-        first.note_taken("b3", "lane-1", 2).unwrap();
+        first.record_baseline(begin).unwrap();
+        first.record_taken("b1", "lane-1", 1).unwrap();
+        first.record_taken("b2", "lane-2", 1).unwrap();
+        first.record_done("b1").unwrap();
+        first.record_taken("b3", "lane-1", 1).unwrap();
+        first.record_taken("b3", "lane-1", 2).unwrap();
         drop(first);
 
         let again = ProgressFile::open(&path).unwrap();
-        assert_eq!(again.begin(), Some(begin));
+        assert_eq!(again.baseline(), Some(begin));
         assert_eq!(again.done(), 1);
         assert_eq!(again.taken().collect::<Vec<_>>(), ["b1", "b2", "b3"]);
         let pending = |lane: &str| again.pending(lane).map(|p| (p.basket.as_str(), p.attempt));
@@ -188,11 +189,11 @@ mod tests {
     }
 
     #[test]
-    fn a_line_cut_off_is_left_out_and_the_next_is_not_lost() {
+    fn a_truncated_line_is_ignored_without_losing_the_next() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a.jsonl");
         let mut progress = ProgressFile::open(&path).unwrap();
-        progress.note_taken("b1", "lane-1", 1).unwrap();
+        progress.record_taken("b1", "lane-1", 1).unwrap();
         drop(progress);
         let mut text = std::fs::read_to_string(&path).unwrap();
         text.push_str("{\"done\":{\"bas");
@@ -200,7 +201,7 @@ mod tests {
 
         let mut progress = ProgressFile::open(&path).unwrap();
         assert_eq!(progress.done(), 0);
-        progress.note_done("b1").unwrap();
+        progress.record_done("b1").unwrap();
         drop(progress);
         assert_eq!(ProgressFile::open(&path).unwrap().done(), 1);
     }

@@ -1,4 +1,4 @@
-//! The baskets that are still to be rung up, shared by all robots.
+//! The queue of baskets to ring up, shared by all robots.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, PoisonError};
@@ -8,101 +8,101 @@ use baskets::ShoppingTrip;
 use super::generate::Shoppers;
 use super::progress::ProgressFile;
 
-/// How often a robot passes a sale by that it put aside itself, so that another one takes it up.
-const OWN_PASSED_BY: u32 = 2;
-/// How often a lane may not know of a sale that was put aside before nobody asks for it any more.
+/// How many times a robot skips a sale that it suspended itself, to give another robot a chance to resume it.
+const OWN_SKIPS_MAX: u32 = 2;
+/// How many times a lane may fail to find a suspended sale before the robots give up on it.
 const UNKNOWN_MAX: u32 = 20;
 
-/// Where baskets come from.
+/// The source of the robots' baskets.
 pub enum BasketSource {
-    /// Each of these once.
-    Given(Vec<ShoppingTrip>),
-    /// One shopper after the other, without end.
-    MadeUp(Shoppers),
+    /// A fixed list of baskets, each rung up once.
+    Fixed(Vec<ShoppingTrip>),
+    /// An endless sequence of generated baskets.
+    Generated(Shoppers),
 }
 
-/// A basket for one robot.
+/// A basket assigned to one robot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RobotJob {
     pub basket: ShoppingTrip,
-    /// From 1.
+    /// The attempt number, starting from 1.
     pub attempt: u32,
-    /// Some of it may have been rung up by an earlier robot.
-    pub begun: bool,
+    /// Whether an earlier robot may have rung up part of the basket.
+    pub is_started: bool,
 }
 
-/// A sale that a robot put aside.
+/// A sale that a robot suspended.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Aside {
+pub struct SuspendedJob {
     pub basket: ShoppingTrip,
     pub attempt: u32,
-    /// The number of its slip.
-    pub slip: String,
-    /// The lane that put it aside.
+    /// The number of the suspend ticket.
+    pub ticket: String,
+    /// The lane that suspended the sale.
     lane: String,
-    passed_by: u32,
+    skips: u32,
     unknown: u32,
 }
 
-impl Aside {
-    pub fn new(basket: &ShoppingTrip, attempt: u32, slip: String, lane: &str) -> Aside {
-        Aside {
+impl SuspendedJob {
+    pub fn new(basket: &ShoppingTrip, attempt: u32, ticket: String, lane: &str) -> SuspendedJob {
+        SuspendedJob {
             basket: basket.clone(),
             attempt,
-            slip,
+            ticket,
             lane: lane.to_owned(),
-            passed_by: 0,
+            skips: 0,
             unknown: 0,
         }
     }
 }
 
-/// The work that robots share. Every basket is handed out once.
-pub struct Work {
+/// The work queue that all robots share. Each basket is handed out once.
+pub struct WorkQueue {
     state: Mutex<State>,
 }
 
 struct State {
     source: Baskets,
     progress: ProgressFile,
-    /// Sales that were put aside, the oldest first. What is here when the robots end waits for a person.
-    aside: VecDeque<Aside>,
+    /// Suspended sales, oldest first. Any that remain when the robots stop are left for a person.
+    suspended: VecDeque<SuspendedJob>,
 }
 
 enum Baskets {
-    Given {
+    Fixed {
         baskets: BTreeMap<String, ShoppingTrip>,
-        /// Ids in the order of the file, the next one last.
+        /// The ids of the unclaimed baskets in reverse file order, so that the next one is last.
         waiting: Vec<String>,
     },
-    MadeUp {
+    Generated {
         shoppers: Shoppers,
         next: u64,
     },
 }
 
-impl Work {
-    /// The work that is left of a source.
-    pub fn new(source: BasketSource, progress: ProgressFile) -> Work {
+impl WorkQueue {
+    /// Creates a queue of the baskets in `source` that `progress` does not list as finished.
+    pub fn new(source: BasketSource, progress: ProgressFile) -> WorkQueue {
         let source = match source {
-            BasketSource::Given(given) => {
+            BasketSource::Fixed(given) => {
                 let untouched = given.iter().filter(|b| !progress.is_taken(&b.id)).rev();
-                Baskets::Given {
+                Baskets::Fixed {
                     waiting: untouched.map(|basket| basket.id.clone()).collect(),
                     baskets: given.into_iter().map(|b| (b.id.clone(), b)).collect(),
                 }
             }
-            BasketSource::MadeUp(shoppers) => {
+            BasketSource::Generated(shoppers) => {
                 let last = progress.taken().filter_map(Shoppers::number).max();
                 let next = last.unwrap_or(0) + 1;
-                Baskets::MadeUp { shoppers, next }
+                Baskets::Generated { shoppers, next }
             }
         };
-        Work {
+        WorkQueue {
             state: Mutex::new(State {
                 source,
                 progress,
-                aside: VecDeque::new(),
+                suspended: VecDeque::new(),
             }),
         }
     }
@@ -111,98 +111,100 @@ impl Work {
         act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The next basket for the robot on a lane: what an earlier robot began there, or an untouched
-    /// one. `None` when all are handed out. Noted on disk before it is answered.
+    /// Returns the next basket for the robot on a lane: the one an earlier robot left unfinished there, or a
+    /// new one. Returns `None` when all are handed out. The claim is written to disk before this returns.
     pub fn take(&self, lane: &str) -> std::io::Result<Option<RobotJob>> {
         self.with(|state| {
-            if let Some(job) = state.begun(lane) {
+            if let Some(job) = state.unfinished_job(lane) {
                 return Ok(Some(job));
             }
-            let Some(basket) = state.untouched() else {
+            let Some(basket) = state.next_unclaimed() else {
                 return Ok(None);
             };
-            state.progress.note_taken(&basket.id, lane, 1)?;
+            state.progress.record_taken(&basket.id, lane, 1)?;
             Ok(Some(RobotJob {
                 basket,
                 attempt: 1,
-                begun: false,
+                is_started: false,
             }))
         })
     }
 
-    /// Notes that a basket is begun anew on its lane.
-    pub fn begin_again(&self, lane: &str, basket: &str, attempt: u32) -> std::io::Result<()> {
-        self.with(|state| state.progress.note_taken(basket, lane, attempt))
+    /// Records a new attempt at a basket on the same lane.
+    pub fn record_retry(&self, lane: &str, basket: &str, attempt: u32) -> std::io::Result<()> {
+        self.with(|state| state.progress.record_taken(basket, lane, attempt))
     }
 
-    /// Leaves a sale that was put aside to the next robot.
-    pub fn put_aside(&self, aside: Aside) {
-        self.with(|state| state.aside.push_back(aside));
+    /// Queues a suspended sale for the next robot.
+    pub fn push_suspended(&self, suspended: SuspendedJob) {
+        self.with(|state| state.suspended.push_back(suspended));
     }
 
-    /// Puts a sale back of which the lane that was to take it up had not heard yet.
-    pub fn put_back(&self, mut aside: Aside) {
-        aside.unknown += 1;
-        if aside.unknown < UNKNOWN_MAX {
-            self.put_aside(aside);
+    /// Requeues a suspended sale that had not yet reached the lane that tried to resume it.
+    pub fn requeue_suspended(&self, mut suspended: SuspendedJob) {
+        suspended.unknown += 1;
+        if suspended.unknown < UNKNOWN_MAX {
+            self.push_suspended(suspended);
         }
     }
 
-    /// A sale that the robot on a lane is to take up: one of another lane's, or one of its own that nobody else
-    /// wanted.
-    pub fn take_up(&self, lane: &str) -> Option<Aside> {
+    /// Returns a suspended sale for the robot on a lane to resume: one from another lane, or one of its own
+    /// that no other robot took.
+    pub fn take_suspended(&self, lane: &str) -> Option<SuspendedJob> {
         self.with(|state| {
-            let place = state.aside.iter_mut().position(|aside| {
-                aside.passed_by += u32::from(aside.lane == lane);
-                aside.lane != lane || aside.passed_by > OWN_PASSED_BY
+            let place = state.suspended.iter_mut().position(|suspended| {
+                suspended.skips += u32::from(suspended.lane == lane);
+                suspended.lane != lane || suspended.skips > OWN_SKIPS_MAX
             });
-            state.aside.remove(place?)
+            state.suspended.remove(place?)
         })
     }
 
-    /// The sale that has been put aside for the longest, whoever's it is.
-    pub fn take_up_any(&self) -> Option<Aside> {
-        self.with(|state| state.aside.pop_front())
+    /// Returns the oldest suspended sale, from any lane.
+    pub fn take_any_suspended(&self) -> Option<SuspendedJob> {
+        self.with(|state| state.suspended.pop_front())
     }
 
     pub fn done(&self, basket: &str) -> std::io::Result<()> {
-        self.with(|state| state.progress.note_done(basket))
+        self.with(|state| state.progress.record_done(basket))
     }
 
-    /// Baskets that are not finished; `None` where there is no end of them.
-    pub fn left(&self) -> Option<usize> {
+    /// Returns the number of unfinished baskets, or `None` if the source is endless.
+    pub fn remaining(&self) -> Option<usize> {
         self.with(|state| match &state.source {
-            Baskets::Given { baskets, .. } => {
+            Baskets::Fixed { baskets, .. } => {
                 Some(baskets.len().saturating_sub(state.progress.done()))
             }
-            Baskets::MadeUp { .. } => None,
+            Baskets::Generated { .. } => None,
         })
     }
 
-    /// Lanes on which a robot has a basket under way, or had one when it was stopped.
+    /// Returns the lanes that have an unfinished basket.
     pub fn pending_lanes(&self) -> Vec<String> {
         self.with(|state| state.progress.pending_lanes().map(str::to_owned).collect())
     }
 }
 
 impl State {
-    fn begun(&self, lane: &str) -> Option<RobotJob> {
+    fn unfinished_job(&self, lane: &str) -> Option<RobotJob> {
         let pending = self.progress.pending(lane)?;
         let basket = match &self.source {
-            Baskets::Given { baskets, .. } => baskets.get(&pending.basket)?.clone(),
-            Baskets::MadeUp { shoppers, .. } => shoppers.basket(Shoppers::number(&pending.basket)?),
+            Baskets::Fixed { baskets, .. } => baskets.get(&pending.basket)?.clone(),
+            Baskets::Generated { shoppers, .. } => {
+                shoppers.basket(Shoppers::number(&pending.basket)?)
+            }
         };
         Some(RobotJob {
             basket,
             attempt: pending.attempt,
-            begun: true,
+            is_started: true,
         })
     }
 
-    fn untouched(&mut self) -> Option<ShoppingTrip> {
+    fn next_unclaimed(&mut self) -> Option<ShoppingTrip> {
         match &mut self.source {
-            Baskets::Given { baskets, waiting } => baskets.get(&waiting.pop()?).cloned(),
-            Baskets::MadeUp { shoppers, next } => {
+            Baskets::Fixed { baskets, waiting } => baskets.get(&waiting.pop()?).cloned(),
+            Baskets::Generated { shoppers, next } => {
                 let basket = shoppers.basket(*next);
                 *next += 1;
                 Some(basket)
@@ -222,82 +224,90 @@ mod tests {
             id: id.to_owned(),
             customer: None,
             lines: Vec::new(),
-            habit: Default::default(),
+            behavior: Default::default(),
         }
     }
 
-    fn given(path: &Path) -> Work {
+    fn given(path: &Path) -> WorkQueue {
         let baskets = ["a", "b", "c"].map(basket).to_vec();
-        Work::new(
-            BasketSource::Given(baskets),
+        WorkQueue::new(
+            BasketSource::Fixed(baskets),
             ProgressFile::open(path).unwrap(),
         )
     }
 
-    fn take(work: &Work, lane: &str) -> Option<(String, bool)> {
+    fn take(work: &WorkQueue, lane: &str) -> Option<(String, bool)> {
         let job = work.take(lane).unwrap();
-        job.map(|job| (job.basket.id, job.begun))
+        job.map(|job| (job.basket.id, job.is_started))
     }
 
     #[test]
-    fn every_basket_is_handed_out_once_and_what_was_begun_stays_on_its_lane() {
+    fn baskets_are_handed_out_once_and_stay_on_their_lane() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("p.jsonl");
         let first = given(&path);
-        assert_eq!(first.left(), Some(3));
+        assert_eq!(first.remaining(), Some(3));
         assert_eq!(take(&first, "lane-1"), Some(("a".to_owned(), false)));
         assert_eq!(take(&first, "lane-2"), Some(("b".to_owned(), false)));
         first.done("a").unwrap();
         drop(first);
 
         let second = given(&path);
-        assert_eq!(second.left(), Some(2));
+        assert_eq!(second.remaining(), Some(2));
         assert_eq!(second.pending_lanes(), ["lane-2"]);
         assert_eq!(take(&second, "lane-1"), Some(("c".to_owned(), false)));
         assert_eq!(take(&second, "lane-2"), Some(("b".to_owned(), true)));
-        second.begin_again("lane-2", "b", 2).unwrap();
+        second.record_retry("lane-2", "b", 2).unwrap();
         second.done("c").unwrap();
         second.done("b").unwrap();
         assert_eq!(take(&second, "lane-1"), None);
-        assert_eq!(second.left(), Some(0));
+        assert_eq!(second.remaining(), Some(0));
     }
 
     #[test]
-    fn a_sale_that_is_put_aside_goes_to_another_lane_first() {
+    fn a_suspended_sale_goes_to_another_lane_first() {
         let folder = tempfile::tempdir().unwrap();
         let work = given(&folder.path().join("p.jsonl"));
-        let slip = |aside: Option<Aside>| aside.map(|aside| aside.slip);
-        let put = |slip: &str| {
-            work.put_aside(Aside::new(&basket("a"), 1, slip.to_owned(), "lane-1"));
+        let ticket = |suspended: Option<SuspendedJob>| suspended.map(|suspended| suspended.ticket);
+        let put = |ticket: &str| {
+            work.push_suspended(SuspendedJob::new(
+                &basket("a"),
+                1,
+                ticket.to_owned(),
+                "lane-1",
+            ));
         };
         put("S1-1");
-        assert_eq!(slip(work.take_up("lane-1")), None);
-        let aside = work.take_up("lane-2").unwrap();
-        assert_eq!(aside.slip, "S1-1");
-        // The other lane had not heard of it.
-        work.put_back(aside);
-        assert_eq!(slip(work.take_up("lane-2")), Some("S1-1".to_owned()));
-        // Nobody else is there.
+        assert_eq!(ticket(work.take_suspended("lane-1")), None);
+        let suspended = work.take_suspended("lane-2").unwrap();
+        assert_eq!(suspended.ticket, "S1-1");
+        // The sale had not reached the other lane yet.
+        work.requeue_suspended(suspended);
+        assert_eq!(
+            ticket(work.take_suspended("lane-2")),
+            Some("S1-1".to_owned())
+        );
+        // No other robot takes the sale.
         put("S1-2");
-        let own = (0..3).map(|_| slip(work.take_up("lane-1")));
+        let own = (0..3).map(|_| ticket(work.take_suspended("lane-1")));
         assert_eq!(
             own.collect::<Vec<_>>(),
             [None, None, Some("S1-2".to_owned())]
         );
         put("S1-3");
-        assert_eq!(slip(work.take_up_any()), Some("S1-3".to_owned()));
-        assert_eq!(work.take_up_any(), None);
+        assert_eq!(ticket(work.take_any_suspended()), Some("S1-3".to_owned()));
+        assert_eq!(work.take_any_suspended(), None);
     }
 
     #[test]
-    fn made_up_baskets_go_on_from_the_last_number() {
+    fn generated_baskets_continue_from_the_last_number() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("p.jsonl");
         let items = sample::items(sample::text_of("items").as_bytes());
         let shoppers = Shoppers::new(items, Vec::new(), 1).unwrap();
         let open = || {
             let progress = ProgressFile::open(&path).unwrap();
-            Work::new(BasketSource::MadeUp(shoppers.clone()), progress)
+            WorkQueue::new(BasketSource::Generated(shoppers.clone()), progress)
         };
         let first = open();
         let (id, _) = take(&first, "lane-1").unwrap();

@@ -1,12 +1,14 @@
-//! The messages between a lane and its card terminal: nexo Retailer protocol 3.1, JSON form.
+//! The messages exchanged between a lane and its card terminal, in the JSON form of the nexo Retailer
+//! protocol 3.1.
 //!
-//! Only the fields that a lane writes and reads are named here; the rest is ignored. Source: nexo standards,
-//! Sale to POI Protocol Specifications 3.1, and its JSON schema. No message here can hold a whole card number:
-//! the terminal masks it before it sends it.
+//! Only the fields that a lane uses are declared, and all others are ignored. No message here can hold a full
+//! card number, because the terminal masks it before sending.
+//!
+//! Source: nexo standards, Sale to POI Protocol Specifications 3.1, and its JSON schema.
 
 use serde::{Deserialize, Serialize};
 
-/// The version this lane speaks.
+/// The protocol version that the lane uses.
 pub(crate) const PROTOCOL_VERSION: &str = "3.1";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,10 +35,10 @@ pub struct Header {
     pub message_class: String,
     pub message_category: Category,
     pub message_type: String,
-    /// Identifies a request and its answer; at most ten characters.
+    /// Matches a response to its request. At most ten characters.
     #[serde(rename = "ServiceID", skip_serializing_if = "Option::is_none")]
     pub service_id: Option<String>,
-    /// Identifies a request from the terminal to a device, and its answer.
+    /// Matches a response to a device request that the terminal sent.
     #[serde(rename = "DeviceID", default, skip_serializing_if = "Option::is_none")]
     pub device_id: Option<String>,
     #[serde(rename = "SaleID")]
@@ -45,7 +47,7 @@ pub struct Header {
     pub poi_id: String,
 }
 
-/// What a lane sends: exactly one body beside the header.
+/// A request, consisting of a header and exactly one body.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct TerminalRequest {
@@ -71,29 +73,29 @@ pub struct TerminalRequest {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct TerminalAnswer {
+pub struct TerminalResponse {
     pub message_header: Header,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub login_response: Option<Plain>,
+    pub login_response: Option<SimpleResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_response: Option<PaymentResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reversal_response: Option<Plain>,
+    pub reversal_response: Option<SimpleResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub transaction_status_response: Option<StatusResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis_response: Option<DiagnosisResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub display_response: Option<Outputs>,
+    pub display_response: Option<DisplayResponse>,
     /// Only sent to terminals.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub print_response: Option<PrintResponse>,
 }
 
-impl TerminalAnswer {
-    /// An empty answer.
-    pub fn empty(message_header: Header) -> TerminalAnswer {
-        TerminalAnswer {
+impl TerminalResponse {
+    /// Returns a response with a header and no body.
+    pub fn empty(message_header: Header) -> TerminalResponse {
+        TerminalResponse {
             message_header,
             login_response: None,
             payment_response: None,
@@ -106,13 +108,13 @@ impl TerminalAnswer {
     }
 }
 
-/// A message as it is sent.
+/// The top-level message on the wire.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum TerminalMessage {
     #[serde(rename = "SaleToPOIRequest")]
     Request(Box<TerminalRequest>),
     #[serde(rename = "SaleToPOIResponse")]
-    Answer(Box<TerminalAnswer>),
+    Response(Box<TerminalResponse>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -177,7 +179,7 @@ pub struct PaymentTransaction {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct TransactionConditions {
-    /// The acquirer must be asked.
+    /// Whether the payment must be authorized online by the acquirer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub force_online_flag: Option<bool>,
 }
@@ -186,7 +188,7 @@ pub struct TransactionConditions {
 #[serde(rename_all = "PascalCase")]
 pub struct AmountsReq {
     pub currency: String,
-    /// The tip included.
+    /// The amount including any tip.
     pub requested_amount: serde_json::Number,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tip_amount: Option<serde_json::Number>,
@@ -210,17 +212,17 @@ pub struct ReversalRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct OriginalPoiTransaction {
-    /// The terminal that has the transaction, if it is another one.
+    /// The terminal that holds the transaction, if it is a different terminal.
     #[serde(rename = "POIID", default, skip_serializing_if = "Option::is_none")]
     pub poi_id: Option<String>,
     #[serde(rename = "POITransactionID")]
     pub poi_transaction_id: TransactionId,
-    /// Whether to use the card that the terminal read then; true if left out.
+    /// Whether to reuse the card data from the original transaction. Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reuse_card_data_flag: Option<bool>,
 }
 
-/// Refers to an earlier request.
+/// A reference to an earlier request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct MessageReference {
@@ -275,7 +277,7 @@ pub struct DisplayRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Output {
-    /// True if left out.
+    /// Defaults to true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub response_required_flag: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -305,7 +307,7 @@ pub struct PrintRequest {
     pub print_output: PrintOutput,
 }
 
-/// A paper. Its fields are those of a [`PaymentReceipt`], and whether the terminal waits for an answer.
+/// A document to print. It has the fields of a [`PaymentReceipt`], plus the response mode.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct PrintOutput {
@@ -328,7 +330,7 @@ pub struct PrintResponse {
 }
 
 impl DisplayRequest {
-    /// Its text on one line, preferring what is meant for the cashier.
+    /// Returns the display text as a single line, preferring the output meant for the cashier.
     pub fn prompt(&self) -> Option<String> {
         const CHARS_MAX: usize = 160;
         let outputs = self.display_output.iter();
@@ -339,12 +341,12 @@ impl DisplayRequest {
             .flat_map(|row| row.text.split_whitespace())
             .collect::<Vec<_>>()
             .join(" ");
-        (!text.is_empty() && !catalog::holds_card_data(&text))
+        (!text.is_empty() && !catalog::contains_card_data(&text))
             .then(|| text.chars().take(CHARS_MAX).collect())
     }
 
-    /// The confirmation, if the terminal waits for one.
-    pub fn shown(&self, asked: &Header) -> Option<TerminalAnswer> {
+    /// Returns the acknowledgment to send, if the terminal expects one.
+    pub fn acknowledgment(&self, request_header: &Header) -> Option<TerminalResponse> {
         let waiting = self
             .display_output
             .iter()
@@ -358,36 +360,36 @@ impl DisplayRequest {
             .collect();
         let header = Header {
             message_type: "Response".to_owned(),
-            ..asked.clone()
+            ..request_header.clone()
         };
-        (!output_result.is_empty()).then(|| TerminalAnswer {
-            display_response: Some(Outputs { output_result }),
-            ..TerminalAnswer::empty(header)
+        (!output_result.is_empty()).then(|| TerminalResponse {
+            display_response: Some(DisplayResponse { output_result }),
+            ..TerminalResponse::empty(header)
         })
     }
 }
 
 impl PrintRequest {
-    /// Confirms that the paper was accepted; nothing if the terminal does not wait for that.
-    pub fn taken(&self, asked: &Header) -> Option<TerminalAnswer> {
+    /// Returns the acknowledgment to send, if the terminal expects one.
+    pub fn acknowledgment(&self, request_header: &Header) -> Option<TerminalResponse> {
         let output = &self.print_output;
         let header = Header {
             message_type: "Response".to_owned(),
-            ..asked.clone()
+            ..request_header.clone()
         };
-        let said = PrintResponse {
+        let body = PrintResponse {
             document_qualifier: output.document_qualifier.clone(),
             response: Response::success(),
         };
-        (output.response_mode != "NotRequired").then(|| TerminalAnswer {
-            print_response: Some(said),
-            ..TerminalAnswer::empty(header)
+        (output.response_mode != "NotRequired").then(|| TerminalResponse {
+            print_response: Some(body),
+            ..TerminalResponse::empty(header)
         })
     }
 }
 
 impl PrintOutput {
-    pub fn paper(self) -> Option<PaymentReceipt> {
+    pub fn into_receipt(self) -> Option<PaymentReceipt> {
         Some(PaymentReceipt {
             document_qualifier: self.document_qualifier,
             required_signature_flag: self.required_signature_flag,
@@ -396,12 +398,12 @@ impl PrintOutput {
     }
 }
 
-/// Whether something worked: `Success`, `Partial` or `Failure`.
+/// The result of a request: `Success`, `Partial` or `Failure`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Response {
     pub result: String,
-    /// Such as `Refusal`, `NotFound`, `InProgress`, `Cancel`, `UnreachableHost`.
+    /// The cause of a failure, such as `Refusal`, `NotFound`, `InProgress`, `Cancel` or `UnreachableHost`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error_condition: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -418,16 +420,16 @@ impl Response {
     }
 }
 
-/// An answer that only says whether it worked.
+/// A response body that contains only the result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct Plain {
+pub struct SimpleResponse {
     pub response: Response,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct Outputs {
+pub struct DisplayResponse {
     pub output_result: Vec<OutputResult>,
 }
 
@@ -451,13 +453,13 @@ pub struct PaymentResponse {
     pub payment_receipt: Vec<PaymentReceipt>,
 }
 
-/// What the terminal wants printed of a payment.
+/// A slip that the terminal supplies for printing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct PaymentReceipt {
-    /// Such as `CashierReceipt` or `CustomerReceipt`.
+    /// The kind of slip, such as `CashierReceipt` or `CustomerReceipt`.
     pub document_qualifier: String,
-    /// The cardholder signs it.
+    /// Whether the cardholder must sign the slip.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub required_signature_flag: bool,
     pub output_content: OutputContent,
@@ -473,14 +475,14 @@ pub struct PoiData {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct PaymentResult {
-    /// None if nothing was authorised.
+    /// `None` if nothing was authorized.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub amounts_resp: Option<AmountsResp>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_instrument_data: Option<InstrumentData>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_acquirer_data: Option<AcquirerData>,
-    /// Whether the acquirer was asked.
+    /// Whether the payment was authorized online.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub online_flag: Option<bool>,
 }
@@ -490,7 +492,7 @@ pub struct PaymentResult {
 pub struct AmountsResp {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
-    /// The tip included.
+    /// The amount including any tip.
     pub authorized_amount: serde_json::Number,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tip_amount: Option<serde_json::Number>,
@@ -533,12 +535,12 @@ pub struct AcquirerData {
 pub struct StatusResponse {
     pub response: Response,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub repeated_message_response: Option<Repeated>,
+    pub repeated_message_response: Option<RepeatedMessage>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
-pub struct Repeated {
+pub struct RepeatedMessage {
     pub message_header: Header,
     pub repeated_response_message_body: RepeatedBody,
 }
@@ -549,5 +551,5 @@ pub struct RepeatedBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment_response: Option<PaymentResponse>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reversal_response: Option<Plain>,
+    pub reversal_response: Option<SimpleResponse>,
 }

@@ -1,18 +1,18 @@
-//! Card payments over the nexo Retailer protocol: the lane's side, and a terminal simulator.
+//! Card payments over the nexo Retailer protocol: the lane's client and a terminal simulator.
 //!
-//! A card number never passes through here whole, and a lost answer never charges twice: see
+//! A full card number never passes through this module, and a lost response never causes a double charge. See
 //! [`Terminal::pay`].
 
-mod answer;
 mod frame;
-mod later;
 mod message;
+mod operations;
+mod response;
 mod simulator;
+mod store_and_forward;
 mod terminal;
-mod work;
 
-pub use simulator::{Behaviour, Charge, Losing, Script, Simulator};
+pub use simulator::{Charge, PaymentBehavior, PaymentScript, ResponseLoss, Simulator};
 pub use terminal::{
-    Approval, PaymentNumber, PaymentOutcome, ReadCard, Terminal, TerminalError, TerminalSettings,
-    TerminalStyle, TerminalTransport,
+    Approval, CardDetails, PaymentNumber, PaymentOutcome, Terminal, TerminalError,
+    TerminalPreferences, TerminalSettings, TerminalTransport,
 };

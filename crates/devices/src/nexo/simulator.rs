@@ -1,6 +1,6 @@
-//! A simulated card terminal: it speaks the protocol over TCP, records what it charged, and can be told to
-//! decline, to wait, to drop the connection before or after a charge, to lose its acquirer, and to be offline.
-//! For demonstrations and tests; it never charges a real card.
+//! A simulated card terminal for demos and tests. It speaks the protocol over TCP and records its charges,
+//! but never charges a real card. It can be scripted to decline, respond slowly, drop the connection before
+//! or after a charge, lose contact with its acquirer, or go offline.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -17,79 +17,80 @@ use super::message::{
     AcquirerData, AmountsReq, AmountsResp, CardData, Category, DiagnosisResponse, Header,
     HostStatus, InstrumentData, MessageReference, OriginalPoiTransaction, OutputContent,
     OutputText, PaymentReceipt, PaymentRequest, PaymentResponse, PaymentResult, PaymentToken,
-    Plain, PoiData, Repeated, RepeatedBody, Response, StatusResponse, TerminalAnswer,
-    TerminalMessage, TerminalRequest, TransactionId,
+    PoiData, RepeatedBody, RepeatedMessage, Response, SimpleResponse, StatusResponse,
+    TerminalMessage, TerminalRequest, TerminalResponse, TransactionId,
 };
-use super::terminal::{ASK_FOR_TIP, content};
-use crate::listening::Listening;
+use super::terminal::{ASK_FOR_TIP, text_content};
+use crate::loopback_server::LoopbackServer;
 
-/// What the simulator does with a payment.
+/// How the simulator handles a payment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Behaviour {
+pub enum PaymentBehavior {
     Approve,
-    /// Approves with a tip of this much, in minor units, if it was told to ask for one.
+    /// Approves, and adds this tip in minor units if the lane requested a tip prompt.
     Tip(i64),
-    /// Approves, and wants the cardholder's signature on a slip.
-    Sign,
-    /// Approves without asking the acquirer.
+    /// Approves and requires the cardholder's signature on the slip.
+    RequireSignature,
+    /// Approves without contacting the acquirer.
     ApproveOffline,
     Decline,
     /// Reads the card, but cannot reach the acquirer.
     Unreachable,
     /// Approves after this delay.
     Delay(Duration),
-    /// Ends the connection without charging.
-    DropBefore,
-    /// Charges, then ends the connection.
-    DropAfter,
+    /// Closes the connection without charging.
+    DisconnectBeforeCharge,
+    /// Charges the card and then closes the connection without responding.
+    DisconnectAfterCharge,
 }
 
-/// The store's copy of the slip.
-const SLIP: &str = "MERCHANT COPY";
-/// The same for the customer.
+/// The text of the store's copy of the slip.
+const MERCHANT_SLIP: &str = "MERCHANT COPY";
+/// The text of the customer's copy of the slip.
 const CUSTOMER_SLIP: &str = "CUSTOMER COPY";
 
-/// Decides what to do with a payment, by the number of payments before it.
-pub type Script = Box<dyn FnMut(u64) -> Behaviour + Send>;
+/// Chooses the behavior for a payment, given the number of earlier payments.
+pub type PaymentScript = Box<dyn FnMut(u64) -> PaymentBehavior + Send>;
 
-/// Decides whether the answer to a request other than a payment is lost; the request is carried out either way.
-pub type Losing = Box<dyn FnMut() -> bool + Send>;
+/// Decides whether to drop the response to a request other than a payment. The request is executed either
+/// way.
+pub type ResponseLoss = Box<dyn FnMut() -> bool + Send>;
 
 /// A payment that was charged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Charge {
-    /// The lane's number of it.
+    /// The lane's payment number.
     pub service_id: String,
-    /// As the lane asked for it, such as `12.34`.
+    /// The authorized amount, such as `12.34`.
     pub amount: String,
     pub refund: bool,
-    /// The terminal's name of the earlier payment that is given back, or with which it had read the card.
+    /// The terminal's id of the earlier transaction that this one refunds or takes its card data from.
     pub original: Option<String>,
     pub reversed: bool,
 }
 
-struct Books {
-    script: Script,
-    losing: Losing,
-    asked: u64,
-    /// What was answered, or would have been, to each payment.
-    answers: BTreeMap<MessageReference, PaymentResponse>,
+struct TerminalState {
+    script: PaymentScript,
+    response_loss: ResponseLoss,
+    payment_count: u64,
+    /// The response to each payment, including responses that were never delivered.
+    responses: BTreeMap<MessageReference, PaymentResponse>,
     charges: Vec<Charge>,
-    /// Payments whose card was read but not charged.
-    read: BTreeSet<String>,
-    /// No acquirer can be reached.
+    /// The ids of payments whose card was read but not charged.
+    stored_cards: BTreeSet<String>,
+    /// Whether all acquirers are unreachable.
     unreachable: bool,
-    shown: Vec<String>,
+    displayed: Vec<String>,
 }
 
-impl Books {
-    /// Whether it knows an earlier payment.
+impl TerminalState {
+    /// Returns whether the terminal knows an earlier transaction.
     fn knows(&mut self, original: &OriginalPoiTransaction) -> bool {
         match original.reuse_card_data_flag {
             Some(false) => original.poi_id.is_some() || self.charge(original).is_some(),
             _ => {
                 let id = &original.poi_transaction_id.transaction_id;
-                self.read.contains(id)
+                self.stored_cards.contains(id)
             }
         }
     }
@@ -100,36 +101,36 @@ impl Books {
     }
 }
 
-/// A running terminal, until it is dropped.
+/// A simulated terminal that runs until it is dropped.
 pub struct Simulator {
-    books: Arc<Mutex<Books>>,
+    state: Arc<Mutex<TerminalState>>,
     offline: Arc<AtomicBool>,
-    listening: Listening,
+    server: LoopbackServer,
 }
 
-fn lock(books: &Mutex<Books>) -> MutexGuard<'_, Books> {
-    books.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock(state: &Mutex<TerminalState>) -> MutexGuard<'_, TerminalState> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Simulator {
-    /// Listens on loopback; port 0 takes any free one.
-    pub fn start(port: u16, script: Script) -> io::Result<Simulator> {
+    /// Listens on loopback. Port 0 picks any free port.
+    pub fn start(port: u16, script: PaymentScript) -> io::Result<Simulator> {
         Simulator::listen(port, script, serve)
     }
 
-    /// The same behind another transport, which gets each connection and a function that answers a request, or
-    /// returns `None` to hang up.
-    pub fn start_behind(
+    /// Starts the simulator behind a custom transport. `transport` receives each connection and a function
+    /// that handles a request. That function returns `None` if the connection should be closed.
+    pub fn start_with_transport(
         port: u16,
-        script: Script,
+        script: PaymentScript,
         transport: impl Fn(TcpStream, &dyn Fn(Value) -> Option<Value>) + Send + Sync + 'static,
     ) -> io::Result<Simulator> {
-        Simulator::listen(port, script, move |stream, books| {
+        Simulator::listen(port, script, move |stream, state| {
             transport(
                 stream,
                 &|message| match serde_json::from_value(message).ok()? {
-                    TerminalMessage::Request(request) => Some(json!(reply(&request, books)?)),
-                    TerminalMessage::Answer(_) => None,
+                    TerminalMessage::Request(request) => Some(json!(reply(&request, state)?)),
+                    TerminalMessage::Response(_) => None,
                 },
             );
         })
@@ -137,76 +138,76 @@ impl Simulator {
 
     fn listen(
         port: u16,
-        script: Script,
-        serve: impl Fn(TcpStream, &Mutex<Books>) + Send + Sync + 'static,
+        script: PaymentScript,
+        serve: impl Fn(TcpStream, &Mutex<TerminalState>) + Send + Sync + 'static,
     ) -> io::Result<Simulator> {
         let serve = Arc::new(serve);
-        let books = Arc::new(Mutex::new(Books {
+        let state = Arc::new(Mutex::new(TerminalState {
             script,
-            losing: Box::new(|| false),
-            asked: 0,
-            answers: BTreeMap::new(),
+            response_loss: Box::new(|| false),
+            payment_count: 0,
+            responses: BTreeMap::new(),
             charges: Vec::new(),
-            read: BTreeSet::new(),
+            stored_cards: BTreeSet::new(),
             unreachable: false,
-            shown: Vec::new(),
+            displayed: Vec::new(),
         }));
         let offline = Arc::new(AtomicBool::new(false));
-        let (seen, is_offline) = (books.clone(), offline.clone());
-        let listening = Listening::start(port, move |stream, _| {
-            // An offline terminal accepts the connection and never answers.
+        let (shared_state, is_offline) = (state.clone(), offline.clone());
+        let server = LoopbackServer::start(port, move |stream, _| {
+            // An offline terminal accepts the connection but never responds.
             if !is_offline.load(Ordering::SeqCst) {
-                let (books, serve) = (seen.clone(), serve.clone());
-                std::thread::spawn(move || serve(stream, &books));
+                let (state, serve) = (shared_state.clone(), serve.clone());
+                std::thread::spawn(move || serve(stream, &state));
             }
             Ok(())
         })?;
         Ok(Simulator {
-            books,
+            state,
             offline,
-            listening,
+            server,
         })
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.listening.address()
+        self.server.address()
     }
 
-    /// Loses answers from now on.
-    pub fn set_losing(&self, losing: Losing) {
-        lock(&self.books).losing = losing;
+    /// Sets the function that decides which responses are dropped.
+    pub fn set_response_loss(&self, response_loss: ResponseLoss) {
+        lock(&self.state).response_loss = response_loss;
     }
 
-    /// Goes offline, or back online.
+    /// Takes the terminal offline or brings it back online.
     pub fn set_offline(&self, offline: bool) {
         self.offline.store(offline, Ordering::SeqCst);
     }
 
-    /// Loses all acquirers, or finds them again, whatever the script says.
+    /// Makes all acquirers unreachable regardless of the script, or reachable again.
     pub fn set_unreachable(&self, unreachable: bool) {
-        lock(&self.books).unreachable = unreachable;
+        lock(&self.state).unreachable = unreachable;
     }
 
-    /// Everything that was charged, oldest first.
+    /// Returns all charges, oldest first.
     pub fn charges(&self) -> Vec<Charge> {
-        lock(&self.books).charges.clone()
+        lock(&self.state).charges.clone()
     }
 
-    /// What was shown, oldest first.
-    pub fn shown(&self) -> Vec<String> {
-        lock(&self.books).shown.clone()
+    /// Returns all texts shown on the display, oldest first.
+    pub fn displayed_texts(&self) -> Vec<String> {
+        lock(&self.state).displayed.clone()
     }
 }
 
-/// Serves one connection until it ends or the script ends it.
-fn serve(mut stream: TcpStream, books: &Mutex<Books>) {
+/// Serves one connection until the client or the script closes it.
+fn serve(mut stream: TcpStream, state: &Mutex<TerminalState>) {
     let _ = stream.set_nodelay(true);
     while let Ok(TerminalMessage::Request(request)) = frame::read(&mut stream) {
         if request.payment_request.is_some() {
-            // A payment goes on whether or not the lane sees its prompt.
+            // The payment proceeds even if the prompt cannot be delivered.
             let _ = prompt(&mut stream, &request.message_header);
         }
-        if reply(&request, books).is_none_or(|reply| frame::write(&mut stream, &reply).is_err()) {
+        if reply(&request, state).is_none_or(|reply| frame::write(&mut stream, &reply).is_err()) {
             return;
         }
     }
@@ -225,17 +226,17 @@ fn prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
             "ResponseRequiredFlag": false,
             "Device": "CashierDisplay",
             "InfoQualify": "Status",
-            "OutputContent": content("Waiting for the PIN"),
+            "OutputContent": text_content("Waiting for the PIN"),
         }] },
     }))?;
     frame::write(stream, &TerminalMessage::Request(request))
 }
 
-/// The answer, unless it is lost.
-fn reply(request: &TerminalRequest, books: &Mutex<Books>) -> Option<TerminalMessage> {
-    let answer = answer(request, books)?;
-    let is_lost = request.payment_request.is_none() && (lock(books).losing)();
-    (!is_lost).then(|| TerminalMessage::Answer(Box::new(answer)))
+/// Returns the response to a request, unless it is dropped.
+fn reply(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<TerminalMessage> {
+    let answer = handle_request(request, state)?;
+    let is_lost = request.payment_request.is_none() && (lock(state).response_loss)();
+    (!is_lost).then(|| TerminalMessage::Response(Box::new(answer)))
 }
 
 fn failure(condition: &str) -> Response {
@@ -246,45 +247,48 @@ fn failure(condition: &str) -> Response {
     }
 }
 
-/// The answer to a request; `None` to end the connection instead.
-fn answer(request: &TerminalRequest, books: &Mutex<Books>) -> Option<TerminalAnswer> {
-    let mut answer = TerminalAnswer::empty(Header {
+/// Handles a request. Returns `None` if the connection should be closed without a response.
+fn handle_request(
+    request: &TerminalRequest,
+    state: &Mutex<TerminalState>,
+) -> Option<TerminalResponse> {
+    let mut answer = TerminalResponse::empty(Header {
         message_type: "Response".to_owned(),
         ..request.message_header.clone()
     });
-    let plain = || Plain {
+    let plain = || SimpleResponse {
         response: Response::success(),
     };
     match request.message_header.message_category {
         Category::Login => answer.login_response = Some(plain()),
         Category::Payment => {
-            answer.payment_response = Some(pay(request, request.payment_request.as_ref()?, books)?);
+            answer.payment_response = Some(pay(request, request.payment_request.as_ref()?, state)?);
         }
-        Category::Reversal => answer.reversal_response = Some(reverse(request, books)?),
+        Category::Reversal => answer.reversal_response = Some(reverse(request, state)?),
         Category::TransactionStatus => {
-            answer.transaction_status_response = Some(status(request, books)?);
+            answer.transaction_status_response = Some(status(request, state)?);
         }
         Category::Diagnosis => {
-            let is_reachable_flag = Some(!lock(books).unreachable);
+            let is_reachable_flag = Some(!lock(state).unreachable);
             answer.diagnosis_response = Some(DiagnosisResponse {
                 response: Response::success(),
                 host_status: vec![HostStatus { is_reachable_flag }],
             });
         }
-        // An abort has no answer of its own.
+        // An abort request has no response.
         Category::Abort | Category::Print | Category::Other => return None,
         Category::Display => {
             let outputs = &request.display_request.as_ref()?.display_output;
             let texts = outputs
                 .iter()
                 .flat_map(|output| &output.output_content.output_text);
-            lock(books)
-                .shown
+            lock(state)
+                .displayed
                 .extend(texts.map(|text| text.text.clone()));
             return request
                 .display_request
                 .as_ref()?
-                .shown(&request.message_header);
+                .acknowledgment(&request.message_header);
         }
     }
     Some(answer)
@@ -293,35 +297,35 @@ fn answer(request: &TerminalRequest, books: &Mutex<Books>) -> Option<TerminalAns
 fn pay(
     request: &TerminalRequest,
     payment: &PaymentRequest,
-    books: &Mutex<Books>,
+    state: &Mutex<TerminalState>,
 ) -> Option<PaymentResponse> {
     let reference = MessageReference {
         message_category: "Payment".to_owned(),
         sale_id: request.message_header.sale_id.clone(),
         service_id: request.message_header.service_id.clone()?,
     };
-    let mut open = lock(books);
-    // The same number again is the same payment.
-    if let Some(known) = open.answers.get(&reference) {
+    let mut guard = lock(state);
+    // A repeated payment number refers to the same payment.
+    if let Some(known) = guard.responses.get(&reference) {
         return Some(known.clone());
     }
     let transaction = &payment.payment_transaction;
     let original = transaction.original_poi_transaction.as_ref();
-    let is_known = original.is_none_or(|original| open.knows(original));
+    let is_known = original.is_none_or(|original| guard.knows(original));
     let original = original.map(|original| original.poi_transaction_id.transaction_id.clone());
-    let asked = open.asked;
-    open.asked += 1;
-    let behaviour = match open.unreachable {
-        true => Behaviour::Unreachable,
-        false => (open.script)(asked),
+    let index = guard.payment_count;
+    guard.payment_count += 1;
+    let behavior = match guard.unreachable {
+        true => PaymentBehavior::Unreachable,
+        false => (guard.script)(index),
     };
-    let response = match behaviour {
-        Behaviour::DropBefore => return None,
+    let response = match behavior {
+        PaymentBehavior::DisconnectBeforeCharge => return None,
         _ if !is_known => declined("NotFound"),
-        Behaviour::Decline => declined("Refusal"),
-        Behaviour::Unreachable => {
-            let id = original.unwrap_or_else(|| format!("read-{}", open.read.len() + 1));
-            open.read.insert(id.clone());
+        PaymentBehavior::Decline => declined("Refusal"),
+        PaymentBehavior::Unreachable => {
+            let id = original.unwrap_or_else(|| format!("read-{}", guard.stored_cards.len() + 1));
+            guard.stored_cards.insert(id.clone());
             PaymentResponse {
                 response: failure("UnreachableHost"),
                 poi_data: Some(poi_data(payment, id)),
@@ -329,29 +333,29 @@ fn pay(
                 payment_receipt: Vec::new(),
             }
         }
-        Behaviour::Approve
-        | Behaviour::Tip(_)
-        | Behaviour::Sign
-        | Behaviour::ApproveOffline
-        | Behaviour::Delay(_)
-        | Behaviour::DropAfter => {
-            let authorized = authorized(payment, behaviour);
+        PaymentBehavior::Approve
+        | PaymentBehavior::Tip(_)
+        | PaymentBehavior::RequireSignature
+        | PaymentBehavior::ApproveOffline
+        | PaymentBehavior::Delay(_)
+        | PaymentBehavior::DisconnectAfterCharge => {
+            let authorized = authorized(payment, behavior);
             let data = payment.payment_data.as_ref();
-            open.charges.push(Charge {
+            guard.charges.push(Charge {
                 service_id: reference.service_id.clone(),
                 amount: authorized.authorized_amount.to_string(),
                 refund: data.is_some_and(|data| data.payment_type == "Refund"),
                 original,
                 reversed: false,
             });
-            charged(payment, authorized, behaviour, open.charges.len())
+            charge_response(payment, authorized, behavior, guard.charges.len())
         }
     };
-    open.answers.insert(reference, response.clone());
-    drop(open);
-    match behaviour {
-        Behaviour::DropAfter => None,
-        Behaviour::Delay(time) => {
+    guard.responses.insert(reference, response.clone());
+    drop(guard);
+    match behavior {
+        PaymentBehavior::DisconnectAfterCharge => None,
+        PaymentBehavior::Delay(time) => {
             std::thread::sleep(time);
             Some(response)
         }
@@ -359,18 +363,18 @@ fn pay(
     }
 }
 
-/// The answer to the `count`th payment that was charged.
-fn charged(
+/// Builds the response for the `count`th charge.
+fn charge_response(
     payment: &PaymentRequest,
     authorized: AmountsResp,
-    behaviour: Behaviour,
+    behavior: PaymentBehavior,
     count: usize,
 ) -> PaymentResponse {
-    let online = behaviour != Behaviour::ApproveOffline;
+    let online = behavior != PaymentBehavior::ApproveOffline;
     let mut response = approved(payment, authorized, count, online);
-    if behaviour == Behaviour::Sign {
+    if behavior == PaymentBehavior::RequireSignature {
         response.payment_receipt = vec![
-            slip("CashierReceipt", SLIP, true),
+            slip("CashierReceipt", MERCHANT_SLIP, true),
             slip("CustomerReceipt", CUSTOMER_SLIP, false),
         ];
     }
@@ -395,7 +399,7 @@ fn poi_data(payment: &PaymentRequest, transaction_id: String) -> PoiData {
     }
 }
 
-/// The data of the simulator's only card.
+/// Builds a payment result with the simulator's only card.
 fn result(amounts_resp: Option<AmountsResp>, token_value: String) -> PaymentResult {
     PaymentResult {
         amounts_resp,
@@ -412,12 +416,12 @@ fn result(amounts_resp: Option<AmountsResp>, token_value: String) -> PaymentResu
     }
 }
 
-/// The amount that is charged, with the customer's tip.
-fn authorized(payment: &PaymentRequest, behaviour: Behaviour) -> AmountsResp {
+/// Returns the amount to charge, including the customer's tip.
+fn authorized(payment: &PaymentRequest, behavior: PaymentBehavior) -> AmountsResp {
     let amounts = &payment.payment_transaction.amounts_req;
     let asks = payment.sale_data.sale_to_acquirer_data.as_deref() == Some(ASK_FOR_TIP);
-    let with_tip = match behaviour {
-        Behaviour::Tip(minor) if asks => sum(amounts, minor),
+    let with_tip = match behavior {
+        PaymentBehavior::Tip(minor) if asks => add_tip(amounts, minor),
         _ => None,
     };
     let (authorized_amount, tip_amount) = match with_tip {
@@ -431,13 +435,13 @@ fn authorized(payment: &PaymentRequest, behaviour: Behaviour) -> AmountsResp {
     }
 }
 
-/// An amount with a tip, and the tip; `None` if they are not valid.
-fn sum(amounts: &AmountsReq, tip_minor: i64) -> Option<(Number, Number)> {
+/// Returns the total including the tip, and the tip itself, or `None` if the amounts are invalid.
+fn add_tip(amounts: &AmountsReq, tip_minor: i64) -> Option<(Number, Number)> {
     let currency: Currency = amounts.currency.parse().ok()?;
-    let asked = Money::parse(&amounts.requested_amount.to_string(), currency).ok()?;
+    let requested = Money::parse(&amounts.requested_amount.to_string(), currency).ok()?;
     let tip = Money::from_minor(tip_minor, currency);
     let number = |money: Money| money.to_string().parse().ok();
-    Some((number(asked + tip)?, number(tip)?))
+    Some((number(requested + tip)?, number(tip)?))
 }
 
 fn approved(
@@ -456,11 +460,11 @@ fn approved(
             online_flag: Some(online),
             ..result(Some(authorized), format!("tok-{number}"))
         }),
-        payment_receipt: vec![slip("CashierReceipt", SLIP, false)],
+        payment_receipt: vec![slip("CashierReceipt", MERCHANT_SLIP, false)],
     }
 }
 
-/// A paper with a single row.
+/// Builds a slip with a single row.
 fn slip(document_qualifier: &str, text: &str, required_signature_flag: bool) -> PaymentReceipt {
     let text = text.to_owned();
     PaymentReceipt {
@@ -473,25 +477,25 @@ fn slip(document_qualifier: &str, text: &str, required_signature_flag: bool) -> 
     }
 }
 
-fn reverse(request: &TerminalRequest, books: &Mutex<Books>) -> Option<Plain> {
+fn reverse(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<SimpleResponse> {
     let original = &request.reversal_request.as_ref()?.original_poi_transaction;
-    let mut open = lock(books);
-    let response = match open.charge(original) {
+    let mut guard = lock(state);
+    let response = match guard.charge(original) {
         Some(charge) => {
             charge.reversed = true;
             Response::success()
         }
         None => failure("NotFound"),
     };
-    Some(Plain { response })
+    Some(SimpleResponse { response })
 }
 
-fn status(request: &TerminalRequest, books: &Mutex<Books>) -> Option<StatusResponse> {
+fn status(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<StatusResponse> {
     let reference = &request
         .transaction_status_request
         .as_ref()?
         .message_reference;
-    let found = lock(books).answers.get(reference).cloned();
+    let found = lock(state).responses.get(reference).cloned();
     Some(match found {
         None => StatusResponse {
             response: failure("NotFound"),
@@ -499,7 +503,7 @@ fn status(request: &TerminalRequest, books: &Mutex<Books>) -> Option<StatusRespo
         },
         Some(response) => StatusResponse {
             response: Response::success(),
-            repeated_message_response: Some(Repeated {
+            repeated_message_response: Some(RepeatedMessage {
                 message_header: Header {
                     message_category: Category::Payment,
                     service_id: Some(reference.service_id.clone()),

@@ -1,8 +1,9 @@
-//! A card terminal as a lane uses it.
+//! The lane's client for a card terminal.
 //!
-//! The lane gives each payment a number and makes it durable before it asks. Whatever happens to the
-//! connection, the terminal can then be asked for the outcome of that number, so a payment is never repeated
-//! under another one, and a lost answer charges nobody twice. Calls block: use a thread that may wait.
+//! The lane assigns each payment a number and makes it durable before sending the request. If the connection
+//! fails, the terminal can be queried for the outcome of that number. A payment is therefore never repeated
+//! under a different number, and a lost response never causes a double charge. All calls block, so make them
+//! on a thread that is allowed to block.
 
 use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,59 +16,60 @@ use money::{Currency, Money};
 use sale::CardTransaction;
 use serde_json::Value;
 
-use super::answer::{outcome, words, worked};
 use super::frame;
-use super::message::TerminalAnswer;
+use super::message::TerminalResponse;
 use super::message::{
     AbortRequest, AmountsReq, Category, DisplayRequest, Header, LoginRequest, MessageReference,
     OriginalPoiTransaction, Output, OutputContent, OutputText, PROTOCOL_VERSION, PaymentData,
     PaymentRequest, PaymentResponse, PaymentTransaction, ReversalRequest, SaleData, SaleSoftware,
     StatusRequest, TerminalMessage, TerminalRequest, TransactionId,
 };
+use super::response::{check_success, failure_reason, outcome};
 
-/// Has a terminal ask its customer for a tip. The protocol has no field for that; what terminals understand
-/// instead is from Adyen's Terminal API.
+/// The option that makes a terminal prompt the customer for a tip. nexo has no field for this, so the value
+/// comes from Adyen's Terminal API.
 pub(super) const ASK_FOR_TIP: &str = "tenderOption=AskGratuity";
 
-/// Where terminals that speak HTTPS listen.
+/// The port that HTTPS terminals listen on.
 const TLS_PORT: u16 = 8443;
 
-/// Carries messages to a terminal that does not take them over plain TCP.
+/// A transport for terminals that do not accept plain TCP.
 pub trait TerminalTransport: fmt::Debug + Send + Sync {
-    /// Sends a request and blocks for its response. `PermissionDenied` means a wrong key or certificate.
+    /// Sends a request and blocks until the response arrives. `PermissionDenied` indicates a wrong key or
+    /// certificate.
     fn exchange(&self, to: &TerminalSettings, request: &Value) -> io::Result<Value>;
 }
 
-/// The address of a terminal, and time limits.
+/// The address, ids and timeouts for a terminal.
 #[derive(Clone, Debug)]
 pub struct TerminalSettings {
     pub address: SocketAddr,
-    /// The lane's name towards the terminal.
+    /// The id that identifies the lane to the terminal.
     pub sale_id: String,
-    /// The terminal's name.
+    /// The terminal's id.
     pub poi_id: String,
-    pub connect_limit: Duration,
-    /// How long a payment may take: the customer may have to look for a card.
-    pub answer_limit: Duration,
-    /// How long to keep asking for the outcome of a payment whose answer was lost.
-    pub doubt_limit: Duration,
-    /// Between two such questions.
-    pub ask_again_every: Duration,
+    pub connect_timeout: Duration,
+    /// How long to wait for a response. This must allow time for the customer to find their card.
+    pub response_timeout: Duration,
+    /// How long to keep polling for the outcome of a payment whose response was lost.
+    pub recovery_timeout: Duration,
+    /// The pause between those polls.
+    pub poll_interval: Duration,
 }
 
 /// The store's preferences for its terminals.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct TerminalStyle {
-    /// The language in which the terminal talks to staff.
+pub struct TerminalPreferences {
+    /// The language of the terminal's messages to staff.
     pub language: Language,
-    /// Whether the terminal asks customers for a tip, unless one is given.
-    pub tips: bool,
+    /// Whether the terminal prompts the customer for a tip if the request does not include one.
+    pub prompt_for_tip: bool,
 }
 
-/// A card as the terminal describes it. Never the whole number: only the last four digits.
+/// The card details reported by the terminal. They include only the last four digits of the card number.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReadCard {
-    /// The terminal's own id of the payment, with which it can be reversed, or the card charged again.
+pub struct CardDetails {
+    /// The terminal's id for the payment, which is needed to reverse it or to charge the card again.
     pub transaction: CardTransaction,
     pub brand: Option<String>,
     pub last_four: Option<String>,
@@ -75,27 +77,27 @@ pub struct ReadCard {
     pub token: Option<String>,
 }
 
-/// A payment that was approved.
+/// An approved payment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Approval {
-    /// The tip included.
+    /// The amount including any tip.
     pub amount: Money,
     pub tip: Option<Money>,
-    pub card: ReadCard,
+    pub card: CardDetails,
     pub approval_code: Option<String>,
-    /// The terminal could not reach the acquirer and took the risk itself.
+    /// Whether the terminal approved the payment itself because it could not reach the acquirer.
     pub offline: bool,
     /// The store's copy of the terminal's slip, line by line.
     pub slip: Vec<String>,
-    /// The customer's copy.
+    /// The customer's copy of the slip.
     pub customer_slip: Vec<String>,
-    /// Whether the cardholder signs the store's copy.
-    pub signature: bool,
+    /// Whether the cardholder must sign the store's copy.
+    pub requires_signature: bool,
 }
 
 impl Approval {
-    /// A card that was read for an amount while the acquirer could not be reached.
-    pub(super) fn of_nobody(amount: Money, card: ReadCard) -> Approval {
+    /// Returns a provisional approval for a card that was read while the acquirer was unreachable.
+    pub(super) fn provisional(amount: Money, card: CardDetails) -> Approval {
         Approval {
             amount,
             tip: None,
@@ -104,7 +106,7 @@ impl Approval {
             offline: true,
             slip: Vec::new(),
             customer_slip: Vec::new(),
-            signature: false,
+            requires_signature: false,
         }
     }
 }
@@ -117,15 +119,15 @@ pub enum PaymentOutcome {
     NotCharged {
         reason: String,
     },
-    /// Nothing was charged: the terminal did not reach the acquirer. The card that it read can be charged
-    /// later, see [`Terminal::charge_later`].
-    Unreached {
+    /// Nothing was charged because the terminal could not reach the acquirer. A card that it read can be
+    /// charged later with [`Terminal::charge_stored_card`].
+    AcquirerUnreachable {
         reason: String,
-        card: Option<ReadCard>,
+        card: Option<CardDetails>,
     },
-    /// The terminal could not be asked in time. It may have charged the card: ask again with
+    /// The outcome could not be determined in time, so the card may have been charged. Query again with
     /// [`Terminal::resolve`], or let a person decide.
-    Doubtful {
+    InDoubt {
         reason: String,
     },
 }
@@ -133,30 +135,34 @@ pub enum PaymentOutcome {
 #[derive(Debug)]
 pub enum TerminalError {
     Connection(io::Error),
-    /// What the answer lacks.
-    Answer(&'static str),
-    /// In words.
+    /// The response is malformed. The value says what is missing.
+    InvalidResponse(&'static str),
+    /// The terminal refused the request, for the given human-readable reason.
     Refused(String),
 }
 
 impl TerminalError {
-    pub fn said(&self, language: Language) -> String {
+    pub fn localize(&self, language: Language) -> String {
         match self {
             TerminalError::Connection(reason)
                 if reason.kind() == io::ErrorKind::PermissionDenied =>
             {
-                terminal::Untrusted { reason }.said(language)
+                terminal::Untrusted { reason }.localize(language)
             }
-            TerminalError::Connection(reason) => terminal::Unreachable { reason }.said(language),
-            TerminalError::Answer(lacks) => terminal::OddAnswer { lacks }.said(language),
-            TerminalError::Refused(reason) => terminal::Refused { reason }.said(language),
+            TerminalError::Connection(reason) => {
+                terminal::Unreachable { reason }.localize(language)
+            }
+            TerminalError::InvalidResponse(lacks) => {
+                terminal::UnexpectedResponse { lacks }.localize(language)
+            }
+            TerminalError::Refused(reason) => terminal::Refused { reason }.localize(language),
         }
     }
 }
 
 impl fmt::Display for TerminalError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.said(Language::English))
+        f.write_str(&self.localize(Language::English))
     }
 }
 
@@ -168,30 +174,31 @@ impl From<io::Error> for TerminalError {
     }
 }
 
-/// A client for one terminal. It connects anew for every request, so leftovers of a broken connection are never
-/// mistaken for an answer.
+/// A client for one terminal. It opens a new connection for every request, so stale data from a broken
+/// connection is never mistaken for a response.
 #[derive(Clone, Debug)]
 pub struct Terminal {
     pub(super) settings: TerminalSettings,
-    style: TerminalStyle,
+    preferences: TerminalPreferences,
     transport: Option<Arc<dyn TerminalTransport>>,
-    /// Shared by its clones.
+    /// The current cashier prompt, shared between clones.
     prompt: Arc<Mutex<Option<String>>>,
 }
 
-/// The number of a payment: at most ten characters, unique among all payments of a lane.
+/// A payment number. It has at most ten characters and is unique among a lane's payments.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PaymentNumber(String);
 
 impl PaymentNumber {
-    /// The number of a lane's `n`th request to its terminal, from 1; it repeats after 10^10 of them.
+    /// Returns the number for a lane's `n`th terminal request, counting from 1. Numbers repeat after 10^10
+    /// requests.
     pub fn new(n: u64) -> PaymentNumber {
         PaymentNumber(format!("{:010}", n % 10_000_000_000))
     }
 
-    /// The number under which the card of the `n`th request is charged later, from attempt 0; it repeats after
-    /// 10^7 requests.
-    pub(super) fn later(n: u64, attempt: u8) -> PaymentNumber {
+    /// Returns the number for a store-and-forward charge of the `n`th request. Attempts count from 0, and
+    /// numbers repeat after 10^7 requests.
+    pub(super) fn for_stored_card(n: u64, attempt: u8) -> PaymentNumber {
         PaymentNumber(format!("f{attempt:02}{:07}", n % 10_000_000))
     }
 
@@ -204,26 +211,26 @@ impl Terminal {
     pub fn new(settings: TerminalSettings) -> Terminal {
         Terminal {
             settings,
-            style: TerminalStyle::default(),
+            preferences: TerminalPreferences::default(),
             transport: None,
             prompt: Arc::default(),
         }
     }
 
-    /// The same terminal with the store's preferences.
-    pub fn in_style(&self, style: TerminalStyle) -> Terminal {
+    /// Returns a copy of this client that uses the store's preferences.
+    pub fn with_preferences(&self, preferences: TerminalPreferences) -> Terminal {
         Terminal {
-            style,
+            preferences,
             ..self.clone()
         }
     }
 
-    /// The same terminal over another transport; `None` is plain TCP.
-    pub fn over(self, transport: Option<Arc<dyn TerminalTransport>>) -> Terminal {
+    /// Sets the transport. `None` means plain TCP.
+    pub fn with_transport(self, transport: Option<Arc<dyn TerminalTransport>>) -> Terminal {
         Terminal { transport, ..self }
     }
 
-    /// What the terminal wants the cashier to see about the request in progress.
+    /// Returns the terminal's current message to the cashier about the request in progress.
     pub fn prompt(&self) -> Option<String> {
         self.prompt.lock().ok()?.clone()
     }
@@ -232,13 +239,13 @@ impl Terminal {
         *self.prompt.lock().unwrap_or_else(PoisonError::into_inner) = prompt;
     }
 
-    /// The language for staff.
+    /// Returns the language of messages to staff.
     pub(super) fn language(&self) -> Language {
-        self.style.language
+        self.preferences.language
     }
 
-    pub(super) fn say(&self, text: Text) -> String {
-        text.said(self.style.language).to_owned()
+    pub(super) fn localize(&self, text: Text) -> String {
+        text.localize(self.preferences.language).to_owned()
     }
 
     fn header(&self, category: Category, service_id: &str) -> Header {
@@ -274,24 +281,27 @@ impl Terminal {
 
     fn connect(&self) -> io::Result<TcpStream> {
         let settings = &self.settings;
-        let stream = TcpStream::connect_timeout(&settings.address, settings.connect_limit)?;
+        let stream = TcpStream::connect_timeout(&settings.address, settings.connect_timeout)?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(settings.answer_limit))?;
-        stream.set_write_timeout(Some(settings.connect_limit))?;
+        stream.set_read_timeout(Some(settings.response_timeout))?;
+        stream.set_write_timeout(Some(settings.connect_timeout))?;
         Ok(stream)
     }
 
-    /// Sends a request and reads its answer.
-    pub(super) fn ask(&self, request: TerminalRequest) -> Result<TerminalAnswer, TerminalError> {
+    /// Sends a request and waits for its response.
+    pub(super) fn exchange(
+        &self,
+        request: TerminalRequest,
+    ) -> Result<TerminalResponse, TerminalError> {
         if let Some(transport) = &self.transport {
             let request = serde_json::json!(TerminalMessage::Request(Box::new(request)));
             let response = transport.exchange(&self.settings, &request)?;
             return match serde_json::from_value(response).map_err(io::Error::from)? {
-                TerminalMessage::Answer(answer) => Ok(*answer),
-                TerminalMessage::Request(_) => Err(TerminalError::Answer("no response")),
+                TerminalMessage::Response(answer) => Ok(*answer),
+                TerminalMessage::Request(_) => Err(TerminalError::InvalidResponse("no response")),
             };
         }
-        let answer = self.ask_over_tcp(request);
+        let answer = self.exchange_over_tcp(request);
         self.set_prompt(None);
         match answer {
             Err(TerminalError::Connection(error))
@@ -301,24 +311,27 @@ impl Terminal {
                         io::ErrorKind::ConnectionReset | io::ErrorKind::UnexpectedEof
                     ) =>
             {
-                Err(frame::expects_tls().into())
+                Err(frame::tls_expected_error().into())
             }
             answer => answer,
         }
     }
 
-    /// Print requests that arrive before the answer are added to the payment's slips, and display requests
-    /// become the prompt; other messages are ignored.
-    fn ask_over_tcp(&self, request: TerminalRequest) -> Result<TerminalAnswer, TerminalError> {
-        /// The most other messages before the answer.
-        const OTHERS_MAX: usize = 100;
+    /// Exchanges a request over TCP. Print requests that arrive before the response are added to the
+    /// payment's slips, display requests update the prompt, and other messages are ignored.
+    fn exchange_over_tcp(
+        &self,
+        request: TerminalRequest,
+    ) -> Result<TerminalResponse, TerminalError> {
+        /// The maximum number of other messages to accept before the response.
+        const OTHER_MESSAGES_MAX: usize = 100;
         let expected = request.message_header.clone();
         let mut stream = self.connect()?;
         frame::write(&mut stream, &TerminalMessage::Request(Box::new(request)))?;
         let mut printed = Vec::new();
-        for _ in 0..OTHERS_MAX {
+        for _ in 0..OTHER_MESSAGES_MAX {
             match frame::read(&mut stream)? {
-                TerminalMessage::Answer(mut answer) => {
+                TerminalMessage::Response(mut answer) => {
                     let header = &answer.message_header;
                     if header.service_id == expected.service_id
                         && header.message_category == expected.message_category
@@ -332,24 +345,29 @@ impl Terminal {
                 TerminalMessage::Request(request) => {
                     if let Some(display) = &request.display_request {
                         self.set_prompt(display.prompt());
-                        if let Some(answer) = display.shown(&request.message_header) {
-                            frame::write(&mut stream, &TerminalMessage::Answer(Box::new(answer)))?;
+                        if let Some(answer) = display.acknowledgment(&request.message_header) {
+                            frame::write(
+                                &mut stream,
+                                &TerminalMessage::Response(Box::new(answer)),
+                            )?;
                         }
                     }
                     let Some(print) = request.print_request else {
                         continue;
                     };
-                    if let Some(answer) = print.taken(&request.message_header) {
-                        frame::write(&mut stream, &TerminalMessage::Answer(Box::new(answer)))?;
+                    if let Some(answer) = print.acknowledgment(&request.message_header) {
+                        frame::write(&mut stream, &TerminalMessage::Response(Box::new(answer)))?;
                     }
-                    printed.extend(print.print_output.paper());
+                    printed.extend(print.print_output.into_receipt());
                 }
             }
         }
-        Err(TerminalError::Answer("no answer among its messages"))
+        Err(TerminalError::InvalidResponse(
+            "no response among its messages",
+        ))
     }
 
-    /// Logs the lane in. `time` is ISO 8601.
+    /// Logs the lane in to the terminal. `time` is in ISO 8601 format.
     pub fn login(
         &self,
         number: &PaymentNumber,
@@ -359,7 +377,7 @@ impl Terminal {
         let mut request = self.request(Category::Login, number.as_str());
         request.login_request = Some(LoginRequest {
             date_time: time.to_owned(),
-            operator_language: self.style.language.code().to_owned(),
+            operator_language: self.preferences.language.code().to_owned(),
             sale_software: SaleSoftware {
                 manufacturer_id: "Lanemesh".to_owned(),
                 application_name: "Lanemesh".to_owned(),
@@ -367,13 +385,14 @@ impl Terminal {
                 certification_code: "0".to_owned(),
             },
         });
-        let answer = self.ask(request)?.login_response;
-        let answer = answer.ok_or(TerminalError::Answer("no login"))?;
-        worked(&answer.response, self.language())
+        let answer = self.exchange(request)?.login_response;
+        let answer = answer.ok_or(TerminalError::InvalidResponse("no login"))?;
+        check_success(&answer.response, self.language())
     }
 
-    /// Charges a card with an amount, and a tip besides. The number must be durable before this is called, and
-    /// never be used for another payment. When the answer is lost, the terminal is asked what became of it.
+    /// Charges a card with an amount plus an optional tip. The number must be durable before this call and
+    /// must never be reused for another payment. If the response is lost, the terminal is queried for the
+    /// outcome.
     pub fn pay(
         &self,
         number: &PaymentNumber,
@@ -381,22 +400,23 @@ impl Terminal {
         tip: Option<Money>,
         time: &str,
     ) -> PaymentOutcome {
-        let all = tip.map_or(amount, |tip| amount + tip);
-        let request = self.payment(number, all, time, "Normal");
+        let total = tip.map_or(amount, |tip| amount + tip);
+        let request = self.payment_request(number, total, time, "Normal");
         let request = request.map(|mut request| {
             if let Some(payment) = &mut request.payment_request {
                 let amounts = &mut payment.payment_transaction.amounts_req;
                 amounts.tip_amount = tip.and_then(|tip| tip.to_string().parse().ok());
-                let asks = self.style.tips && tip.is_none();
-                payment.sale_data.sale_to_acquirer_data = asks.then(|| ASK_FOR_TIP.to_owned());
+                let prompt_for_tip = self.preferences.prompt_for_tip && tip.is_none();
+                payment.sale_data.sale_to_acquirer_data =
+                    prompt_for_tip.then(|| ASK_FOR_TIP.to_owned());
             }
             request
         });
-        self.charge(number, request, all)
+        self.charge(number, request, total)
     }
 
-    /// Refunds an earlier payment, made at this terminal or the one named, to a card that the customer
-    /// presents.
+    /// Refunds an earlier payment to a card that the customer presents. `charged_at` names the terminal that
+    /// took the payment, if it was a different one.
     pub fn refund(
         &self,
         number: &PaymentNumber,
@@ -405,10 +425,10 @@ impl Terminal {
         charged_at: Option<&str>,
         time: &str,
     ) -> PaymentOutcome {
-        let request = self.payment(number, amount, time, "Refund");
+        let request = self.payment_request(number, amount, time, "Refund");
         let request = request.map(|mut request| {
             if let Some(payment) = &mut request.payment_request {
-                let mut original = of_transaction(original, false);
+                let mut original = original_transaction(original, false);
                 original.poi_id = charged_at.map(str::to_owned);
                 payment.payment_transaction.original_poi_transaction = Some(original);
             }
@@ -425,11 +445,11 @@ impl Terminal {
     ) -> PaymentOutcome {
         let Some(request) = request else {
             return PaymentOutcome::NotCharged {
-                reason: terminal::NoAmount { amount }.said(self.language()),
+                reason: terminal::NoAmount { amount }.localize(self.language()),
             };
         };
-        match self.ask(request) {
-            Ok(TerminalAnswer {
+        match self.exchange(request) {
+            Ok(TerminalResponse {
                 payment_response: Some(response),
                 ..
             }) => outcome(&response, amount.currency(), self.language()),
@@ -437,8 +457,8 @@ impl Terminal {
         }
     }
 
-    /// The request for a payment; `None` if the amount is not valid.
-    pub(super) fn payment(
+    /// Builds a payment request, or returns `None` if the amount is invalid.
+    pub(super) fn payment_request(
         &self,
         number: &PaymentNumber,
         amount: Money,
@@ -471,69 +491,70 @@ impl Terminal {
         Some(request)
     }
 
-    /// Asks for the outcome of a payment, repeatedly for as long as the settings allow.
+    /// Polls for the outcome of a payment until it is known or the recovery timeout expires.
     ///
-    /// If the terminal does not know the payment, it is asked once more after a pause: the request may have
-    /// been on its way when the connection broke.
+    /// If the terminal does not know the payment, it is queried once more after a pause, because the request
+    /// may still have been in flight when the connection broke.
     pub fn resolve(&self, number: &PaymentNumber, currency: Currency) -> PaymentOutcome {
-        let began = Instant::now();
-        let mut unheard_of = false;
+        let started = Instant::now();
+        let mut was_unknown = false;
         loop {
             let found = match self.status(number, currency) {
                 Some(found) => {
-                    unheard_of = false;
+                    was_unknown = false;
                     found
                 }
-                None if unheard_of => {
+                None if was_unknown => {
                     return PaymentOutcome::NotCharged {
-                        reason: self.say(terminal::NEVER_GOT_IT),
+                        reason: self.localize(terminal::NEVER_RECEIVED),
                     };
                 }
                 None => {
-                    unheard_of = true;
-                    PaymentOutcome::Doubtful {
-                        reason: self.say(terminal::NOT_HEARD_OF_IT),
+                    was_unknown = true;
+                    PaymentOutcome::InDoubt {
+                        reason: self.localize(terminal::NO_RECORD),
                     }
                 }
             };
-            let asked_long_enough = began.elapsed() >= self.settings.doubt_limit;
-            if asked_long_enough || !matches!(found, PaymentOutcome::Doubtful { .. }) {
+            let timed_out = started.elapsed() >= self.settings.recovery_timeout;
+            if timed_out || !matches!(found, PaymentOutcome::InDoubt { .. }) {
                 return found;
             }
-            std::thread::sleep(self.settings.ask_again_every);
+            std::thread::sleep(self.settings.poll_interval);
         }
     }
 
-    /// Asks once for the outcome of a payment; `None` if the terminal does not know it.
+    /// Queries the outcome of a payment once. Returns `None` if the terminal does not know the payment.
     pub fn status(&self, number: &PaymentNumber, currency: Currency) -> Option<PaymentOutcome> {
-        match self.recorded(number) {
+        match self.recorded_response(number) {
             Ok(Some(response)) => Some(outcome(&response, currency, self.language())),
             Ok(None) => None,
-            Err(reason) => Some(PaymentOutcome::Doubtful { reason }),
+            Err(reason) => Some(PaymentOutcome::InDoubt { reason }),
         }
     }
 
-    /// The terminal's record of a payment, if it knows it. The error says why that cannot be found out.
-    pub(super) fn recorded(
+    /// Returns the terminal's recorded response for a payment, if it has one. The error explains why the
+    /// query failed.
+    pub(super) fn recorded_response(
         &self,
         number: &PaymentNumber,
     ) -> Result<Option<PaymentResponse>, String> {
-        // The request's own number only has to differ from the payment's.
+        // The status request's own id only needs to differ from the payment's.
         let service_id = format!("s{}", &number.as_str()[1..]);
         let mut request = self.request(Category::TransactionStatus, &service_id);
         request.transaction_status_request = Some(StatusRequest {
             message_reference: self.reference(number),
         });
-        let answer = self.ask(request);
-        let answer = answer.map_err(|error| error.said(self.language()))?;
+        let answer = self.exchange(request);
+        let answer = answer.map_err(|error| error.localize(self.language()))?;
         let status = answer.transaction_status_response;
-        let status = status.ok_or_else(|| self.say(terminal::SAID_NOTHING))?;
+        let status = status.ok_or_else(|| self.localize(terminal::NO_RESULT))?;
         let repeated = status.repeated_message_response;
         let repeated = repeated.and_then(|r| r.repeated_response_message_body.payment_response);
         match (status.response.error_condition.as_deref(), repeated) {
             (_, Some(response)) => Ok(Some(response)),
             (Some("NotFound"), None) => Ok(None),
-            (_, None) => Err(words(&status.response, self.language())),
+            (_, None) => Err(failure_reason(&status.response, self.language())),
         }
     }
 
@@ -545,7 +566,7 @@ impl Terminal {
         }
     }
 
-    /// Reverses a whole payment. Repeating a reversal changes nothing.
+    /// Reverses a payment in full. Reversals are idempotent.
     pub fn reverse(
         &self,
         number: &PaymentNumber,
@@ -553,16 +574,16 @@ impl Terminal {
     ) -> Result<(), TerminalError> {
         let mut request = self.request(Category::Reversal, number.as_str());
         request.reversal_request = Some(ReversalRequest {
-            original_poi_transaction: of_transaction(original, true),
+            original_poi_transaction: original_transaction(original, true),
             reversal_reason: "MerchantCancel".to_owned(),
         });
-        let answer = self.ask(request)?.reversal_response;
-        let answer = answer.ok_or(TerminalError::Answer("no reversal"))?;
-        worked(&answer.response, self.language())
+        let answer = self.exchange(request)?.reversal_response;
+        let answer = answer.ok_or(TerminalError::InvalidResponse("no reversal"))?;
+        check_success(&answer.response, self.language())
     }
 
-    /// Asks the terminal to cancel a payment in progress. There is no answer: the payment's own answer says how
-    /// it ended.
+    /// Asks the terminal to cancel a payment in progress. An abort has no response. The payment's own
+    /// response reports how it ended.
     pub fn abort(&self, number: &PaymentNumber) -> Result<(), TerminalError> {
         let service_id = format!("a{}", &number.as_str()[1..]);
         let mut request = self.request(Category::Abort, &service_id);
@@ -588,34 +609,34 @@ impl Terminal {
                 response_required_flag: None,
                 device: Some("CustomerDisplay".to_owned()),
                 info_qualify: Some("Display".to_owned()),
-                output_content: content(text),
+                output_content: text_content(text),
             }],
         });
-        let answer = self.ask(request)?.display_response;
-        let answer = answer.ok_or(TerminalError::Answer("no display"))?;
+        let answer = self.exchange(request)?.display_response;
+        let answer = answer.ok_or(TerminalError::InvalidResponse("no display"))?;
         answer
             .output_result
             .iter()
-            .try_for_each(|one| worked(&one.response, self.language()))
+            .try_for_each(|one| check_success(&one.response, self.language()))
     }
 }
 
-/// Refers to an earlier transaction, and says whether to use its card.
-pub(super) fn of_transaction(
+/// Builds a reference to an earlier transaction. `same_card` says whether to reuse its card data.
+pub(super) fn original_transaction(
     original: &CardTransaction,
     same_card: bool,
 ) -> OriginalPoiTransaction {
     OriginalPoiTransaction {
         poi_id: None,
         poi_transaction_id: TransactionId {
-            transaction_id: original.at_terminal(),
+            transaction_id: original.terminal_id(),
             time_stamp: original.time.clone(),
         },
         reuse_card_data_flag: Some(same_card),
     }
 }
 
-pub(super) fn content(text: &str) -> OutputContent {
+pub(super) fn text_content(text: &str) -> OutputContent {
     OutputContent {
         output_format: "Text".to_owned(),
         output_text: text

@@ -1,13 +1,14 @@
-//! Receipt printers that understand ESC/POS: on the network (raw TCP, by custom port 9100), on a serial line,
-//! or behind a device file such as `/dev/usb/lp0`; and files instead of a printer.
+//! ESC/POS receipt printers on the network (raw TCP, conventionally port 9100), on a serial port, or behind a
+//! device file such as `/dev/usb/lp0`. A regular file can also stand in for a printer.
 //!
-//! A printer that answers is asked whether it can print before it gets a paper, and whether it has printed all
-//! of it afterwards. One that never answers is trusted. Some also report by themselves (ASB), which is no answer.
+//! If a printer responds to status requests, its status is checked before each job and completion is
+//! confirmed afterward. A printer that never responds is assumed to have printed the job. Some printers also
+//! send automatic status messages (ASB), which must not be mistaken for responses.
 //!
 //! Source: Epson, ESC/POS Command Reference: DLE EOT, DLE DC4, ESC p, GS r, GS a.
 
-mod line;
-mod place;
+mod address;
+mod connection;
 mod simulator;
 
 use std::time::{Duration, Instant};
@@ -16,45 +17,47 @@ use std::{fmt, io};
 use catalog::Language;
 use i18n::printer;
 
-pub use place::{PrinterAt, PrinterAtError};
+pub use address::{PrinterAddress, PrinterAddressError};
 pub use simulator::PrinterSimulator;
 
-use crate::escpos::{ASK_IN_TURN, AtOnce, DRAWER_PULSE, DRAWER_PULSE_AT_ONCE, Report};
-use crate::{Document, escpos, missing_letters, text};
-use line::Line;
+use crate::escpos::{
+    AutomaticStatus, DRAWER_PULSE, DRAWER_PULSE_REAL_TIME, QUEUED_STATUS_REQUEST, StatusQuery,
+};
+use crate::{Document, escpos, missing_characters, text};
+use connection::PrinterConnection;
 
-/// Time limits for each step of printing.
+/// The timeouts for each step of printing.
 #[derive(Clone, Copy, Debug)]
-pub struct PrinterLimits {
-    /// To accept a connection.
+pub struct PrinterTimeouts {
+    /// How long the printer may take to accept a connection.
     pub connect: Duration,
-    /// To report its status.
-    pub answer: Duration,
-    /// To accept the next bytes of a paper.
+    /// How long the printer may take to report its status.
+    pub status: Duration,
+    /// How long the printer may take to accept the next bytes of a job.
     pub stall: Duration,
-    /// To finish printing a paper that it has received, unless it reports a problem.
+    /// How long the printer may take to finish a job that it has received, unless it reports a fault.
     pub finish: Duration,
 }
 
-impl Default for PrinterLimits {
-    fn default() -> PrinterLimits {
-        PrinterLimits {
+impl Default for PrinterTimeouts {
+    fn default() -> PrinterTimeouts {
+        PrinterTimeouts {
             connect: Duration::from_secs(2),
-            answer: Duration::from_millis(700),
+            status: Duration::from_millis(700),
             stall: Duration::from_secs(4),
             finish: Duration::from_secs(10),
         }
     }
 }
 
-/// Why a paper is not out yet.
+/// The reason why a print job has not been completed.
 #[derive(Debug)]
-pub enum PrintTrouble {
+pub enum PrintError {
     Unreachable {
         at: String,
         reason: String,
     },
-    Unanswering {
+    NotResponding {
         reason: String,
     },
     PaperOut,
@@ -62,279 +65,317 @@ pub enum PrintTrouble {
     Cutter,
     Offline,
     Stalled,
-    /// It is unknown how much of the paper came out.
-    Lost {
+    /// The connection was lost, so it is unknown how much of the job was printed.
+    ConnectionLost {
         reason: String,
     },
 }
 
-impl PrintTrouble {
-    /// What happened, and what to do.
-    pub fn said(&self, language: Language) -> String {
+impl PrintError {
+    /// Returns a message that describes the fault and how to fix it.
+    pub fn localize(&self, language: Language) -> String {
         let text = match self {
-            PrintTrouble::Unreachable { at, reason } => {
-                return printer::Unreachable { at, reason }.said(language);
+            PrintError::Unreachable { at, reason } => {
+                return printer::Unreachable { at, reason }.localize(language);
             }
-            PrintTrouble::Unanswering { reason } => {
-                return printer::Unanswering { reason }.said(language);
+            PrintError::NotResponding { reason } => {
+                return printer::ConnectionFailing { reason }.localize(language);
             }
-            PrintTrouble::Lost { reason } => return printer::Lost { reason }.said(language),
-            PrintTrouble::PaperOut => printer::PAPER_OUT,
-            PrintTrouble::CoverOpen => printer::COVER_OPEN,
-            PrintTrouble::Cutter => printer::CUTTER,
-            PrintTrouble::Offline => printer::OFFLINE,
-            PrintTrouble::Stalled => printer::STALLED,
+            PrintError::ConnectionLost { reason } => {
+                return printer::Lost { reason }.localize(language);
+            }
+            PrintError::PaperOut => printer::PAPER_OUT,
+            PrintError::CoverOpen => printer::COVER_OPEN,
+            PrintError::Cutter => printer::CUTTER,
+            PrintError::Offline => printer::OFFLINE,
+            PrintError::Stalled => printer::STALLED,
         };
-        text.said(language).to_owned()
+        text.localize(language).to_owned()
     }
 }
 
-impl fmt::Display for PrintTrouble {
+impl fmt::Display for PrintError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.said(Language::English))
+        f.write_str(&self.localize(Language::English))
     }
 }
 
-impl std::error::Error for PrintTrouble {}
+impl std::error::Error for PrintError {}
 
-/// A paper that is partly sent.
-struct Begun {
+/// A print job that has been partly sent.
+struct PartialJob {
     number: u64,
-    /// Bytes sent so far.
+    /// The number of bytes sent so far.
     sent: usize,
-    /// Whether the printer reports when it is done.
-    is_told: bool,
+    /// Whether the printer is expected to confirm completion.
+    expects_confirmation: bool,
 }
 
-/// A connection to one printer. Every call blocks, and prints one paper at a time.
+/// A client for one printer. All calls block, and jobs are printed one at a time.
 pub struct Printer {
-    at: PrinterAt,
-    limits: PrinterLimits,
-    /// The connection is kept only during a paper, because others may use the printer, too.
-    under_way: Option<(Line, Begun)>,
-    /// Whether it reports when it is done; learned from the first paper.
-    tells_the_end: bool,
+    address: PrinterAddress,
+    timeouts: PrinterTimeouts,
+    /// The unfinished job and its connection. The connection is held only during a job, because the printer
+    /// may be shared.
+    in_progress: Option<(PrinterConnection, PartialJob)>,
+    /// Whether the printer confirms completion. This is learned from the first job.
+    confirms_completion: bool,
 }
 
 impl Printer {
-    pub fn new(at: PrinterAt, limits: PrinterLimits) -> Printer {
+    pub fn new(address: PrinterAddress, timeouts: PrinterTimeouts) -> Printer {
         Printer {
-            at,
-            limits,
-            under_way: None,
-            tells_the_end: true,
+            address,
+            timeouts,
+            in_progress: None,
+            confirms_completion: true,
         }
     }
 
-    /// Prints a document. After a failure, a call with the same `number` continues where the printer stopped;
-    /// only after [`PrintTrouble::Lost`] does it start over.
-    pub fn print(&mut self, number: u64, document: &Document) -> Result<(), PrintTrouble> {
-        let under_way = self.under_way.take();
-        let (mut line, mut begun) = match under_way.filter(|(_, begun)| begun.number == number) {
-            Some(under_way) => under_way,
+    /// Prints a document. After a failure, calling this again with the same `number` resumes where the
+    /// printer stopped. The job starts over only after [`PrintError::ConnectionLost`].
+    pub fn print(&mut self, number: u64, document: &Document) -> Result<(), PrintError> {
+        let in_progress = self.in_progress.take();
+        let (mut connection, mut job) = match in_progress.filter(|(_, job)| job.number == number) {
+            Some(in_progress) => in_progress,
             None => {
-                let mut line = self.connect()?;
-                let answers = self.find_ready(&mut line).map_err(before_it_began)?;
-                let is_told = answers && self.tells_the_end;
-                let begun = Begun {
+                let mut connection = self.connect()?;
+                let responds = self
+                    .check_ready(&mut connection)
+                    .map_err(before_job_started)?;
+                let expects_confirmation = responds && self.confirms_completion;
+                let job = PartialJob {
                     number,
                     sent: 0,
-                    is_told,
+                    expects_confirmation,
                 };
-                (line, begun)
+                (connection, job)
             }
         };
-        match self.go_on(&mut line, &mut begun, document) {
+        match self.send_job(&mut connection, &mut job, document) {
             Ok(()) => {
-                line.hang_up(self.limits.answer);
+                connection.close(self.timeouts.status);
                 Ok(())
             }
-            Err(lost @ PrintTrouble::Lost { .. }) => Err(lost),
-            Err(waits) => {
-                self.under_way = Some((line, begun));
-                Err(waits)
+            Err(lost @ PrintError::ConnectionLost { .. }) => Err(lost),
+            Err(error) => {
+                self.in_progress = Some((connection, job));
+                Err(error)
             }
         }
     }
 
-    /// The letters of a document that do not come out, for want of fonts on this machine.
-    pub fn missing_letters(&self, document: &Document) -> String {
-        match self.at.is_text() {
+    /// Returns the characters of a document that cannot be printed because this machine has no font for them.
+    pub fn missing_characters(&self, document: &Document) -> String {
+        match self.address.is_text() {
             true => String::new(),
-            false => missing_letters(&text::render(document, self.at.roll.columns)),
+            false => missing_characters(&text::render(document, self.address.roll.columns)),
         }
     }
 
-    /// Whether the paper with this number is partly printed and will be continued.
-    pub fn has_begun(&self, number: u64) -> bool {
-        let under_way = self.under_way.as_ref();
-        under_way.is_some_and(|(_, begun)| begun.number == number)
+    /// Returns whether the job with this number is partly printed and will be resumed.
+    pub fn is_in_progress(&self, number: u64) -> bool {
+        let in_progress = self.in_progress.as_ref();
+        in_progress.is_some_and(|(_, job)| job.number == number)
     }
 
-    /// Opens the cash drawer that is plugged into the printer, even while it cannot print.
-    pub fn open_drawer(&mut self) -> Result<(), PrintTrouble> {
-        if self.at.is_plain_file() {
+    /// Opens the cash drawer attached to the printer. This works even while the printer cannot print.
+    pub fn open_drawer(&mut self) -> Result<(), PrintError> {
+        if self.address.is_regular_file() {
             return Ok(());
         }
-        if let Some((line, _)) = &mut self.under_way {
-            let sent = line.send_some(&DRAWER_PULSE_AT_ONCE, self.limits.answer);
-            return match sent.map_err(lost)? {
-                0 => Err(PrintTrouble::Stalled),
+        if let Some((connection, _)) = &mut self.in_progress {
+            let sent = connection.send_some(&DRAWER_PULSE_REAL_TIME, self.timeouts.status);
+            return match sent.map_err(connection_lost)? {
+                0 => Err(PrintError::Stalled),
                 _ => Ok(()),
             };
         }
-        let mut line = self.connect()?;
-        let state = self.ask(&mut line, AtOnce::Printer)?;
+        let mut connection = self.connect()?;
+        let state = self.query_status(&mut connection, StatusQuery::Printer)?;
         let pulse = match state.is_some_and(is_offline) {
-            true => DRAWER_PULSE_AT_ONCE,
+            true => DRAWER_PULSE_REAL_TIME,
             false => DRAWER_PULSE,
         };
-        if line.send_some(&pulse, self.limits.stall).map_err(lost)? == 0 {
-            return Err(PrintTrouble::Stalled);
+        if connection
+            .send_some(&pulse, self.timeouts.stall)
+            .map_err(connection_lost)?
+            == 0
+        {
+            return Err(PrintError::Stalled);
         }
-        line.hang_up(self.limits.answer);
+        connection.close(self.timeouts.status);
         Ok(())
     }
 
-    fn connect(&self) -> Result<Line, PrintTrouble> {
-        Line::open(&self.at, self.limits.connect).map_err(|error| PrintTrouble::Unreachable {
-            at: self.at.to_string(),
-            reason: error.to_string(),
+    fn connect(&self) -> Result<PrinterConnection, PrintError> {
+        PrinterConnection::open(&self.address, self.timeouts.connect).map_err(|error| {
+            PrintError::Unreachable {
+                at: self.address.to_string(),
+                reason: error.to_string(),
+            }
         })
     }
 
-    /// Asks for its status; `None` if it does not answer.
-    fn ask(&self, line: &mut Line, what: AtOnce) -> Result<Option<u8>, PrintTrouble> {
-        if !line.may_answer() {
+    /// Sends a real-time status request. Returns `None` if the printer does not respond.
+    fn query_status(
+        &self,
+        connection: &mut PrinterConnection,
+        query: StatusQuery,
+    ) -> Result<Option<u8>, PrintError> {
+        if !connection.can_respond() {
             return Ok(None);
         }
-        let asked = line.send_some(&what.bytes(), self.limits.answer);
-        // A printer whose memory is full does not even accept the question.
-        if asked.map_err(lost)? == 0 {
+        let sent = connection.send_some(&query.bytes(), self.timeouts.status);
+        // A printer with a full buffer does not even accept the request.
+        if sent.map_err(connection_lost)? == 0 {
             return Ok(None);
         }
-        line.hear(self.limits.answer).map_err(lost)
+        connection
+            .read_status(self.timeouts.status)
+            .map_err(connection_lost)
     }
 
-    /// Whether it can print now, and whether it answers.
-    fn find_ready(&self, line: &mut Line) -> Result<bool, PrintTrouble> {
-        match self.ask(line, AtOnce::Printer)? {
-            None => line
-                .report()
-                .map_or(Ok(()), refuse_reported)
+    /// Fails if the printer cannot print. Otherwise, returns whether it responds to status requests.
+    fn check_ready(&self, connection: &mut PrinterConnection) -> Result<bool, PrintError> {
+        match self.query_status(connection, StatusQuery::Printer)? {
+            None => connection
+                .automatic_status()
+                .map_or(Ok(()), check_automatic_status)
                 .map(|()| false),
-            Some(state) => self.refuse_unready(line, state).map(|()| true),
+            Some(state) => self.check_status(connection, state).map(|()| true),
         }
     }
 
-    /// Fails if the printer cannot print, according to its answer to [`AtOnce::Printer`].
-    fn refuse_unready(&self, line: &mut Line, state: u8) -> Result<(), PrintTrouble> {
+    /// Fails if the printer cannot print, given its response to [`StatusQuery::Printer`].
+    fn check_status(
+        &self,
+        connection: &mut PrinterConnection,
+        state: u8,
+    ) -> Result<(), PrintError> {
         const PAPER_END: u8 = 0b0110_0000;
         const COVER_OPEN: u8 = 0b0000_0100;
         const CUTTER: u8 = 0b0000_1000;
         let has = |answer: Option<u8>, bits: u8| answer.is_some_and(|byte| byte & bits != 0);
-        if has(self.ask(line, AtOnce::Paper)?, PAPER_END) {
-            return Err(PrintTrouble::PaperOut);
+        if has(
+            self.query_status(connection, StatusQuery::Paper)?,
+            PAPER_END,
+        ) {
+            return Err(PrintError::PaperOut);
         }
         if !is_offline(state) {
             return Ok(());
         }
-        if has(self.ask(line, AtOnce::WhyOffline)?, COVER_OPEN) {
-            return Err(PrintTrouble::CoverOpen);
+        if has(
+            self.query_status(connection, StatusQuery::OfflineCause)?,
+            COVER_OPEN,
+        ) {
+            return Err(PrintError::CoverOpen);
         }
-        if has(self.ask(line, AtOnce::Error)?, CUTTER) {
-            return Err(PrintTrouble::Cutter);
+        if has(self.query_status(connection, StatusQuery::Error)?, CUTTER) {
+            return Err(PrintError::Cutter);
         }
-        Err(PrintTrouble::Offline)
+        Err(PrintError::Offline)
     }
 
-    /// Sends the rest of a paper, and waits until it is printed.
-    fn go_on(
+    /// Sends the rest of a job and waits until it is printed.
+    fn send_job(
         &mut self,
-        line: &mut Line,
-        begun: &mut Begun,
+        connection: &mut PrinterConnection,
+        job: &mut PartialJob,
         document: &Document,
-    ) -> Result<(), PrintTrouble> {
-        let roll = self.at.roll;
-        let mut bytes = match self.at.is_text() {
+    ) -> Result<(), PrintError> {
+        let roll = self.address.roll;
+        let mut bytes = match self.address.is_text() {
             true => text::render(document, roll.columns).into_bytes(),
             false => escpos::render(document, roll),
         };
-        if begun.is_told {
-            bytes.extend(ASK_IN_TURN);
+        if job.expects_confirmation {
+            bytes.extend(QUEUED_STATUS_REQUEST);
         }
-        while let Some(rest) = bytes.get(begun.sent..).filter(|rest| !rest.is_empty()) {
-            match line.send_some(rest, self.limits.stall).map_err(lost)? {
-                0 => return Err(PrintTrouble::Stalled),
-                sent => begun.sent += sent,
+        while let Some(rest) = bytes.get(job.sent..).filter(|rest| !rest.is_empty()) {
+            match connection
+                .send_some(rest, self.timeouts.stall)
+                .map_err(connection_lost)?
+            {
+                0 => return Err(PrintError::Stalled),
+                sent => job.sent += sent,
             }
         }
-        match begun.is_told {
-            true => self.wait_for_the_end(line),
+        match job.expects_confirmation {
+            true => self.wait_for_completion(connection),
             false => Ok(()),
         }
     }
 
-    /// Waits until the printer reports that it is done, or why it cannot print.
-    fn wait_for_the_end(&mut self, line: &mut Line) -> Result<(), PrintTrouble> {
-        let end = Instant::now() + self.limits.finish;
+    /// Waits until the printer confirms completion or reports a fault.
+    fn wait_for_completion(
+        &mut self,
+        connection: &mut PrinterConnection,
+    ) -> Result<(), PrintError> {
+        let deadline = Instant::now() + self.timeouts.finish;
         loop {
-            if line.has_finished(self.limits.answer).map_err(lost)? {
+            if connection
+                .wait_until_finished(self.timeouts.status)
+                .map_err(connection_lost)?
+            {
                 return Ok(());
             }
-            let state = self.ask(line, AtOnce::Printer)?;
+            let state = self.query_status(connection, StatusQuery::Printer)?;
             match state {
-                Some(state) => self.refuse_unready(line, state)?,
-                None => line.report().map_or(Ok(()), refuse_reported)?,
+                Some(state) => self.check_status(connection, state)?,
+                None => connection
+                    .automatic_status()
+                    .map_or(Ok(()), check_automatic_status)?,
             }
-            if Instant::now() < end {
+            if Instant::now() < deadline {
                 continue;
             }
             if state.is_none() {
-                let reason = "it does not answer any more".to_owned();
-                return Err(PrintTrouble::Lost { reason });
+                let reason = "the printer stopped responding".to_owned();
+                return Err(PrintError::ConnectionLost { reason });
             }
-            // It is ready but never reports: from now on it is not asked to.
-            self.tells_the_end = false;
+            // The printer is ready but never confirms completion, so stop asking it to.
+            self.confirms_completion = false;
             return Ok(());
         }
     }
 }
 
-/// By the answer to [`AtOnce::Printer`].
+/// Returns whether a response to [`StatusQuery::Printer`] has the offline bit set.
 fn is_offline(state: u8) -> bool {
     state & 0b0000_1000 != 0
 }
 
-/// Fails if the printer cannot print, according to what it sent by itself.
-fn refuse_reported([state, error, paper, _]: Report) -> Result<(), PrintTrouble> {
+/// Fails if an automatic status message says that the printer cannot print.
+fn check_automatic_status([state, error, paper, _]: AutomaticStatus) -> Result<(), PrintError> {
     const OFFLINE: u8 = 0b0000_1000;
     const COVER_OPEN: u8 = 0b0010_0000;
     const CUTTER: u8 = 0b0000_1000;
     const PAPER_END: u8 = 0b0000_1100;
-    let troubles = [
-        (paper & PAPER_END, PrintTrouble::PaperOut),
-        (state & COVER_OPEN, PrintTrouble::CoverOpen),
-        (error & CUTTER, PrintTrouble::Cutter),
-        (state & OFFLINE, PrintTrouble::Offline),
+    let faults = [
+        (paper & PAPER_END, PrintError::PaperOut),
+        (state & COVER_OPEN, PrintError::CoverOpen),
+        (error & CUTTER, PrintError::Cutter),
+        (state & OFFLINE, PrintError::Offline),
     ];
-    let mut troubles = troubles.into_iter();
-    match troubles.find(|(bits, _)| *bits != 0) {
-        Some((_, trouble)) => Err(trouble),
+    let mut faults = faults.into_iter();
+    match faults.find(|(bits, _)| *bits != 0) {
+        Some((_, fault)) => Err(fault),
         None => Ok(()),
     }
 }
 
-fn lost(error: io::Error) -> PrintTrouble {
-    PrintTrouble::Lost {
+fn connection_lost(error: io::Error) -> PrintError {
+    PrintError::ConnectionLost {
         reason: error.to_string(),
     }
 }
 
-/// A paper that had not started is not lost.
-fn before_it_began(trouble: PrintTrouble) -> PrintTrouble {
-    match trouble {
-        PrintTrouble::Lost { reason } => PrintTrouble::Unanswering { reason },
+/// Reclassifies a connection loss that happened before the job started, when nothing can have been printed.
+fn before_job_started(fault: PrintError) -> PrintError {
+    match fault {
+        PrintError::ConnectionLost { reason } => PrintError::NotResponding { reason },
         other => other,
     }
 }

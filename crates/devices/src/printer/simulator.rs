@@ -1,6 +1,6 @@
-//! A simulated printer: it takes ESC/POS over TCP, keeps what it would have printed, and can run out of paper,
-//! have its cover open, stop answering, report by itself and lose its connection in the middle of a paper. It
-//! begins with Chinese signs, as printers do that are made for China. For demonstrations and tests.
+//! A simulated printer for demos and tests. It accepts ESC/POS over TCP and records what it would have
+//! printed. It can run out of paper, have its cover open, stop responding, send automatic status messages,
+//! and drop the connection in the middle of a job. Like printers made for China, it starts in Kanji mode.
 
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
@@ -8,34 +8,34 @@ use std::net::{SocketAddr, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use crate::code_page::character;
+use crate::code_page::decode_byte;
 use crate::escpos::{DLE, EOT, ESC, FS, GS, LF};
-use crate::listening::{Closing, Listening};
+use crate::loopback_server::{LoopbackServer, ShutdownFlag};
 
-/// How long it waits for bytes before it checks for other changes.
-const LOOK_EVERY: Duration = Duration::from_millis(10);
+/// How long to wait for data before checking for state changes.
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// What it has printed, and its state.
+/// The simulated printer's output and status.
 #[derive(Default)]
 struct State {
-    /// Papers that were cut off, each as rows of text; a barcode is a row between bars,
-    /// a band of a picture one between brackets.
-    papers: Vec<String>,
-    /// Rows that are printed and not cut off yet.
-    hanging: String,
+    /// The completed printouts as text. A barcode appears between `|` characters, and each band of an image
+    /// in brackets.
+    printouts: Vec<String>,
+    /// The rows that have been printed but not cut off yet.
+    uncut_output: String,
     row: String,
-    pulses: usize,
-    /// Rows left on the roll; `None` for an endless one.
+    drawer_pulses: usize,
+    /// The number of rows left on the roll, or `None` for an endless roll.
     rows_left: Option<usize>,
     is_cover_open: bool,
     is_silent: bool,
-    /// Whether it reports each change of its state, and what it reported last.
-    reports: bool,
-    report: Option<[u8; 4]>,
-    /// Whether it takes any two bytes from 0x80 on for one sign.
-    is_chinese: bool,
-    /// Rows after which it loses its connection, once.
-    loses_line_after: Option<usize>,
+    /// Whether automatic status messages are enabled. `last_status` is the most recent one sent.
+    sends_status: bool,
+    last_status: Option<[u8; 4]>,
+    /// Whether Kanji mode is on, in which a byte from 0x80 up starts a two-byte character.
+    is_kanji_mode: bool,
+    /// The number of rows to print before dropping the connection once.
+    disconnect_after_rows: Option<usize>,
 }
 
 impl State {
@@ -43,27 +43,29 @@ impl State {
         self.is_cover_open || self.rows_left == Some(0)
     }
 
-    fn row_ends(&mut self) {
+    fn end_row(&mut self) {
         let row = std::mem::take(&mut self.row);
-        self.hanging.push_str(&row);
-        self.hanging.push('\n');
+        self.uncut_output.push_str(&row);
+        self.uncut_output.push('\n');
         self.rows_left = self.rows_left.map(|left| left.saturating_sub(1));
-        self.loses_line_after = self.loses_line_after.map(|left| left.saturating_sub(1));
+        self.disconnect_after_rows = self
+            .disconnect_after_rows
+            .map(|left| left.saturating_sub(1));
     }
 
-    /// What it sends by itself, if its state is another one since.
-    fn new_report(&mut self) -> Option<[u8; 4]> {
+    /// Returns an automatic status message if the status has changed since the last one.
+    fn changed_status(&mut self) -> Option<[u8; 4]> {
         let bit = |is_set: bool, bits: u8| if is_set { bits } else { 0 };
         let state = 0x10 | bit(self.is_offline(), 0x08) | bit(self.is_cover_open, 0x20);
         let report = [state, 0, bit(self.rows_left == Some(0), 0x0C), 0];
-        let is_new = self.reports && self.report.replace(report) != Some(report);
+        let is_new = self.sends_status && self.last_status.replace(report) != Some(report);
         is_new.then_some(report)
     }
 
-    /// The answer to DLE EOT n.
-    fn said_at_once(&self, what: u8) -> u8 {
+    /// Returns the response to DLE EOT n.
+    fn real_time_status(&self, query: u8) -> u8 {
         const ALWAYS: u8 = 0b0001_0010;
-        let bits = match what {
+        let bits = match query {
             1 if self.is_offline() => 0b0000_1000,
             2 if self.is_cover_open => 0b0000_0100,
             4 if self.rows_left == Some(0) => 0b0110_0000,
@@ -73,10 +75,10 @@ impl State {
     }
 }
 
-/// A running printer, until it is dropped.
+/// A simulated printer that runs until it is dropped.
 pub struct PrinterSimulator {
     state: Arc<Mutex<State>>,
-    listening: Listening,
+    server: LoopbackServer,
 }
 
 fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
@@ -84,36 +86,37 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 }
 
 impl PrinterSimulator {
-    /// Listens on loopback; port 0 takes any free one.
+    /// Listens on loopback. Port 0 picks any free port.
     pub fn start(port: u16) -> io::Result<PrinterSimulator> {
         let state = Arc::new(Mutex::new(State::default()));
-        let seen = state.clone();
-        // One connection at a time, like most network printers.
-        let listening =
-            Listening::start(port, move |stream, closing| serve(stream, &seen, closing))?;
-        Ok(PrinterSimulator { state, listening })
+        let shared_state = state.clone();
+        // Serve one connection at a time, like most network printers.
+        let server = LoopbackServer::start(port, move |stream, shutdown| {
+            serve(stream, &shared_state, shutdown)
+        })?;
+        Ok(PrinterSimulator { state, server })
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.listening.address()
+        self.server.address()
     }
 
-    /// The papers that were cut off, each as rows of text.
-    pub fn papers(&self) -> Vec<String> {
-        lock(&self.state).papers.clone()
+    /// Returns the completed printouts as text.
+    pub fn printouts(&self) -> Vec<String> {
+        lock(&self.state).printouts.clone()
     }
 
-    /// The rows that are printed and not cut off yet.
-    pub fn hanging(&self) -> String {
-        lock(&self.state).hanging.clone()
+    /// Returns the rows that have been printed but not cut off yet.
+    pub fn uncut_output(&self) -> String {
+        lock(&self.state).uncut_output.clone()
     }
 
-    /// How often the drawer was opened.
-    pub fn pulses(&self) -> usize {
-        lock(&self.state).pulses
+    /// Returns how many times the drawer was opened.
+    pub fn drawer_pulses(&self) -> usize {
+        lock(&self.state).drawer_pulses
     }
 
-    /// Puts in a roll with this many rows; `None` for an endless one.
+    /// Loads a roll with this many rows, or an endless roll if `None`.
     pub fn set_rows_left(&self, rows: Option<usize>) {
         lock(&self.state).rows_left = rows;
     }
@@ -122,117 +125,118 @@ impl PrinterSimulator {
         lock(&self.state).is_cover_open = is_open;
     }
 
-    /// Whether it answers nothing, like simple printers.
+    /// Sets whether the printer ignores status requests, as basic printers do.
     pub fn set_silent(&self, is_silent: bool) {
         lock(&self.state).is_silent = is_silent;
     }
 
-    /// Whether it reports changes of its state by itself (ASB).
-    pub fn set_reporting(&self, reports: bool) {
-        lock(&self.state).reports = reports;
+    /// Enables or disables automatic status messages (ASB).
+    pub fn set_automatic_status(&self, sends_status: bool) {
+        lock(&self.state).sends_status = sends_status;
     }
 
-    /// Loses its connection after this many more rows, along with the rows that are not cut off.
-    pub fn lose_line_after(&self, rows: usize) {
-        lock(&self.state).loses_line_after = Some(rows);
+    /// Drops the connection after this many more rows, discarding any uncut output.
+    pub fn disconnect_after(&self, rows: usize) {
+        lock(&self.state).disconnect_after_rows = Some(rows);
     }
 }
 
-/// Reads bytes until the connection ends.
-fn serve(mut stream: TcpStream, state: &Mutex<State>, closing: &Closing) -> io::Result<()> {
-    stream.set_read_timeout(Some(LOOK_EVERY))?;
-    lock(state).report = None;
-    let mut waiting = VecDeque::new();
+/// Processes incoming bytes until the connection closes.
+fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -> io::Result<()> {
+    stream.set_read_timeout(Some(POLL_INTERVAL))?;
+    lock(state).last_status = None;
+    let mut buffer = VecDeque::new();
     let mut bytes = [0; 512];
     let mut has_ended = false;
     loop {
         if !has_ended {
             match stream.read(&mut bytes) {
                 Ok(0) => has_ended = true,
-                Ok(count) => waiting.extend(bytes.iter().take(count)),
+                Ok(count) => buffer.extend(bytes.iter().take(count)),
                 Err(e) if matches!(e.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {}
                 Err(error) => return Err(error),
             }
         }
-        if closing.has_begun() {
+        if shutdown.is_set() {
             return Ok(());
         }
         let mut state = lock(state);
-        carry_out_at_once(&mut waiting, &mut state, &mut stream)?;
-        while !state.is_offline() && print_next(&mut waiting, &mut state, &mut stream)? {
-            if state.loses_line_after == Some(0) {
-                state.loses_line_after = None;
-                state.hanging.clear();
+        run_real_time_commands(&mut buffer, &mut state, &mut stream)?;
+        while !state.is_offline() && print_next(&mut buffer, &mut state, &mut stream)? {
+            if state.disconnect_after_rows == Some(0) {
+                state.disconnect_after_rows = None;
+                state.uncut_output.clear();
                 return Ok(());
             }
         }
-        if let Some(report) = state.new_report() {
+        if let Some(report) = state.changed_status() {
             stream.write_all(&report)?;
         }
-        if has_ended && (waiting.is_empty() || state.is_offline()) {
+        if has_ended && (buffer.is_empty() || state.is_offline()) {
             return Ok(());
         }
     }
 }
 
-/// Takes the real-time commands out of the buffer.
-fn carry_out_at_once(
-    waiting: &mut VecDeque<u8>,
+/// Executes the real-time commands in the buffer and removes them from it.
+fn run_real_time_commands(
+    buffer: &mut VecDeque<u8>,
     state: &mut State,
     stream: &mut TcpStream,
 ) -> io::Result<()> {
-    let bytes: Vec<u8> = waiting.drain(..).collect();
+    let bytes: Vec<u8> = buffer.drain(..).collect();
     let mut rest = bytes.as_slice();
-    while let Some((first, behind)) = rest.split_first() {
+    while let Some((first, tail)) = rest.split_first() {
         match rest {
-            [DLE, EOT, what, behind @ ..] => {
+            [DLE, EOT, query, tail @ ..] => {
                 if !state.is_silent {
-                    stream.write_all(&[state.said_at_once(*what)])?;
+                    stream.write_all(&[state.real_time_status(*query)])?;
                 }
-                rest = behind;
+                rest = tail;
             }
-            [DLE, 0x14, 1, _, _, behind @ ..] => {
-                state.pulses += 1;
-                rest = behind;
+            [DLE, 0x14, 1, _, _, tail @ ..] => {
+                state.drawer_pulses += 1;
+                rest = tail;
             }
             _ => {
-                waiting.push_back(*first);
-                rest = behind;
+                buffer.push_back(*first);
+                rest = tail;
             }
         }
     }
     Ok(())
 }
 
-/// Obeys the next command, or prints the next character; returns whether there was a complete one.
+/// Executes the next command or prints the next character. Returns `false` if the buffer holds no complete
+/// one.
 fn print_next(
-    waiting: &mut VecDeque<u8>,
+    buffer: &mut VecDeque<u8>,
     state: &mut State,
     stream: &mut TcpStream,
 ) -> io::Result<bool> {
-    let bytes = &*waiting.make_contiguous();
-    let taken = match *bytes {
+    let bytes = &*buffer.make_contiguous();
+    let consumed = match *bytes {
         [] | [ESC | GS | DLE | FS] => return Ok(false),
         [ESC, b'@', ..] => {
-            state.is_chinese = true;
+            state.is_kanji_mode = true;
             2
         }
         [FS, b'.', ..] => {
-            state.is_chinese = false;
+            state.is_kanji_mode = false;
             2
         }
         [ESC, b'd', rows, ..] => {
-            (0..rows).for_each(|_| state.row_ends());
+            (0..rows).for_each(|_| state.end_row());
             3
         }
         [ESC, b't' | b'a' | b'E', _, ..] | [GS, b'!' | b'h' | b'w' | b'H', _, ..] => 3,
         [ESC, b'p', _, _, _, ..] => {
-            state.pulses += 1;
+            state.drawer_pulses += 1;
             5
         }
         [GS, b'V', 66, _, ..] => {
-            let paper = std::mem::take(&mut state.hanging);
-            state.papers.push(paper);
+            let printout = std::mem::take(&mut state.uncut_output);
+            state.printouts.push(printout);
             4
         }
         [GS, b'r', 1, ..] => {
@@ -253,23 +257,23 @@ fn print_next(
                 return Ok(false);
             }
             state.row = format!("[{} by {down} dots]", across * 8);
-            state.row_ends();
+            state.end_row();
             8 + across * down
         }
         [ESC | GS, ..] => return Ok(false),
         [LF, ..] => {
-            state.row_ends();
+            state.end_row();
             1
         }
-        [0x80..=0xFF, ..] if state.is_chinese => {
+        [0x80..=0xFF, ..] if state.is_kanji_mode => {
             state.row.push('〓');
             bytes.len().min(2)
         }
         [byte, ..] => {
-            state.row.push(character(byte));
+            state.row.push(decode_byte(byte));
             1
         }
     };
-    waiting.drain(..taken);
+    buffer.drain(..consumed);
     Ok(true)
 }

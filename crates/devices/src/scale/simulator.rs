@@ -1,4 +1,4 @@
-//! A simulated scale: it answers over TCP with the weight it is given. For demonstrations and tests.
+//! A simulated scale for demos and tests. It reports a configurable weight over TCP.
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -8,66 +8,66 @@ use std::time::Duration;
 
 use money::{Quantity, Unit};
 
-use super::{CR, STX, WEIGHT};
-use crate::listening::{Closing, Listening};
+use super::{CR, REQUEST_WEIGHT, STX};
+use crate::loopback_server::{LoopbackServer, ShutdownFlag};
 
-/// How long it waits for a question before it checks whether to close.
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+/// How long to wait for a request before checking the shutdown flag.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// What is on it.
+/// The load on the simulated scale.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum OnIt {
+pub enum ScaleLoad {
     #[default]
-    Nothing,
-    Goods(Quantity),
-    /// Goods that do not come to rest.
-    Moving,
-    TooMuch,
+    Empty,
+    Weight(Quantity),
+    /// A load that never stabilizes.
+    Unstable,
+    Overloaded,
 }
 
-impl FromStr for OnIt {
+impl FromStr for ScaleLoad {
     type Err = String;
 
-    /// Reads `0.455`, `nothing`, `moving` or `too-much`.
-    fn from_str(text: &str) -> Result<OnIt, String> {
+    /// Parses `0.455`, `nothing`, `moving` or `too-much`.
+    fn from_str(text: &str) -> Result<ScaleLoad, String> {
         match text.trim() {
-            "nothing" => Ok(OnIt::Nothing),
-            "moving" => Ok(OnIt::Moving),
-            "too-much" => Ok(OnIt::TooMuch),
+            "nothing" => Ok(ScaleLoad::Empty),
+            "moving" => Ok(ScaleLoad::Unstable),
+            "too-much" => Ok(ScaleLoad::Overloaded),
             weight => match Quantity::parse(weight, Unit::Kilogram) {
-                Ok(weight) => Ok(OnIt::Goods(weight)),
+                Ok(weight) => Ok(ScaleLoad::Weight(weight)),
                 Err(error) => Err(error.to_string()),
             },
         }
     }
 }
 
-impl OnIt {
-    fn answer(self) -> Vec<u8> {
+impl ScaleLoad {
+    fn response(self) -> Vec<u8> {
         let status = |bits: u8| vec![b'?', 0b0100_0000 | bits];
-        let said = match self {
-            OnIt::Nothing => status(0b0001_0000),
-            OnIt::Moving => status(0b0000_0001),
-            OnIt::TooMuch => status(0b0000_0010),
-            OnIt::Goods(weight) => {
+        let body = match self {
+            ScaleLoad::Empty => status(0b0001_0000),
+            ScaleLoad::Unstable => status(0b0000_0001),
+            ScaleLoad::Overloaded => status(0b0000_0010),
+            ScaleLoad::Weight(weight) => {
                 let grams = weight.milli();
                 format!("{:02}.{:03}", grams / 1000, grams % 1000).into_bytes()
             }
         };
-        [&[STX], said.as_slice(), &[CR]].concat()
+        [&[STX], body.as_slice(), &[CR]].concat()
     }
 }
 
 #[derive(Default)]
 struct State {
-    on_it: OnIt,
-    weighed: usize,
+    load: ScaleLoad,
+    request_count: usize,
 }
 
-/// A running scale, until it is dropped.
+/// A simulated scale that runs until it is dropped.
 pub struct ScaleSimulator {
     state: Arc<Mutex<State>>,
-    listening: Listening,
+    server: LoopbackServer,
 }
 
 fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
@@ -75,40 +75,41 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 }
 
 impl ScaleSimulator {
-    /// Listens on loopback; port 0 takes any free one.
+    /// Listens on loopback. Port 0 picks any free port.
     pub fn start(port: u16) -> io::Result<ScaleSimulator> {
         let state = Arc::new(Mutex::new(State::default()));
-        let seen = state.clone();
-        let listening =
-            Listening::start(port, move |stream, closing| serve(stream, &seen, closing))?;
-        Ok(ScaleSimulator { state, listening })
+        let shared_state = state.clone();
+        let server = LoopbackServer::start(port, move |stream, shutdown| {
+            serve(stream, &shared_state, shutdown)
+        })?;
+        Ok(ScaleSimulator { state, server })
     }
 
     pub fn address(&self) -> SocketAddr {
-        self.listening.address()
+        self.server.address()
     }
 
-    pub fn put(&self, on_it: OnIt) {
-        lock(&self.state).on_it = on_it;
+    pub fn set_load(&self, load: ScaleLoad) {
+        lock(&self.state).load = load;
     }
 
-    /// How often it was asked for the weight.
-    pub fn weighed(&self) -> usize {
-        lock(&self.state).weighed
+    /// Returns how many weight requests the scale has received.
+    pub fn request_count(&self) -> usize {
+        lock(&self.state).request_count
     }
 }
 
-fn serve(mut stream: TcpStream, state: &Mutex<State>, closing: &Closing) -> io::Result<()> {
-    stream.set_read_timeout(Some(LOOK_EVERY))?;
-    while !closing.has_begun() {
-        let mut asked = [0];
-        match stream.read(&mut asked) {
+fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -> io::Result<()> {
+    stream.set_read_timeout(Some(POLL_INTERVAL))?;
+    while !shutdown.is_set() {
+        let mut request = [0];
+        match stream.read(&mut request) {
             Ok(0) => break,
-            Ok(_) if asked == [WEIGHT] => {
+            Ok(_) if request == [REQUEST_WEIGHT] => {
                 let answer = {
                     let mut state = lock(state);
-                    state.weighed += 1;
-                    state.on_it.answer()
+                    state.request_count += 1;
+                    state.load.response()
                 };
                 stream.write_all(&answer)?;
             }

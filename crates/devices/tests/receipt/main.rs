@@ -1,26 +1,29 @@
-//! Receipts against golden files. After a change that is meant, run with `UPDATE_GOLDEN=1` and read
-//! the difference.
+//! Compares receipts with golden files. After an intentional change, run with `UPDATE_GOLDEN=1` and review
+//! the diff.
 
-mod reader;
+mod interpreter;
 mod scripts;
 
 use std::path::PathBuf;
 
 use catalog::{BookVersion, CustomerId, EmployeeId, Language, TaxId, Tier};
-use devices::{Beside, Document, PaperFormat, Picture, PrintKind, ReceiptStyle, document, text_of};
+use devices::{
+    Bitmap, Document, DocumentFormat, PrintKind, ReceiptAttachment, ReceiptStyle, receipt_document,
+    render_text,
+};
 use money::{Currency, Money, Quantity, Rate, Rounding};
 use sale::{
-    BusinessDay, CardApproval, CardPaid, CardTransaction, Cart, CartId, CartPhase, DocumentKind,
-    LaneId, Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PartTotal, PointsTotal,
-    PostVoid, PromotionTotal, Receipt, SavedDocument, Signature, Signed, TaxDetail, TaxTotal,
-    Tender, Terms, Totals,
+    BusinessDay, CardApproval, CardPayment, CardTransaction, Cart, CartId, CartPhase, DocumentKind,
+    LaneId, Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid,
+    PromotionTotal, Receipt, SavedDocument, Signature, SignatureLink, TaxDetail, TaxPartTotal,
+    TaxTotal, Tender, Terms, Totals,
 };
 
 fn money(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("a literal amount")
 }
 
-struct Sold {
+struct SoldItem {
     description: &'static str,
     quantity: Quantity,
     unit_price: &'static str,
@@ -33,8 +36,8 @@ const FOOD: (&str, &str, &str, bool) = ("food", "Food", "2.25", false);
 const STANDARD: (&str, &str, &str, bool) = ("standard", "Sales tax", "8.25", false);
 const VAT: (&str, &str, &str, bool) = ("vat", "VAT", "19", true);
 
-fn plain(description: &'static str, unit_price: &'static str) -> Sold {
-    Sold {
+fn plain(description: &'static str, unit_price: &'static str) -> SoldItem {
+    SoldItem {
         description,
         quantity: Quantity::ONE,
         unit_price,
@@ -44,7 +47,7 @@ fn plain(description: &'static str, unit_price: &'static str) -> Sold {
     }
 }
 
-fn line(number: u32, sold: &Sold) -> Line {
+fn line(number: u32, sold: &SoldItem) -> Line {
     let (id, name, rate, included) = sold.tax;
     Line::from(LineData {
         number,
@@ -69,7 +72,7 @@ fn line(number: u32, sold: &Sold) -> Line {
     })
 }
 
-fn line_total(number: u32, sold: &Sold, line: &Line) -> LineTotal {
+fn line_total(number: u32, sold: &SoldItem, line: &Line) -> LineTotal {
     let extended = line
         .unit_price
         .for_quantity(line.quantity, Rounding::HalfUp);
@@ -116,7 +119,7 @@ fn taxes(lines: &[Line], totals: &[LineTotal]) -> Vec<TaxTotal> {
     taxes
 }
 
-fn receipt(sold: &[Sold], promotions: &[(&str, &str)], cash: &[&str]) -> Receipt {
+fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Receipt {
     let lines: Vec<Line> = (1..).zip(sold).map(|(n, s)| line(n, s)).collect();
     let line_totals: Vec<LineTotal> = sold
         .iter()
@@ -203,10 +206,10 @@ fn style() -> ReceiptStyle {
     }
 }
 
-/// A square in a square, 16 dots wide, as a PNG file in Base64.
+/// A 16-dot image of two nested squares, as a Base64-encoded PNG file.
 const LOGO: &str = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNgYGCo/4dAFXLoCFmWgQEAcXEPbTZYubMAAAAASUVORK5CYII=";
 
-/// Compares bytes with a golden file, or writes the file where `UPDATE_GOLDEN` is set.
+/// Compares bytes with a golden file. If `UPDATE_GOLDEN` is set, writes the file first.
 fn golden(name: &str, got: &[u8]) {
     let path: PathBuf = [env!("CARGO_MANIFEST_DIR"), "tests", "golden", name]
         .iter()
@@ -214,7 +217,7 @@ fn golden(name: &str, got: &[u8]) {
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         std::fs::write(&path, got).expect("the golden file can be written");
     }
-    let expected = std::fs::read(&path).expect("the golden file is there");
+    let expected = std::fs::read(&path).expect("the golden file exists");
     assert!(
         got == expected,
         "{name} differs:\n{}",
@@ -223,22 +226,22 @@ fn golden(name: &str, got: &[u8]) {
 }
 
 fn check(name: &str, receipt: &Receipt, style: &ReceiptStyle) {
-    check_paper(name, receipt, &document(receipt, style));
+    check_document(name, receipt, &receipt_document(receipt, style));
 }
 
-fn check_paper(name: &str, receipt: &Receipt, document: &Document) {
-    let text = text_of(document);
+fn check_document(name: &str, receipt: &Receipt, document: &Document) {
+    let text = render_text(document);
     for row in text.lines() {
         assert!(row.chars().count() <= devices::COLUMNS, "{row}");
     }
     golden(&format!("{name}.txt"), text.as_bytes());
     let formats = match name {
-        "everything" | "pictures" | "signed" => PaperFormat::ALL.to_vec(),
-        // How foreign letters are drawn is for the fonts of this machine to say.
-        "letters" => vec![PaperFormat::Html],
-        _ => vec![PaperFormat::Escpos],
+        "everything" | "pictures" | "signed" => DocumentFormat::ALL.to_vec(),
+        // Glyphs outside the code page depend on the system fonts, so compare only the HTML.
+        "letters" => vec![DocumentFormat::Html],
+        _ => vec![DocumentFormat::Escpos],
     };
-    for format in formats.into_iter().filter(|f| *f != PaperFormat::Text) {
+    for format in formats.into_iter().filter(|f| *f != DocumentFormat::Text) {
         let bytes = format.render(document, &format!("Receipt {}", receipt.id));
         golden(&format!("{name}.{}", format.name()), &bytes);
     }
@@ -253,11 +256,11 @@ fn one_item_paid_exactly() {
 
 fn everything() -> Receipt {
     let sold = [
-        Sold {
+        SoldItem {
             quantity: Quantity::grams(455),
             ..plain("Bananas", "1.99")
         },
-        Sold {
+        SoldItem {
             quantity: Quantity::each(3),
             discount: "1.49",
             deposit: Some("0.25"),
@@ -268,7 +271,7 @@ fn everything() -> Receipt {
             "Extra virgin olive oil from the southern hills, cold pressed, 750 ml",
             "14.90",
         ),
-        Sold {
+        SoldItem {
             tax: VAT,
             ..plain("Gift wrap", "1.19")
         },
@@ -283,7 +286,7 @@ fn everything() -> Receipt {
 }
 
 #[test]
-fn everything_a_receipt_can_show() {
+fn a_receipt_with_every_feature() {
     check("everything", &everything(), &style());
 }
 
@@ -304,7 +307,7 @@ fn a_receipt_is_written_in_the_language_of_the_store() {
 }
 
 #[test]
-fn what_a_card_paid_is_told_without_its_number() {
+fn card_payments_are_shown_without_the_card_number() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["0.10"]);
     receipt
         .tenders
@@ -313,10 +316,10 @@ fn what_a_card_paid_is_told_without_its_number() {
     check("card", &receipt, &style());
 }
 
-fn card(amount: &str, charged: &str, tip: Option<&str>, said: bool) -> Tender {
+fn card(amount: &str, charged: &str, tip: Option<&str>, has_details: bool) -> Tender {
     Tender::Card {
         amount: money(amount),
-        card: Box::new(CardPaid {
+        card: Box::new(CardPayment {
             route: None,
             number: 7,
             terminal: "POI-1".to_owned(),
@@ -327,11 +330,11 @@ fn card(amount: &str, charged: &str, tip: Option<&str>, said: bool) -> Tender {
                     id: "4242".to_owned(),
                     time: "2026-11-27T10:00:00Z".to_owned(),
                 },
-                brand: said.then(|| "VISA".to_owned()),
-                last_four: said.then(|| "0119".to_owned()),
+                brand: has_details.then(|| "VISA".to_owned()),
+                last_four: has_details.then(|| "0119".to_owned()),
                 token: Some("tok-1".to_owned()),
-                approval_code: said.then(|| "000001".to_owned()),
-                offline: said,
+                approval_code: has_details.then(|| "000001".to_owned()),
+                offline: has_details,
                 charge_at: None,
                 slip: Vec::new(),
                 customer_slip: Vec::new(),
@@ -343,7 +346,7 @@ fn card(amount: &str, charged: &str, tip: Option<&str>, said: bool) -> Tender {
 }
 
 #[test]
-fn what_a_terminal_prints_is_on_the_receipt_and_signed_on_the_slip() {
+fn terminal_text_is_printed_and_the_card_slip_has_a_signature_line() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["0.11"]);
     let mut paid = card("1.00", "1.00", None, true);
     if let Tender::Card { card, .. } = &mut paid {
@@ -356,14 +359,16 @@ fn what_a_terminal_prints_is_on_the_receipt_and_signed_on_the_slip() {
         approval.signature = true;
     }
     receipt.tenders.push(paid);
-    assert!(devices::wants_signature(&receipt));
+    assert!(devices::requires_signature(&receipt));
     check("card_signed", &receipt, &style());
-    let slip = Beside::CardSlip.document(&receipt, &style()).unwrap();
-    check_paper("card_slip_signed", &receipt, &slip);
+    let printed = ReceiptAttachment::CardSlip
+        .document(&receipt, &style())
+        .unwrap();
+    check_document("card_slip_signed", &receipt, &printed);
 }
 
 #[test]
-fn what_voids_a_receipt_says_so_and_is_signed() {
+fn a_void_receipt_is_marked_and_has_a_signature_line() {
     let mut void = receipt(&[plain("Milk 1 l", "1.09")], &[], &["1.11"]);
     void.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
@@ -372,36 +377,36 @@ fn what_voids_a_receipt_says_so_and_is_signed() {
             by: "102".into(),
             reason: "the wrong customer".to_owned(),
         },
-        frees: Vec::new(),
+        released: Vec::new(),
         coupons: Vec::new(),
     }));
     check("void", &void, &style());
     void.detail.voids = None;
     void.detail.voided_by = Some("1-000043".to_owned());
-    let text = text_of(&document(&void, &style()));
-    assert!(text.contains("taken back by receipt 1-000043"), "{text}");
+    let text = render_text(&receipt_document(&void, &style()));
+    assert!(text.contains("voided by receipt 1-000043"), "{text}");
 }
 
 #[test]
 fn a_receipt_has_the_logo_and_the_link_of_the_store() {
     let style = ReceiptStyle {
-        logo: Some(Picture::from_base64(LOGO).unwrap()),
+        logo: Some(Bitmap::from_base64(LOGO).unwrap()),
         qr: "https://example.com/r/{receipt}".to_owned(),
         ..style()
     };
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
     check("pictures", &receipt, &style);
     receipt.detail.training = true;
-    let text = text_of(&document(&receipt, &style));
+    let text = render_text(&receipt_document(&receipt, &style));
     assert!(!text.contains("example.com"), "{text}");
 }
 
 #[test]
-fn a_receipt_shows_how_it_was_signed() {
+fn a_receipt_shows_its_signature_or_a_signing_failure() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
     let (entry, before) = ("E".repeat(43), "B".repeat(22));
     let what = "LM1_17_receipt_1-000042_2026-11-28T08:47:00-05:00_USD1.11_2.25%:0.02";
-    receipt.detail.signature = Some(Signature::Signed(Box::new(Signed {
+    receipt.detail.signature = Some(Signature::Signed(Box::new(SignatureLink {
         number: 17,
         entry: 230,
         receipt: Some(receipt.id.clone()),
@@ -409,13 +414,13 @@ fn a_receipt_shows_how_it_was_signed() {
         signature: "S".repeat(86),
     })));
     check("signed", &receipt, &style());
-    receipt.detail.signature = Some(Signature::Due);
+    receipt.detail.signature = Some(Signature::Pending);
     let failed = Language::ALL.map(|language| {
         let style = ReceiptStyle {
             language,
             ..style()
         };
-        let text = text_of(&document(&receipt, &style));
+        let text = render_text(&receipt_document(&receipt, &style));
         let rows: Vec<&str> = text.lines().map(str::trim).collect();
         rows[rows.len() - 3].to_owned()
     });
@@ -428,12 +433,12 @@ fn a_receipt_shows_how_it_was_signed() {
     assert_eq!(failed, expected);
 }
 
-/// A sale that is kept as a document.
-fn kept(sold: Receipt, kind: DocumentKind) -> Cart {
+/// Returns a cart that has been saved as a quote or order.
+fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
     Cart {
         offers: Vec::new(),
-        rights: Vec::new(),
-        turn: 0,
+        reservations: Vec::new(),
+        takeovers: 0,
         id: sold.cart,
         book: sold.book,
         day: sold.day,
@@ -446,10 +451,10 @@ fn kept(sold: Receipt, kind: DocumentKind) -> Cart {
         tenders: Vec::new(),
         notes: vec!["Ring twice.".to_owned()],
         terms: Terms::default(),
-        slip_secret: None,
-        refund_otherwise: None,
+        ticket_secret: None,
+        refund_override: None,
         voids: None,
-        kept: Some(Box::new(SavedDocument {
+        document: Some(Box::new(SavedDocument {
             kind,
             until: Some(BusinessDay("2026-12-24".to_owned())),
             due: sold.totals.total,
@@ -459,16 +464,16 @@ fn kept(sold: Receipt, kind: DocumentKind) -> Cart {
 }
 
 #[test]
-fn the_slip_of_a_document_says_how_its_price_comes_about() {
+fn quote_and_order_tickets_itemize_their_price() {
     let check = |name: &str, open: &Cart, language| {
         let at = open.opened_at;
-        let slip = devices::slip("S1-7", open, "Harbour Street Market", at, language);
-        check_paper(name, &everything(), &slip);
+        let printed = devices::suspend_ticket("S1-7", open, "Harbour Street Market", at, language);
+        check_document(name, &everything(), &printed);
     };
     let sold = everything();
-    let quote = kept(sold.clone(), DocumentKind::Quote);
+    let quote = saved_cart(sold.clone(), DocumentKind::Quote);
     check("quote", &quote, Language::German);
-    let mut order = kept(sold, DocumentKind::Order);
+    let mut order = saved_cart(sold, DocumentKind::Order);
     order.tenders = vec![Tender::Cash {
         amount: money("5.00"),
     }];
@@ -476,13 +481,14 @@ fn the_slip_of_a_document_says_how_its_price_comes_about() {
 }
 
 #[test]
-fn papers_that_go_with_a_receipt() {
+fn receipt_attachments_are_laid_out() {
     let mut receipt = everything();
     receipt.lines[1].detail.marks.serial = Some("SN-1".to_owned());
     let style = style();
-    let paper = |beside: Beside, receipt: &Receipt| beside.document(receipt, &style);
-    assert_eq!(paper(Beside::CardSlip, &receipt), None);
-    assert_eq!(paper(Beside::CreditNote, &receipt), None);
+    let lay_out =
+        |attachment: ReceiptAttachment, receipt: &Receipt| attachment.document(receipt, &style);
+    assert_eq!(lay_out(ReceiptAttachment::CardSlip, &receipt), None);
+    assert_eq!(lay_out(ReceiptAttachment::StoreCredit, &receipt), None);
     receipt.tenders = vec![
         card("1.00", "1.20", Some("0.20"), true),
         card("-0.01", "0.01", None, false),
@@ -497,23 +503,27 @@ fn papers_that_go_with_a_receipt() {
     ];
     let mut in_training = receipt.clone();
     in_training.detail.training = true;
-    for (name, beside) in [
-        ("gift", Beside::GiftReceipt),
-        ("card_slip", Beside::CardSlip),
-        ("credit_note", Beside::CreditNote),
+    for (name, attachment) in [
+        ("gift", ReceiptAttachment::GiftReceipt),
+        ("card_slip", ReceiptAttachment::CardSlip),
+        ("store_credit", ReceiptAttachment::StoreCredit),
     ] {
-        check_paper(name, &receipt, &paper(beside, &receipt).unwrap());
-        assert_eq!(paper(beside, &in_training), None, "{name} of a training");
+        check_document(name, &receipt, &lay_out(attachment, &receipt).unwrap());
+        assert_eq!(
+            lay_out(attachment, &in_training),
+            None,
+            "{name} in training mode"
+        );
     }
-    let gift = text_of(&paper(Beside::GiftReceipt, &receipt).unwrap());
+    let gift = render_text(&lay_out(ReceiptAttachment::GiftReceipt, &receipt).unwrap());
     assert!(!gift.contains("14.90"), "{gift}");
     receipt.detail.store = "K7QF".to_owned();
-    let credit = text_of(&paper(Beside::CreditNote, &receipt).unwrap());
+    let credit = render_text(&lay_out(ReceiptAttachment::StoreCredit, &receipt).unwrap());
     assert_eq!(credit.matches("C1-000042-K7QF").count(), 2, "{credit}");
 }
 
 #[test]
-fn a_reprint_says_so() {
+fn a_reprint_is_marked() {
     let receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
     let style = ReceiptStyle {
         kind: PrintKind::Reprint,
@@ -523,7 +533,7 @@ fn a_reprint_says_so() {
 }
 
 #[test]
-fn what_is_printed_in_training_is_no_receipt() {
+fn a_training_receipt_is_marked_and_has_no_barcodes() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
     receipt.id = "T3-000042".to_owned();
     receipt.detail.coupons_printed = vec![sale::PrintedCoupon {
@@ -534,14 +544,14 @@ fn what_is_printed_in_training_is_no_receipt() {
     }];
     receipt.detail.training = true;
     check("training", &receipt, &style());
-    let text = text_of(&document(&receipt, &style()));
+    let text = render_text(&receipt_document(&receipt, &style()));
     assert_eq!(text.matches("*** TRAINING ***").count(), 2, "{text}");
-    // Nothing on it can be scanned.
+    // A training receipt has nothing that can be scanned.
     assert!(!text.contains("SPRING") && !text.contains("*T3-"), "{text}");
 }
 
 #[test]
-fn foreign_letters_and_commands_in_a_description_are_tamed() {
+fn descriptions_may_contain_non_ascii_and_control_characters() {
     let sold = [
         plain("Crème brûlée à la café €", "3.50"),
         plain("Żubrówka łosoś 漢字", "4.00"),
@@ -550,29 +560,29 @@ fn foreign_letters_and_commands_in_a_description_are_tamed() {
     let receipt = receipt(&sold, &[], &["8.70"]);
     check("letters", &receipt, &style());
     let receipt = self::receipt(&sold[2..], &[], &["8.70"]);
-    let bytes = PaperFormat::Escpos.render(&document(&receipt, &style()), "");
+    let bytes = DocumentFormat::Escpos.render(&receipt_document(&receipt, &style()), "");
     let resets = bytes.windows(2).filter(|w| w == b"\x1b@").count();
-    assert_eq!(resets, 1, "a description must not command the printer");
+    assert_eq!(resets, 1, "a description must not inject printer commands");
 }
 
 #[test]
-fn each_authority_and_each_exemption_is_told() {
+fn tax_authorities_and_exemptions_are_listed() {
     let sold = [
-        Sold {
+        SoldItem {
             tax: STANDARD,
             ..plain("Winter coat", "120.00")
         },
-        Sold {
+        SoldItem {
             tax: STANDARD,
             ..plain("Shirt, exempt when it was bought", "60.00")
         },
     ];
     let mut receipt = receipt(&sold, &[], &["200.00"]);
-    receipt.detail.terms.standing.exemption = Some("EX-17".to_owned());
+    receipt.detail.terms.customer_snapshot.exemption = Some("EX-17".to_owned());
     receipt.lines[0].detail.marks.serial = Some("SN-1".to_owned());
     receipt.lines[1].detail.tare_grams = 20;
     receipt.totals.lines[1].tax_detail.exempt = true;
-    let part = |name: &str, percent: &str, amount: &str| PartTotal {
+    let part = |name: &str, percent: &str, amount: &str| TaxPartTotal {
         name: name.to_owned(),
         rate: Rate::parse_percent(percent).unwrap(),
         taxable: money("120.00"),
@@ -598,9 +608,9 @@ fn each_authority_and_each_exemption_is_told() {
 }
 
 #[test]
-fn each_line_says_what_it_got() {
+fn each_line_lists_its_discounts() {
     let sold = [
-        Sold {
+        SoldItem {
             discount: "1.60",
             ..plain("Soap", "4.00")
         },

@@ -1,161 +1,162 @@
-//! Receipts in many scripts, as they stand on paper. `PAPERS=folder` writes them there as pictures, to be looked at.
+//! Tests printed receipts in many writing systems. Set `PAPERS` to a directory to save them as images for
+//! inspection.
 
 use std::path::Path;
 
-use devices::printer::{Printer, PrinterLimits};
-use devices::{Document, PaperFormat, document};
+use devices::printer::{Printer, PrinterTimeouts};
+use devices::{Document, DocumentFormat, receipt_document};
 
-use super::reader::{Paper, Part, print};
+use super::interpreter::{Part, Printout, print};
 use super::{plain, receipt, style};
 
-struct Shop {
+struct SampleStore {
     language: &'static str,
     name: &'static str,
     address: &'static str,
-    goods: [&'static str; 4],
+    items: [&'static str; 4],
     footer: &'static str,
-    /// Whether all its letters are in the printer's code page.
-    is_plain: bool,
+    /// Whether all of the store's text is in the printer's code page.
+    fits_code_page: bool,
 }
 
-const SHOPS: [Shop; 10] = [
-    Shop {
+const STORES: [SampleStore; 10] = [
+    SampleStore {
         language: "german",
         name: "Hofladen Müller",
         address: "Königstraße 12, 70173 Stuttgart",
-        goods: [
+        items: [
             "Brötchen mit Käse",
             "Vollmilch 3,5 % 1 l",
             "Äpfel »Elstar«",
             "Süßer Senf 200 ml",
         ],
         footer: "Vielen Dank für Ihren Einkauf!",
-        is_plain: true,
+        fits_code_page: true,
     },
-    Shop {
+    SampleStore {
         language: "french",
         name: "Épicerie du Marché",
         address: "8, rue de l’Église, 69005 Lyon",
-        goods: [
+        items: [
             "Crème brûlée",
             "Bœuf haché 250 g",
             "Pâtes fraîches",
             "Café moulu – 100 % arabica",
         ],
         footer: "Merci et à bientôt !",
-        is_plain: true,
+        fits_code_page: true,
     },
-    Shop {
+    SampleStore {
         language: "greek",
         name: "Παντοπωλείο Αθηνά",
         address: "Ερμού 24, Αθήνα",
-        goods: [
+        items: [
             "Γάλα φρέσκο 1 λίτρο",
             "Ψωμί ολικής άλεσης",
             "Φέτα βαρελίσια",
             "Ελαιόλαδο εξαιρετικό παρθένο 750 ml",
         ],
         footer: "Ευχαριστούμε για την προτίμησή σας",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "russian",
         name: "Продукты на Садовой",
         address: "ул. Садовая, 7, Москва",
-        goods: [
+        items: [
             "Молоко 1 л",
             "Хлеб ржаной",
             "Сметана 20 %",
             "Ёжик шоколадный",
         ],
         footer: "Спасибо за покупку!",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "arabic",
         name: "بقالة النور",
         address: "شارع الملك فهد، الرياض",
-        goods: [
+        items: [
             "حليب كامل الدسم 1 لتر",
             "خبز عربي",
             "تمر المدينة 500 غ",
             "لبن",
         ],
         footer: "شكرا لزيارتكم",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "hebrew",
         name: "מכולת השכונה",
         address: "רחוב הרצל 12, תל אביב",
-        goods: ["חלב 3% 1 ליטר", "לחם אחיד", "קוטג' 250 גרם", "עגבניות"],
+        items: ["חלב 3% 1 ליטר", "לחם אחיד", "קוטג' 250 גרם", "עגבניות"],
         footer: "תודה ולהתראות",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "hindi",
         name: "शर्मा किराना स्टोर",
         address: "12 गांधी मार्ग, दिल्ली",
-        goods: ["दूध 1 लीटर", "गेहूँ का आटा 5 किलो", "बासमती चावल", "हल्दी पाउडर"],
+        items: ["दूध 1 लीटर", "गेहूँ का आटा 5 किलो", "बासमती चावल", "हल्दी पाउडर"],
         footer: "धन्यवाद, फिर आइए",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "thai",
         name: "ร้านสมชาย",
         address: "ถนนสุขุมวิท กรุงเทพฯ",
-        goods: ["นมสด 1 ลิตร", "ข้าวหอมมะลิ 5 กก.", "น้ำปลา", "ไข่ไก่ 10 ฟอง"],
+        items: ["นมสด 1 ลิตร", "ข้าวหอมมะลิ 5 กก.", "น้ำปลา", "ไข่ไก่ 10 ฟอง"],
         footer: "ขอบคุณที่ใช้บริการ",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "japanese",
         name: "さくら商店",
         address: "東京都千代田区丸の内1-2-3",
-        goods: ["牛乳 1リットル", "食パン 6枚切", "おにぎり 鮭", "冷凍餃子"],
+        items: ["牛乳 1リットル", "食パン 6枚切", "おにぎり 鮭", "冷凍餃子"],
         footer: "ありがとうございました",
-        is_plain: false,
+        fits_code_page: false,
     },
-    Shop {
+    SampleStore {
         language: "chinese",
         name: "幸福超市",
         address: "北京市朝阳区建国路88号",
-        goods: ["牛奶 1升", "全麦面包", "西红柿", "冷冻饺子 500克"],
+        items: ["牛奶 1升", "全麦面包", "西红柿", "冷冻饺子 500克"],
         footer: "谢谢惠顾",
-        is_plain: false,
+        fits_code_page: false,
     },
 ];
 
-impl Shop {
+impl SampleStore {
     fn receipt(&self) -> Document {
-        let sold = self.goods.map(|name| plain(name, "1.99"));
+        let sold = self.items.map(|name| plain(name, "1.99"));
         let mut receipt = receipt(&sold, &[], &["20.00"]);
         receipt.store_name = self.name.to_owned();
         let mut style = style();
         style.address = vec![self.address.to_owned()];
         style.footer = self.footer.to_owned();
-        document(&receipt, &style)
+        receipt_document(&receipt, &style)
     }
 }
 
-/// What a printer with this paper, as a person writes it, is sent.
-fn sent(paper: &str, document: &Document) -> Vec<u8> {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("papers.bin");
-    let at = format!("{}{paper}", path.display()).parse().unwrap();
-    let mut printer = Printer::new(at, PrinterLimits::default());
-    assert_eq!(printer.missing_letters(document), "");
+/// Returns the bytes sent to a printer with the given address suffix, such as `,58mm`.
+fn printed_bytes(suffix: &str, document: &Document) -> Vec<u8> {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("papers.bin");
+    let at = format!("{}{suffix}", path.display()).parse().unwrap();
+    let mut printer = Printer::new(at, PrinterTimeouts::default());
+    assert_eq!(printer.missing_characters(document), "");
     printer.print(1, document).unwrap();
     std::fs::read(path).unwrap()
 }
 
-fn solid(text: &str) -> String {
+fn without_spaces(text: &str) -> String {
     text.replace(' ', "")
 }
 
-fn pictures(paper: &Paper) -> impl Iterator<Item = &[Vec<bool>]> {
-    paper.parts.iter().filter_map(|part| match part {
-        Part::Picture(top, high) => Some(&paper.dots[*top..top + high]),
+fn images(printout: &Printout) -> impl Iterator<Item = &[Vec<bool>]> {
+    printout.parts.iter().filter_map(|part| match part {
+        Part::Image(top, high) => Some(&printout.dots[*top..top + high]),
         _ => None,
     })
 }
@@ -167,68 +168,73 @@ fn a_receipt_is_readable_in_every_script_on_every_roll() {
         (",48columns", 576, true),
         (",58mm,no-cutter", 384, false),
     ];
-    for shop in SHOPS {
-        let document = shop.receipt();
-        for (roll, wide, is_cut) in rolls {
-            let paper = print(&sent(roll, &document), wide);
-            assert_eq!(paper.is_cut, is_cut);
-            if let Some(folder) = std::env::var_os("PAPERS") {
-                let file = format!("{}-{wide}.png", shop.language);
-                std::fs::write(Path::new(&folder).join(file), paper.to_png()).unwrap();
+    for store in STORES {
+        let document = store.receipt();
+        for (roll, width, is_cut) in rolls {
+            let printout = print(&printed_bytes(roll, &document), width);
+            assert_eq!(printout.is_cut, is_cut);
+            if let Some(dir) = std::env::var_os("PAPERS") {
+                let file = format!("{}-{width}.png", store.language);
+                std::fs::write(Path::new(&dir).join(file), printout.to_png()).unwrap();
             }
-            let letters = paper.parts.iter().filter_map(|part| match part {
-                Part::Letters(letters) => Some(letters.as_str()),
+            let text = printout.parts.iter().filter_map(|part| match part {
+                Part::Text(text) => Some(text.as_str()),
                 _ => None,
             });
-            let letters: String = letters.collect();
-            assert!(!letters.contains(['?', '\u{fffd}']), "{letters}");
-            assert!(letters.contains("TOTAL"), "{letters}");
-            let mut names = shop.goods.iter().chain([&shop.name]);
-            match shop.is_plain {
-                // Long ones are wrapped.
-                true => assert!(names.all(|name| solid(&letters).contains(&solid(name)))),
-                // The name and the address, the goods and the words at the end.
-                false => assert!(pictures(&paper).count() >= 7, "{}", shop.language),
+            let text: String = text.collect();
+            assert!(!text.contains(['?', '\u{fffd}']), "{text}");
+            assert!(text.contains("TOTAL"), "{text}");
+            let mut names = store.items.iter().chain([&store.name]);
+            match store.fits_code_page {
+                // Ignore spaces, because long names are wrapped.
+                true => {
+                    assert!(names.all(|name| without_spaces(&text).contains(&without_spaces(name))))
+                }
+                // The store name, the address, four items and the footer each need an image.
+                false => assert!(images(&printout).count() >= 7, "{}", store.language),
             }
-            for picture in pictures(&paper) {
+            for picture in images(&printout) {
                 assert!(
                     picture.iter().flatten().any(|dot| *dot),
                     "{}",
-                    shop.language
+                    store.language
                 );
             }
         }
-        let pdf = PaperFormat::Pdf.render(&document, shop.name);
-        if let Some(folder) = std::env::var_os("PAPERS") {
-            let file = format!("{}.pdf", shop.language);
-            std::fs::write(Path::new(&folder).join(file), pdf).unwrap();
+        let pdf = DocumentFormat::Pdf.render(&document, store.name);
+        if let Some(dir) = std::env::var_os("PAPERS") {
+            let file = format!("{}.pdf", store.language);
+            std::fs::write(Path::new(&dir).join(file), pdf).unwrap();
         }
-        let page = String::from_utf8(PaperFormat::Html.render(&document, shop.name)).unwrap();
-        assert!(shop.goods.iter().all(|name| page.contains(name)), "{page}");
+        let page = String::from_utf8(DocumentFormat::Html.render(&document, store.name)).unwrap();
+        assert!(store.items.iter().all(|name| page.contains(name)), "{page}");
     }
 }
 
-/// The dots of a text as an item's name.
-fn drawn(text: &'static str) -> Vec<Vec<bool>> {
-    let shop = Shop {
+/// Returns the dots printed for a text used as an item name.
+fn printed_dots(text: &'static str) -> Vec<Vec<bool>> {
+    let store = SampleStore {
         name: "Shop",
         address: "Street",
-        goods: [text, "1", "2", "3"],
+        items: [text, "1", "2", "3"],
         footer: "Bye",
-        ..SHOPS[0]
+        ..STORES[0]
     };
-    let paper = print(&sent("", &shop.receipt()), 512);
-    let picture = pictures(&paper).next().expect("a row with foreign letters");
-    // Without the amount.
+    let printout = print(&printed_bytes("", &store.receipt()), 512);
+    let picture = images(&printout).next().expect("a row printed as an image");
+    // Exclude the amount column.
     let rows = picture.iter().map(|row| row[..300].to_vec());
     rows.collect()
 }
 
-/// Counts the parts that hang together.
-fn parts(mut dots: Vec<Vec<bool>>) -> usize {
+/// Counts the connected components.
+fn count_components(mut dots: Vec<Vec<bool>>) -> usize {
     let mut count = 0;
     while let Some(y) = dots.iter().position(|row| row.contains(&true)) {
-        let x = dots[y].iter().position(|dot| *dot).expect("there is one");
+        let x = dots[y]
+            .iter()
+            .position(|dot| *dot)
+            .expect("the row has a black dot");
         let mut next = vec![(x, y)];
         while let Some((x, y)) = next.pop() {
             if std::mem::take(&mut dots[y][x]) {
@@ -243,12 +249,13 @@ fn parts(mut dots: Vec<Vec<bool>>) -> usize {
 }
 
 #[test]
-fn letters_join_and_stand_in_the_order_of_their_script() {
-    // Arabic letters hang together inside a word.
-    assert_eq!(parts(drawn("ححح")), 1);
-    assert_eq!(parts(drawn("ح ح ح")), 3);
-    // Hebrew is read from the right: there is the high letter that does not reach the line.
-    let dots = drawn("ישש");
+fn text_is_shaped_and_ordered_according_to_its_script() {
+    // Arabic letters are joined within a word.
+    assert_eq!(count_components(printed_dots("ححح")), 1);
+    assert_eq!(count_components(printed_dots("ح ح ح")), 3);
+    // Hebrew is written right to left, so the first letter, which does not reach the baseline, must be on the
+    // right.
+    let dots = printed_dots("ישש");
     let is_black = |x: &usize| dots.iter().any(|row| row[*x]);
     let left = (0..300).find(is_black).expect("letters");
     let right = (0..300).rfind(is_black).expect("letters");

@@ -1,9 +1,9 @@
-//! Head office as stores and people meet it: a real server, a real database, real sockets.
+//! End-to-end tests of head office with a real server, database and sockets.
 
 mod office;
 mod publications;
 mod receipts;
-mod shop;
+mod test_store;
 
 use std::fs;
 use std::sync::Arc;
@@ -14,12 +14,12 @@ use ledger::{DayTotal, Epoch, Fact, LaneId, StoreId};
 use money::Currency;
 use office::{Office, config};
 use reqwest::StatusCode;
-use shop::{DAY, Shop};
 use sync::{HqLink, HqLinkError as LinkError};
+use test_store::{DAY, TestStore};
 use wire::{HqAck, HqBatch, HqEntry, MESSAGE_BYTES_MAX};
 
-/// Head office holds exactly the journals of the shop.
-async fn assert_holds(office: &Office, shop: &Shop, lanes: usize) {
+/// Asserts that head office holds exactly the store's journals.
+async fn assert_holds(office: &Office, shop: &TestStore, lanes: usize) {
     for lane in 0..lanes {
         let held = office.journal(shop.store, shop.lane(lane), 7).await;
         assert_eq!(held, shop.journal(lane), "lane {lane}");
@@ -41,11 +41,11 @@ fn cash(receipts: u64, total: i64) -> DayTotal {
 }
 
 #[tokio::test]
-async fn batches_are_taken_once_however_often_they_come() {
+async fn ingesting_batches_is_idempotent() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 3);
-    assert_eq!(office.deliver(&shop.everything()).await, 0);
-    shop.sell_some(30);
+    let mut store = TestStore::new(1, 3);
+    assert_eq!(office.deliver(&store.everything()).await, 0);
+    store.sell_some(30);
     let steps = [
         ((1, 10), 10),
         ((1, 10), 10),
@@ -56,62 +56,62 @@ async fn batches_are_taken_once_however_often_they_come() {
         ((31, 40), 30),
     ];
     for ((from, to), cursor) in steps {
-        let got = office.deliver(&shop.batch(from, to)).await;
+        let got = office.deliver(&store.batch(from, to)).await;
         assert_eq!(got, cursor, "after {from} to {to}");
     }
-    assert_holds(&office, &shop, 3).await;
-    assert!(office.set_aside().await.is_empty());
+    assert_holds(&office, &store, 3).await;
+    assert!(office.quarantined().await.is_empty());
     let totals = office.totals("").await;
     let receipts: u64 = totals.iter().map(|row| row.total.receipts).sum();
     assert_eq!(receipts, 30, "no receipt counts twice");
 }
 
 #[tokio::test]
-async fn a_batch_behind_a_gap_stores_nothing_and_is_told_the_cursor() {
+async fn a_batch_after_a_gap_is_ignored_and_returns_the_cursor() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 2);
-    shop.sell_some(10);
-    assert_eq!(office.deliver(&shop.batch(2, 10)).await, 0);
-    assert_eq!(office.deliver(&shop.batch(1, 4)).await, 4);
-    assert_eq!(office.deliver(&shop.batch(6, 10)).await, 4);
+    let mut store = TestStore::new(1, 2);
+    store.sell_some(10);
+    assert_eq!(office.deliver(&store.batch(2, 10)).await, 0);
+    assert_eq!(office.deliver(&store.batch(1, 4)).await, 4);
+    assert_eq!(office.deliver(&store.batch(6, 10)).await, 4);
     assert_eq!(office.stores().await[0].entries, 4);
-    assert_eq!(office.deliver(&shop.batch(5, 10)).await, 10);
-    assert_holds(&office, &shop, 2).await;
+    assert_eq!(office.deliver(&store.batch(5, 10)).await, 10);
+    assert_holds(&office, &store, 2).await;
 }
 
 #[tokio::test]
-async fn a_restart_keeps_the_cursor_the_token_and_the_books() {
+async fn a_restart_keeps_the_cursor_the_token_and_the_data() {
     let office = Office::open().await;
     let token = office.running.token().to_owned();
-    let mut shop = Shop::new(1, 2);
-    shop.sell_some(6);
-    office.deliver(&shop.everything()).await;
+    let mut store = TestStore::new(1, 2);
+    store.sell_some(6);
+    office.deliver(&store.everything()).await;
     let totals = office.totals("").await;
 
     let office = Office::open_in(office.close().await).await;
     assert_eq!(office.running.token(), token);
-    assert_eq!(office.running.set_aside(), None);
-    assert_eq!(office.deliver(&shop.batch(1, 0)).await, 6);
+    assert_eq!(office.running.quarantined(), None);
+    assert_eq!(office.deliver(&store.batch(1, 0)).await, 6);
     assert_eq!(office.totals("").await, totals);
-    shop.sell_some(6);
-    assert_eq!(office.deliver(&shop.batch(7, 12)).await, 12);
-    assert_holds(&office, &shop, 2).await;
+    store.sell_some(6);
+    assert_eq!(office.deliver(&store.batch(7, 12)).await, 12);
+    assert_holds(&office, &store, 2).await;
 }
 
 #[tokio::test]
-async fn totals_are_those_of_the_receipts() {
+async fn totals_match_the_receipts() {
     let office = Office::open().await;
-    let (mut first, mut second) = (Shop::new(1, 2), Shop::new(2, 1));
-    first.happen(0, Fact::LaneClosed);
+    let (mut first, mut second) = (TestStore::new(1, 2), TestStore::new(2, 1));
+    first.commit(0, Fact::LaneClosed);
     first.sell(0, DAY, 1000);
     first.sell(0, DAY, 250);
     first.sell(1, DAY, 99);
     first.sell(1, "2026-11-28", 1);
     second.sell(0, DAY, 5);
-    for shop in [&first, &second] {
-        // In two deliveries, so that totals are read back and added to.
-        office.deliver(&shop.batch(1, 2)).await;
-        office.deliver(&shop.batch(3, 9)).await;
+    for store in [&first, &second] {
+        // Use two deliveries, so that stored totals are read back and updated.
+        office.deliver(&store.batch(1, 2)).await;
+        office.deliver(&store.batch(3, 9)).await;
     }
     let check = async |query: &str, expected: &[(u8, &str, u32, DayTotal)]| {
         let rows = office.totals(query).await;
@@ -144,8 +144,8 @@ async fn totals_are_those_of_the_receipts() {
 #[tokio::test]
 async fn two_stores_never_mix() {
     let office = Office::open().await;
-    // Their lanes even have the same ids.
-    let (mut first, mut second) = (Shop::new(1, 2), Shop::new(2, 2));
+    // The two stores even use the same lane ids.
+    let (mut first, mut second) = (TestStore::new(1, 2), TestStore::new(2, 2));
     first.sell_some(8);
     second.sell_some(5);
     assert_eq!(office.deliver(&first.batch(1, 4)).await, 4);
@@ -153,43 +153,47 @@ async fn two_stores_never_mix() {
     assert_eq!(office.deliver(&first.batch(5, 8)).await, 8);
     assert_holds(&office, &first, 2).await;
     assert_holds(&office, &second, 2).await;
-    // What one store journalled is not taken as another's.
+    // One store's entries are not accepted for another store.
     let mut foreign = first.everything();
     foreign.store = StoreId([3; 16]);
     assert_eq!(office.deliver(&foreign).await, 8);
     let stores = office.stores().await;
     let third = &stores[2];
-    assert_eq!((third.entries, third.set_aside), (0, 8));
-    assert!(office.set_aside().await[0].reason.contains("belongs to"));
+    assert_eq!((third.entries, third.quarantined), (0, 8));
+    assert!(office.quarantined().await[0].reason.contains("belongs to"));
 }
 
 #[tokio::test]
-async fn what_breaks_its_chain_is_set_aside_and_blocks_nothing_else() {
+async fn quarantines_entries_that_break_a_chain_without_blocking_others() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 3);
-    shop.sell_some(9);
-    let mut batch = shop.everything();
-    // Lane 2's second entry is damaged; lane 3's third is another lane's.
+    let mut store = TestStore::new(1, 3);
+    store.sell_some(9);
+    let mut batch = store.everything();
+    // Lane 2's second entry is corrupted, and lane 3's third entry is labeled with the wrong lane.
     batch.entries[4].entry.bytes[40] ^= 1;
     batch.entries[8].entry.lane = LaneId([9; 16]);
     assert_eq!(office.deliver(&batch).await, 9);
-    assert_eq!(office.journal(shop.store, shop.lane(0), 9).await.len(), 3);
-    assert_eq!(office.journal(shop.store, shop.lane(1), 9).await.len(), 1);
-    assert_eq!(office.journal(shop.store, shop.lane(2), 9).await.len(), 2);
-    let set_aside = || async {
-        let rows = office.set_aside().await;
+    assert_eq!(office.journal(store.store, store.lane(0), 9).await.len(), 3);
+    assert_eq!(office.journal(store.store, store.lane(1), 9).await.len(), 1);
+    assert_eq!(office.journal(store.store, store.lane(2), 9).await.len(), 2);
+    let quarantined = || async {
+        let rows = office.quarantined().await;
         rows.iter()
-            .map(|e| (e.global, e.lane.0[0], e.seq, e.held))
+            .map(|e| (e.global, e.lane.0[0], e.seq, e.stored))
             .collect::<Vec<_>>()
     };
-    // Lane 2's third entry cannot follow a second that is not there.
+    // Lane 2's third entry is also quarantined, because its predecessor is missing.
     let expected = [(5, 2, 2, false), (8, 2, 3, false), (9, 9, 3, false)];
-    assert_eq!(set_aside().await, expected);
+    assert_eq!(quarantined().await, expected);
     office.deliver(&batch).await;
-    assert_eq!(set_aside().await, expected, "once, however often it comes");
-    // The undamaged journal continues the chains where they are.
-    assert_eq!(office.deliver(&shop.everything()).await, 9);
-    assert_holds(&office, &shop, 3).await;
+    assert_eq!(
+        quarantined().await,
+        expected,
+        "a repeated entry is quarantined only once"
+    );
+    // Uploading the intact entries continues each chain from its head.
+    assert_eq!(office.deliver(&store.everything()).await, 9);
+    assert_holds(&office, &store, 3).await;
     let receipts: u64 = office
         .totals("")
         .await
@@ -200,19 +204,19 @@ async fn what_breaks_its_chain_is_set_aside_and_blocks_nothing_else() {
 }
 
 #[tokio::test]
-async fn another_entry_under_a_known_number_is_set_aside() {
+async fn quarantines_a_different_entry_with_a_known_number() {
     let office = Office::open().await;
-    let (mut shop, mut forger) = (Shop::new(1, 1), Shop::new(1, 1));
-    shop.sell_some(3);
+    let (mut store, mut forger) = (TestStore::new(1, 1), TestStore::new(1, 1));
+    store.sell_some(3);
     forger.sell(0, DAY, 999_999);
-    office.deliver(&shop.everything()).await;
+    office.deliver(&store.everything()).await;
     office.deliver(&forger.everything()).await;
-    assert_holds(&office, &shop, 1).await;
-    let set_aside = office.set_aside().await;
-    assert_eq!(set_aside.len(), 1);
+    assert_holds(&office, &store, 1).await;
+    let quarantined = office.quarantined().await;
+    assert_eq!(quarantined.len(), 1);
     assert_eq!(
-        set_aside[0].reason,
-        "another entry of the same number is held"
+        quarantined[0].reason,
+        "a different entry with the same number is already stored"
     );
 }
 
@@ -221,96 +225,98 @@ fn epoch(number: u32, mark: u32) -> Epoch {
 }
 
 #[tokio::test]
-async fn who_was_left_behind_by_a_recovery_is_refused() {
+async fn refuses_batches_from_a_stale_epoch() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 2);
-    shop.sell_some(10);
-    assert_eq!(office.deliver(&shop.everything()).await, 10);
+    let mut store = TestStore::new(1, 2);
+    store.sell_some(10);
+    assert_eq!(office.deliver(&store.everything()).await, 10);
     let batch = |epoch, from, to| HqBatch {
         epoch,
-        ..shop.batch(from, to)
+        ..store.batch(from, to)
     };
     assert_eq!(office.deliver(&batch(epoch(2, 7), 9, 10)).await, 10);
-    // The lanes that were left behind are enough to agree, and count on under the same numbers.
-    for left_behind in [Epoch::FIRST, epoch(2, 8), epoch(1, 9)] {
-        let body = wire::encode(&batch(left_behind, 10, 10)).unwrap();
-        let request = office.post(shop.store, body);
-        let answer = request.bearer_auth(office.running.token()).send().await;
-        let answer = answer.unwrap();
-        assert_eq!(answer.status(), StatusCode::CONFLICT, "{left_behind:?}");
-        let why = answer.text().await.unwrap();
+    // The lanes left out of the recovery may still form a quorum and reuse the same sequence numbers.
+    for stale in [Epoch::FIRST, epoch(2, 8), epoch(1, 9)] {
+        let body = wire::encode(&batch(stale, 10, 10)).unwrap();
+        let request = office.post(store.store, body);
+        let response = request.bearer_auth(office.running.token()).send().await;
+        let response = response.unwrap();
+        assert_eq!(response.status(), StatusCode::CONFLICT, "{stale:?}");
+        let why = response.text().await.unwrap();
         assert!(why.contains("recovered on another of its lanes"), "{why}");
     }
-    assert!(office.set_aside().await.is_empty());
+    assert!(office.quarantined().await.is_empty());
     for newer in [epoch(2, 7), epoch(3, 1)] {
         assert_eq!(office.deliver(&batch(newer, 10, 10)).await, 10);
     }
-    assert_holds(&office, &shop, 2).await;
+    assert_holds(&office, &store, 2).await;
 }
 
 #[tokio::test]
-async fn an_entry_of_a_later_release_is_held_and_reported() {
+async fn an_entry_of_a_later_release_is_stored_and_reported() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 1);
+    let mut store = TestStore::new(1, 1);
     let later = ledger::CLUSTER_VERSION + 1;
-    shop.happen_in(0, later, Fact::LaneClosed);
-    shop.sell(0, DAY, 100);
-    assert_eq!(office.deliver(&shop.everything()).await, 2);
-    assert_holds(&office, &shop, 1).await;
+    store.commit_with_version(0, later, Fact::LaneClosed);
+    store.sell(0, DAY, 100);
+    assert_eq!(office.deliver(&store.everything()).await, 2);
+    assert_holds(&office, &store, 1).await;
     assert_eq!(office.totals("").await[0].total, cash(1, 100));
-    let set_aside = office.set_aside().await;
-    assert_eq!(set_aside.len(), 1);
-    assert!(set_aside[0].held);
+    let quarantined = office.quarantined().await;
+    assert_eq!(quarantined.len(), 1);
+    assert!(quarantined[0].stored);
     let format = format!("version {later}");
-    assert!(set_aside[0].reason.contains(&format));
+    assert!(quarantined[0].reason.contains(&format));
 }
 
 #[tokio::test]
-async fn a_receipt_that_cannot_be_added_up_is_held_and_reported() {
+async fn an_uncountable_receipt_is_stored_and_reported() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 1);
-    shop.sell(0, DAY, 100);
-    shop.sell(0, DAY, i64::MAX - 50);
-    shop.sell(0, DAY, 100);
-    assert_eq!(office.deliver(&shop.everything()).await, 3);
-    assert_holds(&office, &shop, 1).await;
+    let mut store = TestStore::new(1, 1);
+    store.sell(0, DAY, 100);
+    store.sell(0, DAY, i64::MAX - 50);
+    store.sell(0, DAY, 100);
+    assert_eq!(office.deliver(&store.everything()).await, 3);
+    assert_holds(&office, &store, 1).await;
     assert_eq!(office.totals("").await[0].total, cash(2, 200));
-    let set_aside = office.set_aside().await;
-    assert_eq!((set_aside.len(), set_aside[0].held), (1, true));
-    assert!(set_aside[0].reason.contains("too large"));
+    let quarantined = office.quarantined().await;
+    assert_eq!((quarantined.len(), quarantined[0].stored), (1, true));
+    assert!(quarantined[0].reason.contains("too large"));
 }
 
 #[tokio::test]
-async fn concurrent_batches_of_one_store_are_taken_one_after_the_other() {
+async fn concurrent_batches_of_one_store_are_serialized() {
     let office = Arc::new(Office::open().await);
-    let mut shop = Shop::new(1, 3);
-    shop.sell_some(60);
-    let shop = Arc::new(shop);
-    let mut shippers = tokio::task::JoinSet::new();
+    let mut store = TestStore::new(1, 3);
+    store.sell_some(60);
+    let store = Arc::new(store);
+    let mut uploaders = tokio::task::JoinSet::new();
     for size in [1, 2, 3, 5, 7, 11] {
-        let (office, shop) = (office.clone(), shop.clone());
-        shippers.spawn(async move {
+        let (office, store) = (office.clone(), store.clone());
+        uploaders.spawn(async move {
             let mut cursor = 0;
             while cursor < 60 {
-                let after = office.deliver(&shop.batch(cursor + 1, cursor + size)).await;
-                assert!(after > cursor, "every answer is ahead of what was sent");
+                let after = office
+                    .deliver(&store.batch(cursor + 1, cursor + size))
+                    .await;
+                assert!(after > cursor, "every response advances the cursor");
                 cursor = after;
             }
         });
     }
-    while let Some(shipped) = shippers.join_next().await {
-        shipped.unwrap();
+    while let Some(uploaded) = uploaders.join_next().await {
+        uploaded.unwrap();
     }
-    assert_holds(&office, &shop, 3).await;
+    assert_holds(&office, &store, 3).await;
 }
 
 #[tokio::test]
-async fn the_stores_own_link_speaks_to_it() {
+async fn the_http_link_works_against_the_server() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 1);
-    shop.sell_some(3);
+    let mut store = TestStore::new(1, 1);
+    store.sell_some(3);
     let link = HttpHqLink::new(&office.url(""), office.running.token()).unwrap();
-    let ack = link.deliver(shop.everything()).await;
+    let ack = link.deliver(store.everything()).await;
     assert_eq!(
         ack,
         Ok(HqAck {
@@ -319,7 +325,7 @@ async fn the_stores_own_link_speaks_to_it() {
         })
     );
     let stranger = HttpHqLink::new(&office.url(""), "not-the-token").unwrap();
-    let refusal = stranger.deliver(shop.everything()).await;
+    let refusal = stranger.deliver(store.everything()).await;
     assert!(
         matches!(&refusal, Err(LinkError::Refused(reason)) if reason.contains("hq-token")),
         "{refusal:?}"
@@ -327,51 +333,57 @@ async fn the_stores_own_link_speaks_to_it() {
 }
 
 #[tokio::test]
-async fn without_the_token_there_is_nothing_but_health() {
+async fn only_the_health_check_works_without_the_token() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 1);
-    shop.sell_some(1);
-    let body = wire::encode(&shop.everything()).unwrap();
+    let mut store = TestStore::new(1, 1);
+    store.sell_some(1);
+    let body = wire::encode(&store.everything()).unwrap();
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let lane = format!("/v1/lanes/{}/entries?store={}", shop.lane(0), shop.store);
-    for path in ["/v1/stores", "/v1/totals", "/v1/set-aside", &lane, "/other"] {
-        let (status, words) = office.fails(client.get(office.url(path))).await;
+    let lane = format!("/v1/lanes/{}/entries?store={}", store.lane(0), store.store);
+    for path in [
+        "/v1/stores",
+        "/v1/totals",
+        "/v1/quarantine",
+        &lane,
+        "/other",
+    ] {
+        let (status, message) = office.fails(client.get(office.url(path))).await;
         assert_eq!(status, StatusCode::UNAUTHORIZED, "{path}");
-        assert!(words.contains("hq-token"), "{words}");
+        assert!(message.contains("hq-token"), "{message}");
     }
     let token = office.running.token();
     for wrong in ["", &token[1..], &token.to_uppercase(), "Bearer"] {
-        let request = office.post(shop.store, body.clone()).bearer_auth(wrong);
+        let request = office.post(store.store, body.clone()).bearer_auth(wrong);
         let (status, _) = office.fails(request).await;
         assert_eq!(status, StatusCode::UNAUTHORIZED, "{wrong:?}");
     }
     let health = client.get(office.url("/healthz")).send().await.unwrap();
     assert_eq!(health.status(), StatusCode::OK);
-    assert!(office.stores().await.is_empty(), "nothing was taken");
+    assert!(office.stores().await.is_empty(), "nothing was ingested");
 }
 
 #[cfg(unix)]
 #[tokio::test]
-async fn the_token_is_its_owners_alone() {
+async fn only_the_owner_can_read_the_token_file() {
     use std::os::unix::fs::PermissionsExt;
     let office = Office::open().await;
-    let file = office.folder.path().join(hq::TOKEN_FILE);
+    let file = office.dir.path().join(hq::TOKEN_FILE);
     assert_eq!(fs::read_to_string(&file).unwrap(), office.running.token());
     let mode = fs::metadata(&file).unwrap().permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
 }
 
 #[tokio::test]
-async fn requests_that_make_no_sense_are_told_what_is_wrong() {
+async fn invalid_requests_get_descriptive_errors() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 1);
+    let mut shop = TestStore::new(1, 1);
     shop.sell_some(4);
     let token = office.running.token();
     let check = async |body: Vec<u8>, status: u16, expected: &str| {
         let request = office.post(shop.store, body).bearer_auth(token);
-        let (got, words) = office.fails(request).await;
-        assert_eq!(got.as_u16(), status, "{words}");
-        assert!(words.contains(expected), "{words}");
+        let (got, message) = office.fails(request).await;
+        assert_eq!(got.as_u16(), status, "{message}");
+        assert!(message.contains(expected), "{message}");
     };
     let good = wire::encode(&shop.everything()).unwrap();
     check(Vec::new(), 400, "it is empty").await;
@@ -380,13 +392,18 @@ async fn requests_that_make_no_sense_are_told_what_is_wrong() {
     check(vec![1; MESSAGE_BYTES_MAX + 1], 413, "send fewer entries").await;
     let mut other = shop.everything();
     other.store = StoreId([2; 16]);
-    check(wire::encode(&other).unwrap(), 400, "The batch is store").await;
+    check(
+        wire::encode(&other).unwrap(),
+        400,
+        "The batch belongs to store",
+    )
+    .await;
     let mut hole = shop.everything();
     hole.entries.remove(1);
     check(
         wire::encode(&hole).unwrap(),
         400,
-        "entry 3 comes right behind entry 1",
+        "entry 3 directly follows entry 1",
     )
     .await;
     let mut zero = shop.everything();
@@ -408,7 +425,11 @@ async fn requests_that_make_no_sense_are_told_what_is_wrong() {
     office.deliver(&shop.batch(1, 1)).await;
     for (path, status, expected) in [
         ("/v1/stores/7/batches".to_owned(), 405, ""),
-        ("/v1/totals?store=7".to_owned(), 400, "'7' is not an id"),
+        (
+            "/v1/totals?store=7".to_owned(),
+            400,
+            "'7' is not a valid id",
+        ),
         ("/v1/totals?shop=7".to_owned(), 400, "unknown field"),
         (lane.clone(), 400, "missing field `store`"),
         (format!("{lane}{store}&from=x"), 400, "from"),
@@ -416,36 +437,36 @@ async fn requests_that_make_no_sense_are_told_what_is_wrong() {
         (format!("/v1/lanes/{id}/entries{store}"), 404, "no lane"),
         ("/v2/stores".to_owned(), 404, "begin with /v1/"),
     ] {
-        let answer = office.get(&path).send().await.unwrap();
-        assert_eq!(answer.status().as_u16(), status, "{path}");
-        let words = answer.text().await.unwrap();
-        assert!(words.contains(expected), "{path}: {words}");
+        let response = office.get(&path).send().await.unwrap();
+        assert_eq!(response.status().as_u16(), status, "{path}");
+        let message = response.text().await.unwrap();
+        assert!(message.contains(expected), "{path}: {message}");
     }
-    // After all that it still works.
+    // The server still works after all of these errors.
     assert_eq!(office.deliver(&shop.everything()).await, 4);
     assert_holds(&office, &shop, 1).await;
 }
 
 #[tokio::test]
-async fn damaged_books_are_set_aside_and_filled_anew() {
+async fn a_damaged_database_is_quarantined_and_refilled() {
     let check = async |damage: &dyn Fn(&std::path::Path), expected: &str| {
         let office = Office::open().await;
-        let mut shop = Shop::new(1, 2);
-        shop.sell_some(20);
-        office.deliver(&shop.everything()).await;
-        let folder = office.close().await;
-        damage(&folder.path().join("hq.db"));
+        let mut store = TestStore::new(1, 2);
+        store.sell_some(20);
+        office.deliver(&store.everything()).await;
+        let dir = office.close().await;
+        damage(&dir.path().join("hq.db"));
 
-        let office = Office::open_in(folder).await;
-        let told = office.running.set_aside().unwrap();
-        assert!(told.contains(expected), "{told}");
-        assert_eq!(office.deliver(&shop.batch(1, 0)).await, 0);
-        assert_eq!(office.deliver(&shop.everything()).await, 20);
-        assert_holds(&office, &shop, 2).await;
+        let office = Office::open_in(dir).await;
+        let notice = office.running.quarantined().unwrap();
+        assert!(notice.contains(expected), "{notice}");
+        assert_eq!(office.deliver(&store.batch(1, 0)).await, 0);
+        assert_eq!(office.deliver(&store.everything()).await, 20);
+        assert_holds(&office, &store, 2).await;
     };
     check(
         &|file| fs::write(file, "not a database at all, but long enough").unwrap(),
-        "kept as hq.db.damaged-1",
+        "quarantined as hq.db.damaged-1",
     )
     .await;
     check(&|file| fs::remove_file(file).unwrap(), "it was deleted").await;
@@ -453,56 +474,56 @@ async fn damaged_books_are_set_aside_and_filled_anew() {
 }
 
 #[tokio::test]
-async fn one_folder_and_one_port_serve_one_head_office() {
+async fn two_servers_cannot_share_a_directory_or_a_port() {
     let office = Office::open().await;
-    let same_folder = serve(config(office.folder.path())).await.err().unwrap();
-    let words = same_folder.to_string();
-    assert!(words.contains("another process is running"), "{words}");
+    let same_dir = serve(config(office.dir.path())).await.err().unwrap();
+    let message = same_dir.to_string();
+    assert!(message.contains("another process is running"), "{message}");
 
-    let folder = tempfile::tempdir().unwrap();
-    let mut same_port = config(folder.path());
+    let dir = tempfile::tempdir().unwrap();
+    let mut same_port = config(dir.path());
     same_port.listen = office.running.local_addr();
     let error = serve(same_port).await.err().unwrap();
     assert!(matches!(error, ServeError::PortInUse { .. }));
-    let words = error.to_string();
-    assert!(words.contains("choose another address"), "{words}");
+    let message = error.to_string();
+    assert!(message.contains("choose another address"), "{message}");
 }
 
 #[tokio::test]
-async fn the_books_can_be_read_beside_and_without_a_running_head_office() {
+async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 2);
-    shop.sell_some(10);
-    office.deliver(&shop.everything()).await;
-    let read = |folder: &std::path::Path| {
-        let books = OfflineHq::open(folder).unwrap();
-        let stores = books.stores().unwrap();
+    let mut store = TestStore::new(1, 2);
+    store.sell_some(10);
+    office.deliver(&store.everything()).await;
+    let read = |dir: &std::path::Path| {
+        let database = OfflineHq::open(dir).unwrap();
+        let stores = database.stores().unwrap();
         assert_eq!(stores.len(), 1);
         assert_eq!((stores[0].cursor, stores[0].entries), (10, 10));
         assert_eq!(stores[0].lanes.len(), 2);
         for (lane, summary) in stores[0].lanes.iter().enumerate() {
-            let page = books
-                .lane_entries(shop.store, summary.lane, 1, 100)
+            let page = database
+                .lane_entries(store.store, summary.lane, 1, 100)
                 .unwrap();
             let held = page.entries.iter().map(|e| (e.seq, e.bytes.clone()));
-            assert_eq!(held.collect::<Vec<_>>(), shop.journal(lane));
+            assert_eq!(held.collect::<Vec<_>>(), store.journal(lane));
             assert_eq!(page.next, None);
             assert_eq!(page.entries.last().unwrap().hash, summary.hash);
         }
-        let totals = books.totals(&TotalsFilter::default()).unwrap();
+        let totals = database.totals(&TotalsFilter::default()).unwrap();
         let receipts: u64 = totals.iter().map(|row| row.total.receipts).sum();
         assert_eq!(receipts, 10);
-        assert!(books.set_aside(None).unwrap().is_empty());
+        assert!(database.quarantined(None).unwrap().is_empty());
     };
-    read(office.folder.path());
-    // As a killed head office leaves it: the write-ahead log is still there.
+    read(office.dir.path());
+    // Simulate a killed head office, which leaves its write-ahead log behind.
     let killed = tempfile::tempdir().unwrap();
     for file in ["hq.db", "hq.db-wal"] {
-        fs::copy(office.folder.path().join(file), killed.path().join(file)).unwrap();
+        fs::copy(office.dir.path().join(file), killed.path().join(file)).unwrap();
     }
     read(killed.path());
-    let folder = office.close().await;
-    read(folder.path());
+    let dir = office.close().await;
+    read(dir.path());
     let nothing = tempfile::tempdir().unwrap();
     assert!(OfflineHq::open(nothing.path()).is_err());
 }

@@ -1,9 +1,9 @@
-//! A head office on a free port of this machine, and a client for it.
+//! A test fixture that runs head office on a free local port, with a client for it.
 
 use std::net::SocketAddr;
 use std::path::Path;
 
-use hq::{HeldEntries, SetAsideEntry, StoreSummary, TotalRow};
+use hq::{EntryPage, QuarantinedEntry, StoreSummary, TotalRow};
 use hq_http::{HqConfig, RunningHq, serve};
 use ledger::{LaneId, StoreId};
 use reqwest::{Client, RequestBuilder, StatusCode};
@@ -13,14 +13,14 @@ use tempfile::TempDir;
 use wire::{HqAck, HqBatch};
 
 pub struct Office {
-    pub folder: TempDir,
+    pub dir: TempDir,
     pub running: RunningHq,
     client: Client,
 }
 
-pub fn config(folder: &Path) -> HqConfig {
+pub fn config(dir: &Path) -> HqConfig {
     HqConfig {
-        dir: folder.to_owned(),
+        dir: dir.to_owned(),
         listen: SocketAddr::from(([127, 0, 0, 1], 0)),
     }
 }
@@ -30,20 +30,20 @@ impl Office {
         Office::open_in(tempfile::tempdir().unwrap()).await
     }
 
-    pub async fn open_in(folder: TempDir) -> Office {
-        let running = serve(config(folder.path())).await.unwrap();
+    pub async fn open_in(dir: TempDir) -> Office {
+        let running = serve(config(dir.path())).await.unwrap();
         let client = Client::builder().no_proxy().build().unwrap();
         Office {
-            folder,
+            dir,
             running,
             client,
         }
     }
 
-    /// Stops it; its folder stays.
+    /// Stops the server and returns its data directory.
     pub async fn close(self) -> TempDir {
         self.running.shutdown().await;
-        self.folder
+        self.dir
     }
 
     pub fn url(&self, path: &str) -> String {
@@ -55,14 +55,14 @@ impl Office {
         self.client.post(url).body(body)
     }
 
-    /// Delivers a batch; gives the cursor that comes back.
+    /// Delivers a batch and returns the acknowledged cursor.
     pub async fn deliver(&self, batch: &HqBatch) -> u64 {
         let body = wire::encode(batch).unwrap();
         let request = self.post(batch.store, body);
-        let answer = request.bearer_auth(self.running.token()).send().await;
-        let answer = answer.unwrap();
-        assert_eq!(answer.status(), StatusCode::OK);
-        let bytes = answer.bytes().await.unwrap();
+        let response = request.bearer_auth(self.running.token()).send().await;
+        let response = response.unwrap();
+        assert_eq!(response.status(), StatusCode::OK);
+        let bytes = response.bytes().await.unwrap();
         wire::decode::<HqAck>(&bytes).unwrap().cursor
     }
 
@@ -72,9 +72,9 @@ impl Office {
     }
 
     async fn json<T: DeserializeOwned>(&self, path: &str, field: &str) -> T {
-        let answer = self.get(path).send().await.unwrap();
-        assert_eq!(answer.status(), StatusCode::OK, "{path}");
-        let mut value: Value = answer.json().await.unwrap();
+        let response = self.get(path).send().await.unwrap();
+        assert_eq!(response.status(), StatusCode::OK, "{path}");
+        let mut value: Value = response.json().await.unwrap();
         serde_json::from_value(value[field].take()).unwrap()
     }
 
@@ -86,18 +86,18 @@ impl Office {
         self.json(&format!("/v1/totals{query}"), "totals").await
     }
 
-    pub async fn set_aside(&self) -> Vec<SetAsideEntry> {
-        self.json("/v1/set-aside", "set_aside").await
+    pub async fn quarantined(&self) -> Vec<QuarantinedEntry> {
+        self.json("/v1/quarantine", "quarantined").await
     }
 
-    /// A lane's whole journal, page by page.
+    /// Fetches a lane's whole journal, page by page.
     pub async fn journal(&self, store: StoreId, lane: LaneId, limit: usize) -> Vec<(u64, Vec<u8>)> {
         let mut journal = Vec::new();
         let mut from = Some(1);
         while let Some(seq) = from {
             let path = format!("/v1/lanes/{lane}/entries?store={store}&from={seq}&limit={limit}");
-            let answer = self.get(&path).send().await.unwrap();
-            let page: HeldEntries = answer.json().await.unwrap();
+            let response = self.get(&path).send().await.unwrap();
+            let page: EntryPage = response.json().await.unwrap();
             assert!(page.entries.len() <= limit);
             for entry in page.entries {
                 assert_eq!(entry.hash, entry.entry(lane).hash());
@@ -108,11 +108,11 @@ impl Office {
         journal
     }
 
-    /// Sends a request that fails; gives its status and head office's words.
+    /// Sends a request that is expected to fail, and returns the status and error message.
     pub async fn fails(&self, request: RequestBuilder) -> (StatusCode, String) {
-        let answer = request.send().await.unwrap();
-        let status = answer.status();
-        let value: Value = answer.json().await.unwrap();
+        let response = request.send().await.unwrap();
+        let status = response.status();
+        let value: Value = response.json().await.unwrap();
         (status, value["error"].as_str().unwrap().to_owned())
     }
 }

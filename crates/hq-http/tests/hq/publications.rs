@@ -1,7 +1,7 @@
-//! What head office publishes, as stores and people meet it.
+//! Tests for publishing reference data through head office.
 
 use catalog::{Department, Record};
-use hq::{Publications, TakenByStore};
+use hq::{PublicationProgress, Publications};
 use hq_http::HttpHqLink;
 use ledger::StoreId;
 use reqwest::{Client, StatusCode};
@@ -9,7 +9,7 @@ use sync::HqLink;
 use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
 
 use crate::office::Office;
-use crate::shop::Shop;
+use crate::test_store::TestStore;
 
 const ONE: StoreId = StoreId([1; 16]);
 const TWO: StoreId = StoreId([2; 16]);
@@ -22,7 +22,7 @@ fn record(name: &str) -> HqRecord {
     HqRecord::of(&Record::Department(department)).unwrap()
 }
 
-/// Publishes so many records; gives the number, or head office's words.
+/// Publishes the given number of records, and returns the publication number or the error message.
 pub async fn publish(
     office: &Office,
     stores: Option<Vec<StoreId>>,
@@ -46,10 +46,10 @@ async fn send(
     let client = Client::builder().no_proxy().build().unwrap();
     let request = client.post(office.url("/v1/publications"));
     let request = request.bearer_auth(office.running.token());
-    let answer = request.body(wire::encode(&publish).unwrap()).send().await;
-    let answer = answer.unwrap();
-    let status = answer.status();
-    let value: serde_json::Value = answer.json().await.unwrap();
+    let response = request.body(wire::encode(&publish).unwrap()).send().await;
+    let response = response.unwrap();
+    let status = response.status();
+    let value: serde_json::Value = response.json().await.unwrap();
     match status {
         StatusCode::OK => Ok(value["number"].as_u64().unwrap()),
         _ => Err(value["error"].as_str().unwrap().to_owned()),
@@ -60,19 +60,19 @@ fn link(office: &Office) -> HttpHqLink {
     HttpHqLink::new(&office.url(""), office.running.token()).unwrap()
 }
 
-/// The number of what comes behind `after` for a store.
+/// Returns the number of a store's next publication after `after`.
 async fn next(office: &Office, store: StoreId, after: u64) -> Option<u64> {
-    let next = link(office).published(store, after).await.unwrap();
+    let next = link(office).next_publication(store, after).await.unwrap();
     next.map(|publication| publication.number)
 }
 
 async fn listed(office: &Office) -> Publications {
-    let answer = office.get("/v1/publications").send().await.unwrap();
-    answer.json().await.unwrap()
+    let response = office.get("/v1/publications").send().await.unwrap();
+    response.json().await.unwrap()
 }
 
 #[tokio::test]
-async fn a_store_is_sent_what_is_for_it_in_order_and_nothing_else() {
+async fn a_store_receives_only_its_own_publications_in_order() {
     let office = Office::open().await;
     assert_eq!(next(&office, ONE, 0).await, None);
     assert_eq!(publish(&office, None, 1).await, Ok(1));
@@ -88,14 +88,14 @@ async fn a_store_is_sent_what_is_for_it_in_order_and_nothing_else() {
     };
     check(ONE, &[1, 3, 4]).await;
     check(TWO, &[1, 2, 4]).await;
-    // A store that is created later takes all that is for every store.
+    // A store created later gets every publication that targets all stores.
     check(StoreId([3; 16]), &[1, 4]).await;
 }
 
 #[tokio::test]
-async fn what_was_published_outlives_a_restart_and_is_listed_with_who_has_taken_it() {
+async fn publications_and_store_progress_survive_a_restart() {
     let office = Office::open().await;
-    let mut shop = Shop::new(1, 1);
+    let mut shop = TestStore::new(1, 1);
     shop.sell_some(1);
     office.deliver(&shop.everything()).await;
     assert_eq!(publish(&office, None, 3).await, Ok(1));
@@ -110,24 +110,27 @@ async fn what_was_published_outlives_a_restart_and_is_listed_with_who_has_taken_
         .map(|p| (p.number, p.records, p.stores.clone()))
         .collect();
     assert_eq!(rows, [(1, 3, None), (2, 1, Some(vec![TWO]))]);
-    let stands = |store: &TakenByStore| (store.store, store.last, store.taken);
-    let stores: Vec<_> = listed.stores.iter().map(stands).collect();
+    let progress = |store: &PublicationProgress| (store.store, store.last, store.applied);
+    let stores: Vec<_> = listed.stores.iter().map(progress).collect();
     assert_eq!(stores, [(shop.store, 1, 1), (TWO, 2, 0)]);
     let ack = link(&office).deliver(shop.everything()).await.unwrap();
-    assert_eq!(ack.published, 1, "each batch is told what there is");
+    assert_eq!(
+        ack.published, 1,
+        "each acknowledgment reports the latest publication"
+    );
 }
 
 #[tokio::test]
-async fn no_number_is_given_out_that_a_store_has_taken_already() {
+async fn never_reuses_a_number_that_a_store_has_applied() {
     let office = Office::open().await;
-    // Its books were restored from a backup: a store has taken 5 that it does not know.
+    // Simulate a restore from a backup: a store has applied publication 5, which head office does not know.
     assert_eq!(next(&office, ONE, 5).await, None);
     assert_eq!(publish(&office, None, 1).await, Ok(6));
     assert_eq!(next(&office, ONE, 5).await, Some(6));
 }
 
 #[tokio::test]
-async fn what_no_store_could_take_is_not_published() {
+async fn rejects_invalid_publications() {
     let office = Office::open().await;
     let check = async |stores, author: &str, records, expected: &str| {
         let message = send(&office, stores, author, records).await.unwrap_err();
@@ -139,8 +142,8 @@ async fn what_no_store_could_take_is_not_published() {
     check(None, "Ada", many, "more than 500").await;
     let large = vec![record(&"x".repeat(1024 * 1024))];
     check(None, "Ada", large, "bytes, more than").await;
-    check(None, "", one(), "an author has").await;
-    check(Some(Vec::new()), "Ada", one(), "for no store").await;
+    check(None, "", one(), "the author must have").await;
+    check(Some(Vec::new()), "Ada", one(), "target stores is empty").await;
     let later = vec![HqRecord(vec![1, 0x61, b'x'])];
     check(None, "Ada", later, "upgrade head office").await;
     assert!(listed(&office).await.publications.is_empty());

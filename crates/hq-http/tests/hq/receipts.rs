@@ -1,5 +1,4 @@
-//! What head office says of receipts, and keeps of them, so that one store takes back what another one sold and nothing
-//! is paid back twice.
+//! Tests that one store can refund another store's sale and that nothing is refunded twice.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +6,14 @@ use catalog::TaxId;
 use hq_http::HttpHqLink;
 use ledger::{CartId, Fact, Seq};
 use money::{Currency, Money, Quantity, Rate};
-use sale::{Event, Line, LineData, LineTax, LineTotal, LocalTime, ReceiptCode, Refund, ReturnOf};
+use sale::{
+    Event, Line, LineData, LineTax, LineTotal, LocalTime, ReceiptCode, Refund, ReturnOrigin,
+};
 use sync::HqLink;
-use wire::{HoldReturn, ReturnedGoods};
+use wire::{HoldReturn, ReturnedQuantity};
 
 use crate::office::Office;
-use crate::shop::{DAY, Shop, receipt};
+use crate::test_store::{DAY, TestStore, receipt};
 
 const NUMBER: &str = "1-000001";
 
@@ -20,10 +21,10 @@ fn usd(minor: i64) -> Money {
     Money::from_minor(minor, Currency::USD)
 }
 
-/// So many pieces that are sold, or come back of a receipt.
+/// Returns a line that sells `pieces` units, or returns them against the receipt `of`.
 fn line(pieces: i64, of: Option<&str>) -> Line {
     let returned = of.map(|receipt| {
-        Box::new(ReturnOf {
+        Box::new(ReturnOrigin {
             receipt: receipt.to_owned(),
             line: 1,
             before_milli: 0,
@@ -69,46 +70,46 @@ fn line(pieces: i64, of: Option<&str>) -> Line {
     })
 }
 
-/// A store of one lane, and its way to head office.
+/// A store with one lane and a link to head office.
 struct Branch {
-    shop: Shop,
+    store: TestStore,
     link: HttpHqLink,
 }
 
 impl Branch {
     fn new(office: &Office, id: u8) -> Branch {
         Branch {
-            shop: Shop::new(id, 1),
+            store: TestStore::new(id, 1),
             link: HttpHqLink::new(&office.url(""), office.running.token()).unwrap(),
         }
     }
 
-    /// What the barcode of its first receipt says.
+    /// Returns the barcode of the store's first receipt.
     fn code(&self) -> String {
-        ReceiptCode::full(NUMBER, self.shop.store)
+        ReceiptCode::full(NUMBER, self.store.store)
     }
 
-    /// The last entry of its lane's journal.
+    /// Returns the sequence number of the lane's last entry.
     fn last(&self) -> Seq {
-        self.shop.committed.len() as Seq
+        self.store.committed.len() as Seq
     }
 
-    /// The sale that is open.
+    /// Returns the id of the open sale.
     fn cart(&self) -> CartId {
         CartId {
-            lane: self.shop.lane(0),
+            lane: self.store.lane(0),
             number: self.last() + 1,
         }
     }
 
-    async fn happens(&mut self, office: &Office, event: Event) {
+    async fn commit(&mut self, office: &Office, event: Event) {
         let request = None;
-        self.shop.happen(0, Fact::Register { event, request });
-        office.deliver(&self.shop.everything()).await;
+        self.store.commit(0, Fact::Register { event, request });
+        office.deliver(&self.store.everything()).await;
     }
 
-    /// The open sale is paid, under this number; head office hears of it at once.
-    async fn prints(&mut self, office: &Office, id: &str, line: Line) {
+    /// Completes the open sale with the receipt number `id` and uploads it immediately.
+    async fn complete_sale(&mut self, office: &Office, id: &str, line: Line) {
         let cart = self.cart();
         let mut receipt = receipt(cart.lane, cart.number, DAY, 0);
         receipt.id = id.to_owned();
@@ -121,12 +122,12 @@ impl Branch {
         receipt.detail.refunds = refund.into_iter().collect();
         receipt.lines = vec![line];
         let receipt = Box::new(receipt);
-        self.happens(office, Event::Completed { cart, receipt })
+        self.commit(office, Event::Completed { cart, receipt })
             .await;
     }
 
-    /// The open sale is given up.
-    async fn voids(&mut self, office: &Office) {
+    /// Voids the open sale.
+    async fn void_sale(&mut self, office: &Office) {
         let event = Event::CartVoided {
             cart: self.cart(),
             reason: "left the shop".to_owned(),
@@ -135,133 +136,136 @@ impl Branch {
                 offset_minutes: 0,
             },
         };
-        self.happens(office, event).await;
+        self.commit(office, event).await;
     }
 
-    /// What head office tells this store of a receipt: who sold it, and how much came back, and was given
-    /// back, elsewhere.
-    async fn hears(&self, code: &str) -> Option<(Vec<u8>, i64, i64)> {
-        let told = self.link.receipt(self.shop.store, code).await.unwrap()?;
+    /// Looks up a receipt, and returns its entry bytes and the quantity returned and amount refunded in other
+    /// stores.
+    async fn look_up(&self, code: &str) -> Option<(Vec<u8>, i64, i64)> {
+        let found = self.link.receipt(self.store.store, code).await.unwrap()?;
         let first = |sums: &BTreeMap<u32, i64>| sums.get(&1).copied().unwrap_or(0);
-        let (back, given) = (first(&told.returned_milli), first(&told.refunded_minor));
-        Some((told.entry.bytes, back, given))
+        let (back, given) = (first(&found.returned_milli), first(&found.refunded_minor));
+        Some((found.entry.bytes, back, given))
     }
 
-    /// Asks for pieces to be kept for a sale, at a moment in the lane's journal; gives how many are.
-    async fn asks(&self, code: &str, pieces: i64, cart: CartId, after: Seq) -> Option<i64> {
-        let keep = HoldReturn {
+    /// Requests a hold for a sale as of the journal position `after`, and returns the number of units held.
+    async fn hold_for(&self, code: &str, pieces: i64, cart: CartId, after: Seq) -> Option<i64> {
+        let request = HoldReturn {
             cart,
-            lane: self.shop.lane(0),
+            lane: self.store.lane(0),
             after,
-            goods: vec![ReturnedGoods {
+            items: vec![ReturnedQuantity {
                 receipt: code.to_owned(),
                 line: 1,
                 milli: pieces.saturating_mul(1000),
             }],
         };
-        let kept = self.link.hold_return(self.shop.store, keep).await.unwrap();
-        kept.goods.first().map(|goods| goods.milli / 1000)
+        let held = self
+            .link
+            .hold_return(self.store.store, request)
+            .await
+            .unwrap();
+        held.items.first().map(|items| items.milli / 1000)
     }
 
-    /// The same for the sale that is open.
-    async fn keeps(&self, code: &str, pieces: i64) -> i64 {
-        let kept = self.asks(code, pieces, self.cart(), self.last()).await;
-        kept.expect("the sale is open")
+    /// Requests a hold for the open sale and returns the number of units held.
+    async fn hold(&self, code: &str, pieces: i64) -> i64 {
+        let held = self.hold_for(code, pieces, self.cart(), self.last()).await;
+        held.expect("the sale is open")
     }
 }
 
 #[tokio::test]
-async fn every_store_hears_what_came_back_in_the_others() {
+async fn a_lookup_includes_returns_made_in_other_stores() {
     let office = Office::open().await;
     let [mut a, mut b, c] = [1, 2, 3].map(|id| Branch::new(&office, id));
-    assert_eq!(b.hears(&a.code()).await, None);
-    a.prints(&office, NUMBER, line(3, None)).await;
-    b.prints(&office, NUMBER, line(5, None)).await;
-    let sold = a.shop.committed[0].bytes.clone();
-    assert_eq!(c.hears(&a.code()).await, Some((sold.clone(), 0, 0)));
-    // A store names its own receipts by their number.
-    a.prints(&office, "1-000002", line(1, Some(NUMBER))).await;
-    b.prints(&office, "1-000002", line(1, Some(&a.code())))
+    assert_eq!(b.look_up(&a.code()).await, None);
+    a.complete_sale(&office, NUMBER, line(3, None)).await;
+    b.complete_sale(&office, NUMBER, line(5, None)).await;
+    let sold = a.store.committed[0].bytes.clone();
+    assert_eq!(c.look_up(&a.code()).await, Some((sold.clone(), 0, 0)));
+    // A store refers to its own receipts by number alone.
+    a.complete_sale(&office, "1-000002", line(1, Some(NUMBER)))
+        .await;
+    b.complete_sale(&office, "1-000002", line(1, Some(&a.code())))
         .await;
     for (asks, back, given) in [(&a, 1000, 100), (&b, 1000, 100), (&c, 2000, 200)] {
         let expected = Some((sold.clone(), back, given));
-        assert_eq!(asks.hears(&a.code()).await, expected);
+        assert_eq!(asks.look_up(&a.code()).await, expected);
     }
-    let other = b.shop.committed[0].bytes.clone();
-    assert_eq!(c.hears(&b.code()).await, Some((other, 0, 0)));
+    let other = b.store.committed[0].bytes.clone();
+    assert_eq!(c.look_up(&b.code()).await, Some((other, 0, 0)));
     for unknown in ["1-000009-0000", "S1-7"] {
-        assert_eq!(c.hears(unknown).await, None, "{unknown}");
+        assert_eq!(c.look_up(unknown).await, None, "{unknown}");
     }
-    assert!(office.set_aside().await.is_empty());
+    assert!(office.quarantined().await.is_empty());
 }
 
 #[tokio::test]
-async fn goods_are_kept_for_one_sale_until_it_has_ended() {
+async fn items_are_held_for_one_sale_until_it_ends() {
     let office = Office::open().await;
     let [mut a, mut b, mut c] = [1, 2, 3].map(|id| Branch::new(&office, id));
     let code = a.code();
-    // Its own sale may be on its way; another store cannot have been told of it.
-    assert_eq!((a.keeps(&code, 1).await, b.keeps(&code, 1).await), (1, 0));
-    a.prints(&office, NUMBER, line(3, None)).await;
+    // The selling store may hold a receipt that it has not uploaded yet, but other stores may not.
+    assert_eq!((a.hold(&code, 1).await, b.hold(&code, 1).await), (1, 0));
+    a.complete_sale(&office, NUMBER, line(3, None)).await;
 
-    assert_eq!(b.keeps(&code, 2).await, 2);
-    assert_eq!(c.keeps(&code, 2).await, 1);
-    // Who did not get the answer asks again, and a question for less takes nothing away.
-    assert_eq!((b.keeps(&code, 2).await, b.keeps(&code, 1).await), (2, 2));
-    assert_eq!(a.keeps(&code, i64::MAX).await, 0);
+    assert_eq!(b.hold(&code, 2).await, 2);
+    assert_eq!(c.hold(&code, 2).await, 1);
+    // Retrying is harmless, and a request for less does not reduce the hold.
+    assert_eq!((b.hold(&code, 2).await, b.hold(&code, 1).await), (2, 2));
+    assert_eq!(a.hold(&code, i64::MAX).await, 0);
 
     let (sale, before) = (b.cart(), b.last());
-    b.prints(&office, "1-000002", line(2, Some(&code))).await;
-    assert_eq!(b.keeps(&code, 3).await, 0);
-    // The question was longer on its way than the sale took.
-    assert_eq!(b.asks(&code, 2, sale, before).await, None);
-    assert_eq!(a.keeps(&code, 3).await, 0);
-    c.voids(&office).await;
-    assert_eq!(a.keeps(&code, 3).await, 1);
-    assert_eq!(c.keeps(&code, 3).await, 0);
-    assert!(office.set_aside().await.is_empty());
+    b.complete_sale(&office, "1-000002", line(2, Some(&code)))
+        .await;
+    assert_eq!(b.hold(&code, 3).await, 0);
+    // The request arrives after its sale has ended.
+    assert_eq!(b.hold_for(&code, 2, sale, before).await, None);
+    assert_eq!(a.hold(&code, 3).await, 0);
+    c.void_sale(&office).await;
+    assert_eq!(a.hold(&code, 3).await, 1);
+    assert_eq!(c.hold(&code, 3).await, 0);
+    assert!(office.quarantined().await.is_empty());
 
     let office = Office::open_in(office.close().await).await;
     c.link = Branch::new(&office, 3).link;
-    assert_eq!(
-        c.keeps(&code, 3).await,
-        0,
-        "what is kept outlives a restart"
-    );
+    assert_eq!(c.hold(&code, 3).await, 0, "holds survive a restart");
 }
 
 #[tokio::test]
-async fn two_stores_with_one_mark_have_receipts_of_their_own() {
+async fn stores_with_the_same_mark_keep_separate_receipts() {
     let office = Office::open().await;
     let [mut a, mut twin, c] = [1, 1, 3].map(|id| Branch::new(&office, id));
-    twin.shop.store.0[15] = 9;
+    twin.store.store.0[15] = 9;
     assert_eq!(a.code(), twin.code());
-    a.prints(&office, NUMBER, line(1, None)).await;
-    a.prints(&office, "1-000002", line(1, Some(NUMBER))).await;
-    assert!(c.hears(&a.code()).await.is_some());
-    twin.prints(&office, NUMBER, line(1, None)).await;
-    assert_eq!(c.hears(&a.code()).await, None, "nobody can say which it is");
+    a.complete_sale(&office, NUMBER, line(1, None)).await;
+    a.complete_sale(&office, "1-000002", line(1, Some(NUMBER)))
+        .await;
+    assert!(c.look_up(&a.code()).await.is_some());
+    twin.complete_sale(&office, NUMBER, line(1, None)).await;
+    assert_eq!(c.look_up(&a.code()).await, None, "the code is ambiguous");
     assert_eq!(
-        (a.keeps(NUMBER, 1).await, twin.keeps(NUMBER, 1).await),
+        (a.hold(NUMBER, 1).await, twin.hold(NUMBER, 1).await),
         (0, 1)
     );
 }
 
 #[tokio::test]
-async fn what_came_back_twice_all_the_same_is_put_before_a_person() {
+async fn a_double_return_across_stores_is_flagged_for_review() {
     let office = Office::open().await;
     let [mut a, mut b, mut c] = [1, 2, 3].map(|id| Branch::new(&office, id));
-    a.prints(&office, NUMBER, line(3, None)).await;
-    b.prints(&office, "1-000002", line(2, Some(&a.code())))
+    a.complete_sale(&office, NUMBER, line(3, None)).await;
+    b.complete_sale(&office, "1-000002", line(2, Some(&a.code())))
         .await;
-    assert!(office.set_aside().await.is_empty());
-    c.prints(&office, "1-000002", line(2, Some(&a.code())))
+    assert!(office.quarantined().await.is_empty());
+    c.complete_sale(&office, "1-000002", line(2, Some(&a.code())))
         .await;
-    let found = office.set_aside().await;
+    let found = office.quarantined().await;
     let [found] = found.as_slice() else {
         panic!("{found:?}");
     };
-    assert!(found.held && found.store == c.shop.store);
-    let words = format!("more of line 1 of receipt {} came back", a.code());
+    assert!(found.stored && found.store == c.store.store);
+    let words = format!("more of line 1 of receipt {} was returned", a.code());
     assert!(found.reason.contains(&words), "{}", found.reason);
 }

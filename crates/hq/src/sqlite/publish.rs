@@ -1,24 +1,26 @@
-//! What head office publishes: a numbered list, and how far each store has come in it.
+//! The numbered list of publications, and each store's progress through it.
 //!
-//! Invariant: numbers rise in the order of publishing and none is given out twice, also not by books
-//! that were restored from a backup, once the stores have asked.
+//! Invariant: numbers increase in order of publication and are never reused. This holds even after a restore
+//! from a backup, once the stores have reported their progress.
 
 use ledger::StoreId;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, params};
 use wire::{
-    HQ_AUTHOR_CHARS_MAX, HQ_PUBLICATION_BYTES_MAX, HQ_PUBLICATION_RECORDS_MAX, HQ_STORES_NAMED_MAX,
-    HqPublication, HqPublish,
+    HQ_AUTHOR_CHARS_MAX, HQ_PUBLICATION_BYTES_MAX, HQ_PUBLICATION_RECORDS_MAX,
+    HQ_TARGET_STORES_MAX, HqPublication, HqPublish,
 };
 
-use super::take::NUMBER_MAX;
-use crate::{HqError, PUBLICATIONS_LISTED_MAX, PublicationSummary, Publications, TakenByStore};
+use super::ingest::NUMBER_MAX;
+use crate::{
+    HqError, PUBLICATIONS_LISTED_MAX, PublicationProgress, PublicationSummary, Publications,
+};
 
-/// Publications that are for a store: `?1`.
-const FOR_STORE: &str = "(NOT named OR EXISTS (SELECT 1 FROM publication_store
+/// An SQL condition that matches the publications for the store `?1`.
+const FOR_STORE: &str = "(NOT is_targeted OR EXISTS (SELECT 1 FROM publication_store
     WHERE publication_store.number = publication.number AND publication_store.store = ?1))";
 
-/// Checks what every store needs: something to publish, within bounds, that this release reads.
+/// Checks that a publication is not empty, is within the size limits, and can be decoded by this release.
 pub fn check(publish: &HqPublish) -> Result<(), HqError> {
     let bad = |reason: String| Err(HqError::BadPublication(reason));
     let records = &publish.records;
@@ -28,27 +30,29 @@ pub fn check(publish: &HqPublish) -> Result<(), HqError> {
     }
     if records.len() > HQ_PUBLICATION_RECORDS_MAX {
         return bad(format!(
-            "there are {} records, more than {HQ_PUBLICATION_RECORDS_MAX}: cut them into several \
-             publications",
+            "there are {} records, more than {HQ_PUBLICATION_RECORDS_MAX}: split them into \
+             several publications",
             records.len()
         ));
     }
     if bytes > HQ_PUBLICATION_BYTES_MAX {
         return bad(format!(
-            "the records have {bytes} bytes, more than {HQ_PUBLICATION_BYTES_MAX}: cut them into \
-             several publications"
+            "the records have {bytes} bytes, more than {HQ_PUBLICATION_BYTES_MAX}: split \
+             them into several publications"
         ));
     }
     let author = publish.author.chars().count();
     if author == 0 || author > HQ_AUTHOR_CHARS_MAX {
         return bad(format!(
-            "an author has 1 to {HQ_AUTHOR_CHARS_MAX} characters"
+            "the author must have 1 to {HQ_AUTHOR_CHARS_MAX} characters"
         ));
     }
     match publish.stores.as_ref().map(Vec::len) {
-        Some(0) => return bad("it is for no store".to_owned()),
-        Some(stores) if stores > HQ_STORES_NAMED_MAX => {
-            return bad(format!("it names more than {HQ_STORES_NAMED_MAX} stores"));
+        Some(0) => return bad("the list of target stores is empty".to_owned()),
+        Some(stores) if stores > HQ_TARGET_STORES_MAX => {
+            return bad(format!(
+                "it targets more than {HQ_TARGET_STORES_MAX} stores"
+            ));
         }
         _ => {}
     }
@@ -63,11 +67,11 @@ pub fn check(publish: &HqPublish) -> Result<(), HqError> {
     Ok(())
 }
 
-/// Publishes inside a transaction; gives the number.
+/// Stores a publication and returns its number. Must be called in a transaction.
 pub fn publish(connection: &Connection, publish: HqPublish, now_ms: u64) -> rusqlite::Result<u64> {
     let last: u64 = connection.query_row(
         "SELECT max(coalesce((SELECT max(number) FROM publication), 0),
-                    coalesce((SELECT max(number) FROM taken), 0))",
+                    coalesce((SELECT max(number) FROM publication_progress), 0))",
         [],
         |row| row.get(0),
     )?;
@@ -82,7 +86,7 @@ pub fn publish(connection: &Connection, publish: HqPublish, now_ms: u64) -> rusq
     let bytes = wire::encode(&body)
         .map_err(|error| rusqlite::Error::ToSqlConversionFailure(Box::new(error)))?;
     connection.execute(
-        "INSERT INTO publication (number, author, published_ms, records, named, body)
+        "INSERT INTO publication (number, author, published_ms, records, is_targeted, body)
          VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
         params![
             number,
@@ -102,8 +106,8 @@ pub fn publish(connection: &Connection, publish: HqPublish, now_ms: u64) -> rusq
     Ok(number)
 }
 
-/// Notes what a store says it has taken.
-pub fn note_taken(
+/// Records the last publication that a store reports having applied.
+pub fn record_progress(
     connection: &Connection,
     store: StoreId,
     after: u64,
@@ -111,20 +115,20 @@ pub fn note_taken(
 ) -> rusqlite::Result<()> {
     connection
         .prepare_cached(
-            "INSERT INTO taken (store, number, asked_ms) VALUES (?1, ?2, ?3)
-             ON CONFLICT (store) DO UPDATE SET number = ?2, asked_ms = ?3",
+            "INSERT INTO publication_progress (store, number, requested_ms) VALUES (?1, ?2, ?3)
+             ON CONFLICT (store) DO UPDATE SET number = ?2, requested_ms = ?3",
         )?
         .execute(params![store.0, after, now_ms.min(NUMBER_MAX)])?;
     Ok(())
 }
 
-/// The first publication for a store behind number `after`.
+/// Returns the first publication for a store after number `after`.
 pub fn next(
     connection: &Connection,
     store: StoreId,
     after: u64,
 ) -> rusqlite::Result<Option<HqPublication>> {
-    let skips = planted::is("publication-skipped") && after % 3 == 2;
+    let skips = failpoints::is("publication-skipped") && after % 3 == 2;
     let after = after + u64::from(skips);
     let sql = format!(
         "SELECT body FROM publication WHERE number > ?2 AND {FOR_STORE} ORDER BY number LIMIT 1"
@@ -141,7 +145,7 @@ pub fn next(
     .transpose()
 }
 
-/// The number of the last publication for a store; 0 where there is none.
+/// Returns the number of the latest publication for a store, or 0 if there is none.
 pub fn last_for(connection: &Connection, store: StoreId) -> rusqlite::Result<u64> {
     let sql =
         format!("SELECT number FROM publication WHERE {FOR_STORE} ORDER BY number DESC LIMIT 1");
@@ -152,10 +156,10 @@ pub fn last_for(connection: &Connection, store: StoreId) -> rusqlite::Result<u64
     Ok(last.unwrap_or(0))
 }
 
-/// The newest publications, oldest first, and how far each store has come.
+/// Returns the most recent publications, oldest first, and each store's progress.
 pub fn list(connection: &Connection) -> rusqlite::Result<Publications> {
     let mut statement = connection.prepare_cached(
-        "SELECT number, author, published_ms, records, named FROM publication
+        "SELECT number, author, published_ms, records, is_targeted FROM publication
          ORDER BY number DESC LIMIT ?1",
     )?;
     let rows = statement.query_map(params![PUBLICATIONS_LISTED_MAX as u64], |row| {
@@ -170,9 +174,9 @@ pub fn list(connection: &Connection) -> rusqlite::Result<Publications> {
     })?;
     let mut publications = Vec::new();
     for row in rows {
-        let (mut summary, named) = row?;
-        if named {
-            summary.stores = Some(named_in(connection, summary.number)?);
+        let (mut summary, is_targeted) = row?;
+        if is_targeted {
+            summary.stores = Some(target_stores(connection, summary.number)?);
         }
         publications.push(summary);
     }
@@ -183,32 +187,32 @@ pub fn list(connection: &Connection) -> rusqlite::Result<Publications> {
     })
 }
 
-fn named_in(connection: &Connection, number: u64) -> rusqlite::Result<Vec<StoreId>> {
+fn target_stores(connection: &Connection, number: u64) -> rusqlite::Result<Vec<StoreId>> {
     let mut statement = connection
         .prepare_cached("SELECT store FROM publication_store WHERE number = ?1 ORDER BY store")?;
     let rows = statement.query_map(params![number], |row| row.get(0).map(StoreId))?;
     rows.collect()
 }
 
-fn stores(connection: &Connection) -> rusqlite::Result<Vec<TakenByStore>> {
+fn stores(connection: &Connection) -> rusqlite::Result<Vec<PublicationProgress>> {
     let mut statement = connection.prepare_cached(
-        "SELECT known.store, coalesce(store.name, ''), coalesce(taken.number, 0),
-                coalesce(taken.asked_ms, 0)
-         FROM (SELECT store FROM store UNION SELECT store FROM taken) AS known
+        "SELECT known.store, coalesce(store.name, ''), coalesce(publication_progress.number, 0),
+                coalesce(publication_progress.requested_ms, 0)
+         FROM (SELECT store FROM store UNION SELECT store FROM publication_progress) AS known
          LEFT JOIN store ON store.store = known.store
-         LEFT JOIN taken ON taken.store = known.store
+         LEFT JOIN publication_progress ON publication_progress.store = known.store
          ORDER BY known.store",
     )?;
     let rows = statement.query_map([], |row| {
-        Ok(TakenByStore {
+        Ok(PublicationProgress {
             store: StoreId(row.get(0)?),
             name: row.get(1)?,
             last: 0,
-            taken: row.get(2)?,
-            asked_ms: row.get(3)?,
+            applied: row.get(2)?,
+            requested_ms: row.get(3)?,
         })
     })?;
-    let mut stores: Vec<TakenByStore> = rows.collect::<rusqlite::Result<_>>()?;
+    let mut stores: Vec<PublicationProgress> = rows.collect::<rusqlite::Result<_>>()?;
     for store in &mut stores {
         store.last = last_for(connection, store.store)?;
     }

@@ -1,4 +1,4 @@
-//! The questions that head office answers.
+//! Read queries on head office's database.
 
 use ledger::{DayTotal, EntryHash, LaneId, Seq, StoreId};
 use rusqlite::types::Type;
@@ -10,17 +10,17 @@ use wire::HqReceipt;
 use super::publish::list;
 use super::receipts;
 use crate::{
-    ENTRIES_PAGE_MAX, HeldEntries, HeldEntry, HqError, LaneSummary, Publications, SetAsideEntry,
-    StoreSummary, TotalRow, TotalsFilter,
+    ENTRIES_PAGE_MAX, EntryPage, HqError, LaneSummary, Publications, QuarantinedEntry,
+    StoreSummary, StoredEntry, TotalRow, TotalsFilter,
 };
 
-/// The most bytes of entries on one page; a page of one entry may be larger.
+/// The maximum size of a page of entries in bytes. A page with a single entry may exceed it.
 const PAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
-/// The most set-aside entries of one listing.
-const SET_ASIDE_MAX: usize = 1_000;
+/// The maximum number of quarantined entries in one listing.
+const QUARANTINED_LISTED_MAX: usize = 1_000;
 
-/// A connection to the books, and what a failure of it means.
+/// A database connection, with a function that classifies its errors.
 pub struct Reader<'a> {
     pub connection: &'a Connection,
     pub error: &'a dyn Fn(&rusqlite::Error) -> StorageError,
@@ -45,7 +45,7 @@ impl Reader<'_> {
         lane: LaneId,
         from: Seq,
         limit: usize,
-    ) -> Result<HeldEntries, HqError> {
+    ) -> Result<EntryPage, HqError> {
         let row = self.checked(store_row(self.connection, store))?;
         let row = row.ok_or(HqError::UnknownStore(store))?;
         let row = self.checked(lane_row(self.connection, row, lane))?;
@@ -62,15 +62,15 @@ impl Reader<'_> {
         self.checked(list(self.connection))
     }
 
-    pub fn set_aside(&self, store: Option<StoreId>) -> Result<Vec<SetAsideEntry>, HqError> {
-        self.checked(set_aside(self.connection, store))
+    pub fn quarantined(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>, HqError> {
+        self.checked(quarantined(self.connection, store))
     }
 }
 
 fn stores(connection: &Connection) -> rusqlite::Result<Vec<StoreSummary>> {
     let mut statement = connection.prepare_cached(
-        "SELECT id, store, name, cursor, heard_ms,
-                (SELECT count(*) FROM set_aside JOIN lane ON set_aside.lane = lane.id
+        "SELECT id, store, name, cursor, last_seen_ms,
+                (SELECT count(*) FROM quarantine JOIN lane ON quarantine.lane = lane.id
                  WHERE lane.store = store.id)
          FROM store ORDER BY store",
     )?;
@@ -80,8 +80,8 @@ fn stores(connection: &Connection) -> rusqlite::Result<Vec<StoreSummary>> {
             name: row.get(2)?,
             cursor: row.get(3)?,
             entries: 0,
-            set_aside: row.get(5)?,
-            last_heard_ms: row.get(4)?,
+            quarantined: row.get(5)?,
+            last_seen_ms: row.get(4)?,
             lanes: Vec::new(),
         };
         Ok((row.get(0)?, summary))
@@ -154,9 +154,9 @@ fn lane_entries(
     lane: i64,
     from: Seq,
     limit: usize,
-) -> rusqlite::Result<HeldEntries> {
+) -> rusqlite::Result<EntryPage> {
     let Ok(from) = i64::try_from(from) else {
-        return Ok(HeldEntries {
+        return Ok(EntryPage {
             entries: Vec::new(),
             next: None,
         });
@@ -165,10 +165,10 @@ fn lane_entries(
         "SELECT seq, global, hash, bytes FROM entry WHERE lane = ?1 AND seq >= ?2 ORDER BY seq",
     )?;
     let mut rows = statement.query(params![lane, from])?;
-    let mut entries: Vec<HeldEntry> = Vec::new();
+    let mut entries: Vec<StoredEntry> = Vec::new();
     let mut bytes = 0;
     while let Some(row) = rows.next()? {
-        let entry = HeldEntry {
+        let entry = StoredEntry {
             seq: row.get(0)?,
             global: row.get(1)?,
             hash: lane_hash(row, 2)?,
@@ -178,43 +178,46 @@ fn lane_entries(
         let over = bytes > PAGE_BYTES_MAX && !entries.is_empty();
         if over || entries.len() == limit {
             let next = Some(entry.seq);
-            return Ok(HeldEntries { entries, next });
+            return Ok(EntryPage { entries, next });
         }
         entries.push(entry);
     }
-    Ok(HeldEntries {
+    Ok(EntryPage {
         entries,
         next: None,
     })
 }
 
-fn set_aside(
+fn quarantined(
     connection: &Connection,
     store: Option<StoreId>,
-) -> rusqlite::Result<Vec<SetAsideEntry>> {
+) -> rusqlite::Result<Vec<QuarantinedEntry>> {
     connection
         .prepare_cached(
-            "SELECT store.store, lane.lane, set_aside.seq, set_aside.global, set_aside.reason,
-                    set_aside.held
-             FROM set_aside JOIN lane ON set_aside.lane = lane.id
+            "SELECT store.store, lane.lane, quarantine.seq, quarantine.global, quarantine.reason,
+                    quarantine.is_stored
+             FROM quarantine JOIN lane ON quarantine.lane = lane.id
                             JOIN store ON lane.store = store.id
              WHERE ?1 IS NULL OR store.store = ?1
-             ORDER BY set_aside.id LIMIT ?2",
+             ORDER BY quarantine.id LIMIT ?2",
         )?
-        .query_map(params![store.map(|s| s.0), SET_ASIDE_MAX as i64], |row| {
-            Ok(SetAsideEntry {
-                store: StoreId(row.get(0)?),
-                lane: LaneId(row.get(1)?),
-                seq: row.get(2)?,
-                global: row.get(3)?,
-                reason: row.get(4)?,
-                held: row.get(5)?,
-            })
-        })?
+        .query_map(
+            params![store.map(|s| s.0), QUARANTINED_LISTED_MAX as i64],
+            |row| {
+                Ok(QuarantinedEntry {
+                    store: StoreId(row.get(0)?),
+                    lane: LaneId(row.get(1)?),
+                    seq: row.get(2)?,
+                    global: row.get(3)?,
+                    reason: row.get(4)?,
+                    stored: row.get(5)?,
+                })
+            },
+        )?
         .collect()
 }
 
-/// What a lane took on a day, as far as it is stored.
+/// Returns a lane's stored totals for a business day.
 pub fn day_total(
     connection: &Connection,
     lane: i64,

@@ -1,36 +1,40 @@
-//! Where each receipt is, what of it came back in which store, and what is kept for sales that take it back: so that
-//! one store takes back what another one sold, and nothing is paid back twice.
+//! Cross-store returns: a receipt index, the quantities returned in each store, and holds for returns in
+//! progress. Together they let one store refund another store's sale without anything being refunded twice.
 //!
-//! Where receipts are and what came back follows from the entries. What is kept is let go with the entry that ends its
-//! sale.
+//! The index and the returned quantities are derived from journal entries. A hold is released by the entry
+//! that ends its sale.
 
 use std::collections::BTreeMap;
 
 use ledger::{CartId, Entry, LaneId, Seq, StoreId};
 use rusqlite::{Connection, OptionalExtension, params};
 use sale::{Event, LINES_MAX, Receipt, ReceiptCode};
-use wire::{HoldReturn, HqReceipt, ReturnHeld, ReturnedGoods};
+use wire::{HoldReturn, HoldReturnResponse, HqReceipt, ReturnedQuantity};
 
-use super::take::{self, NUMBER_MAX};
+use super::ingest::{self, NUMBER_MAX};
 
-/// How long goods are kept for a sale of whose end nothing is heard, by head office's clock: its lane may be lost.
-const KEPT_FOR_MS: u64 = 30 * 24 * 60 * 60 * 1000;
+/// How long a hold lasts, by head office's clock, if its sale is never reported as ended. This can happen if
+/// the lane is lost.
+const HOLD_TTL_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
-/// The most entries behind a question that are looked through for the end of its sale. A question behind which there
-/// are more is older than any store waits.
+/// The maximum number of entries after a hold request that are searched for the end of its sale. A request
+/// followed by more entries than this has long since timed out.
 const LATER_ENTRIES_MAX: usize = 1_000;
 
-/// The most of one sum: a damaged receipt may say any amount, and must not stop the others from being kept.
+/// The cap on a stored amount. A damaged receipt may contain any amount, and an overflow must not block other
+/// receipts.
 const AMOUNT_MAX: i64 = 1 << 53;
 
-/// Notes a receipt of a store, given by its row and its id, and what comes back with it.
-pub fn note(
+/// Indexes a receipt and records its returns and refunds. The store is identified by both its row id and its
+/// store id.
+pub fn record(
     connection: &Connection,
     (row, store): (i64, StoreId),
     (lane, seq): (i64, Seq),
     receipt: &Receipt,
 ) -> rusqlite::Result<()> {
-    // Of two with one number, one of which a copied disk gave out, the later is it, as in the store's own books.
+    // If a cloned disk produced two receipts with the same number, the later one wins, as in the store's own
+    // ledger.
     connection
         .prepare_cached(
             "INSERT INTO receipt (store, id, lane, seq) VALUES (?1, ?2, ?3, ?4)
@@ -43,10 +47,13 @@ pub fn note(
          ON CONFLICT (receipt, store, is_tender, number)
          DO UPDATE SET amount = max(-?6, min(?6, amount + ?5))",
     )?;
-    let goods = receipt.lines.iter().filter_map(|line| line.takes_back());
-    let goods = goods.map(|part| (false, part));
+    let items = receipt
+        .lines
+        .iter()
+        .filter_map(|line| line.receipted_return());
+    let items = items.map(|part| (false, part));
     let money = receipt.refunds().map(|part| (true, part));
-    for (is_tender, (of, number, amount)) in goods.chain(money) {
+    for (is_tender, (of, number, amount)) in items.chain(money) {
         let code = ReceiptCode::full(of, store);
         let amount = amount.clamp(-AMOUNT_MAX, AMOUNT_MAX);
         add.execute(params![
@@ -56,30 +63,35 @@ pub fn note(
     Ok(())
 }
 
-/// A receipt that a store has sent.
-struct Sold {
+/// A receipt that a store has uploaded.
+struct SoldReceiptEntry {
     by: StoreId,
     entry: Entry,
 }
 
-impl Sold {
-    /// Whether it is what a store means by its code: one with the same mark means a receipt of its own.
+impl SoldReceiptEntry {
+    /// Returns whether this receipt's code refers to this receipt when `store` uses it. Another store with
+    /// the same mark would mean its own receipt.
     fn is_meant_by(&self, store: StoreId) -> bool {
         store == self.by || store.mark() != self.by.mark()
     }
 
-    /// Thousandths that were sold of one of its lines.
+    /// Returns the quantity sold on one line, in thousandths.
     fn sold_milli(&self, line: u32) -> i64 {
-        let receipt = take::receipt(&self.entry).ok().flatten();
+        let receipt = ingest::receipt(&self.entry).ok().flatten();
         let mut lines = receipt.iter().flat_map(|receipt| &receipt.lines);
         let sold = lines.find(|sold| sold.number == line && sold.detail.returned.is_none());
         sold.map_or(0, |sold| sold.quantity.milli())
     }
 }
 
-/// What a store means by a receipt's code. None where it is not known, or two other stores have its mark, and each a
-/// receipt of this number.
-fn sold(connection: &Connection, code: &str, asks: StoreId) -> rusqlite::Result<Option<Sold>> {
+/// Resolves a receipt code on behalf of the store `requester`. Returns `None` if the receipt is unknown, or
+/// if the code is ambiguous because two other stores share its mark and number.
+fn sold(
+    connection: &Connection,
+    code: &str,
+    requester: StoreId,
+) -> rusqlite::Result<Option<SoldReceiptEntry>> {
     let Some(ReceiptCode {
         id,
         mark: Some(mark),
@@ -88,27 +100,27 @@ fn sold(connection: &Connection, code: &str, asks: StoreId) -> rusqlite::Result<
     else {
         return Ok(None);
     };
-    let is_own = mark == asks.mark();
+    let is_own = mark == requester.mark();
     let mut statement = connection.prepare_cached("SELECT id, store FROM store")?;
     let mut stores = statement.query([])?;
     let mut found = None;
     while let Some(store) = stores.next()? {
         let (row, by): (i64, StoreId) = (store.get(0)?, StoreId(store.get(1)?));
-        if by.mark() != mark || (is_own && by != asks) {
+        if by.mark() != mark || (is_own && by != requester) {
             continue;
         }
-        let Some(entry) = printed(connection, row, &id)? else {
+        let Some(entry) = receipt_entry(connection, row, &id)? else {
             continue;
         };
-        if found.replace(Sold { by, entry }).is_some() {
+        if found.replace(SoldReceiptEntry { by, entry }).is_some() {
             return Ok(None);
         }
     }
     Ok(found)
 }
 
-/// The entry that printed a receipt of a store.
-fn printed(connection: &Connection, store: i64, id: &str) -> rusqlite::Result<Option<Entry>> {
+/// Returns the journal entry that contains a store's receipt.
+fn receipt_entry(connection: &Connection, store: i64, id: &str) -> rusqlite::Result<Option<Entry>> {
     connection
         .prepare_cached(
             "SELECT lane.lane, entry.seq, entry.bytes
@@ -126,14 +138,14 @@ fn printed(connection: &Connection, store: i64, id: &str) -> rusqlite::Result<Op
         .optional()
 }
 
-/// What came back of a receipt: thousandths by line, and minor units by tender.
+/// The returns against a receipt: thousandths per line and minor units per tender.
 #[derive(Default)]
 struct Returned {
     lines: BTreeMap<u32, i64>,
     tenders: BTreeMap<u32, i64>,
 }
 
-/// What came back under a code in the stores that count.
+/// Sums the returns against a receipt code in the stores that `counts` accepts.
 fn returned(
     connection: &Connection,
     code: &str,
@@ -160,7 +172,7 @@ fn returned(
     Ok(returned)
 }
 
-/// A receipt by its code, for a store that asks.
+/// Looks up a receipt by its code on behalf of `store`.
 pub fn find(
     connection: &Connection,
     store: StoreId,
@@ -179,32 +191,33 @@ pub fn find(
     }))
 }
 
-/// Keeps goods for a sale, as much of each as is left; gives how much that is.
+/// Holds the requested quantities for a return, limited to what is still returnable. Returns the quantities
+/// held.
 pub fn hold_return(
     connection: &Connection,
     store: StoreId,
-    asked: &HoldReturn,
+    request: &HoldReturn,
     now_ms: u64,
-) -> rusqlite::Result<ReturnHeld> {
+) -> rusqlite::Result<HoldReturnResponse> {
     let now_ms = now_ms.min(NUMBER_MAX);
     connection
-        .prepare_cached("DELETE FROM kept WHERE kept_ms < ?1")?
-        .execute([now_ms.saturating_sub(KEPT_FOR_MS)])?;
-    let mut kept = ReturnHeld { goods: Vec::new() };
-    if has_ended(connection, store, asked)? {
-        return Ok(kept);
+        .prepare_cached("DELETE FROM return_hold WHERE held_ms < ?1")?
+        .execute([now_ms.saturating_sub(HOLD_TTL_MS)])?;
+    let mut held = HoldReturnResponse { items: Vec::new() };
+    if has_ended(connection, store, request)? {
+        return Ok(held);
     }
-    let cart = key(asked.cart);
-    for goods in asked.goods.iter().take(LINES_MAX) {
-        let code = ReceiptCode::full(&goods.receipt, store);
-        let left = left_milli(connection, (store, cart.as_slice()), &code, goods.line)?;
-        // What is kept stays kept, so it does not matter in which order questions arrive.
+    let cart = cart_key(request.cart);
+    for items in request.items.iter().take(LINES_MAX) {
+        let code = ReceiptCode::full(&items.receipt, store);
+        let left = returnable_milli(connection, (store, cart.as_slice()), &code, items.line)?;
+        // A request never reduces a hold, so the order in which requests arrive does not matter.
         let milli = connection
             .prepare_cached(
-                "INSERT INTO kept (store, cart, receipt, line, milli, kept_ms)
+                "INSERT INTO return_hold (store, cart, receipt, line, milli, held_ms)
                  VALUES (?1, ?2, ?3, ?4, min(?5, ?6), ?7)
                  ON CONFLICT (store, cart, receipt, line)
-                 DO UPDATE SET milli = min(max(milli, ?5), ?6), kept_ms = ?7
+                 DO UPDATE SET milli = min(max(milli, ?5), ?6), held_ms = ?7
                  RETURNING milli",
             )?
             .query_row(
@@ -212,31 +225,31 @@ pub fn hold_return(
                     store.0,
                     cart,
                     code,
-                    goods.line,
-                    goods.milli.max(0),
+                    items.line,
+                    items.milli.max(0),
                     left,
                     now_ms
                 ],
                 |row| row.get(0),
             )?;
-        kept.goods.push(ReturnedGoods {
+        held.items.push(ReturnedQuantity {
             milli,
-            ..goods.clone()
+            ..items.clone()
         });
     }
-    Ok(kept)
+    Ok(held)
 }
 
-/// A sale in the books: no damaged number of one is too large for them.
-fn key(cart: CartId) -> Vec<u8> {
+/// Encodes a cart id as a blob, so that a corrupted cart number cannot overflow a SQLite integer.
+fn cart_key(cart: CartId) -> Vec<u8> {
     [cart.lane.0.as_slice(), &cart.number.to_be_bytes()].concat()
 }
 
-/// Whether the sale was over before the question about it arrived.
+/// Returns whether the sale ended before this hold request arrived.
 fn has_ended(
     connection: &Connection,
     store: StoreId,
-    asked: &HoldReturn,
+    request: &HoldReturn,
 ) -> rusqlite::Result<bool> {
     let mut statement = connection.prepare_cached(
         "SELECT entry.seq, entry.bytes
@@ -244,47 +257,48 @@ fn has_ended(
          WHERE store.store = ?1 AND lane.lane = ?2 AND entry.seq > ?3
          ORDER BY entry.seq",
     )?;
-    let after = asked.after.min(NUMBER_MAX);
-    let mut rows = statement.query(params![store.0, asked.lane.0, after])?;
+    let after = request.after.min(NUMBER_MAX);
+    let mut rows = statement.query(params![store.0, request.lane.0, after])?;
     for _ in 0..LATER_ENTRIES_MAX {
         let Some(row) = rows.next()? else {
             return Ok(false);
         };
         let entry = Entry {
-            lane: asked.lane,
+            lane: request.lane,
             seq: row.get(0)?,
             bytes: row.get(1)?,
         };
-        let event = take::event(&entry).ok().flatten();
-        if event.as_ref().and_then(ended_by) == Some(asked.cart) {
+        let event = ingest::event(&entry).ok().flatten();
+        if event.as_ref().and_then(ended_by) == Some(request.cart) {
             return Ok(true);
         }
     }
     Ok(true)
 }
 
-/// What is left of a receipt's line for a sale of a store, in thousandths.
-fn left_milli(
+/// Returns the quantity of a receipt line that the given sale may still return, in thousandths.
+fn returnable_milli(
     connection: &Connection,
     (store, cart): (StoreId, &[u8]),
     code: &str,
     line: u32,
 ) -> rusqlite::Result<i64> {
     let Some(sold) = sold(connection, code, store)? else {
-        // A receipt of its own may be on its way here, and no other store can have been told of it.
+        // The store's own receipt may not be uploaded yet, in which case no other store can know about it.
         let is_own = ReceiptCode::name(code, store) != code;
         return Ok(if is_own { i64::MAX } else { 0 });
     };
     let returned = returned(connection, code, |by| sold.is_meant_by(by))?;
     let returned = returned.lines.get(&line).copied().unwrap_or(0);
-    let mut statement = connection
-        .prepare_cached("SELECT store, cart, milli FROM kept WHERE receipt = ?1 AND line = ?2")?;
+    let mut statement = connection.prepare_cached(
+        "SELECT store, cart, milli FROM return_hold WHERE receipt = ?1 AND line = ?2",
+    )?;
     let mut rows = statement.query(params![code, line])?;
     let mut left = sold.sold_milli(line).saturating_sub(returned);
     while let Some(row) = rows.next()? {
         let (by, of): (StoreId, Vec<u8>) = (StoreId(row.get(0)?), row.get(1)?);
         let is_other_sale = match by == store {
-            // The lanes of the store that sold it know of each other what they take back.
+            // Lanes of the selling store coordinate their returns among themselves.
             true => store != sold.by && of != cart,
             false => sold.is_meant_by(by),
         };
@@ -295,7 +309,7 @@ fn left_milli(
     Ok(left.max(0))
 }
 
-/// The sale that is over with an event.
+/// Returns the sale that `event` ends, if any.
 pub fn ended_by(event: &Event) -> Option<CartId> {
     match event {
         Event::Completed { cart, .. } | Event::CartVoided { cart, .. } => Some(*cart),
@@ -303,23 +317,27 @@ pub fn ended_by(event: &Event) -> Option<CartId> {
     }
 }
 
-/// Lets go of what was kept for a sale.
-pub fn let_go(connection: &Connection, store: StoreId, cart: CartId) -> rusqlite::Result<()> {
+/// Releases a sale's holds.
+pub fn release_holds(
+    connection: &Connection,
+    store: StoreId,
+    cart: CartId,
+) -> rusqlite::Result<()> {
     connection
-        .prepare_cached("DELETE FROM kept WHERE store = ?1 AND cart = ?2")?
-        .execute(params![store.0, key(cart)])?;
+        .prepare_cached("DELETE FROM return_hold WHERE store = ?1 AND cart = ?2")?
+        .execute(params![store.0, cart_key(cart)])?;
     Ok(())
 }
 
-/// What is wrong where more came back with a receipt than was sold, in words for a person. Where only the store that
-/// sold it took it back, its own books have found that.
+/// Returns a message if this receipt causes more to be returned than was sold. Cases that involve only the
+/// selling store are skipped, because its own ledger detects them.
 pub fn over_returned(
     connection: &Connection,
     store: StoreId,
     receipt: &Receipt,
 ) -> rusqlite::Result<Option<String>> {
     let lines = receipt.lines.iter();
-    for (of, line, _) in lines.filter_map(|line| line.takes_back()) {
+    for (of, line, _) in lines.filter_map(|line| line.receipted_return()) {
         let code = ReceiptCode::full(of, store);
         let Some(sold) = sold(connection, &code, store)? else {
             continue;
@@ -330,8 +348,9 @@ pub fn over_returned(
         let is_over = all.lines.get(&line) > Some(&sold.sold_milli(line));
         if is_over && elsewhere.lines.contains_key(&line) {
             return Ok(Some(format!(
-                "more of line {line} of receipt {code} came back than was sold, not all of it in the store \
-                 that sold it; the last of it with receipt {}: check who was given the money",
+                "more of line {line} of receipt {code} was returned than was sold, at least \
+                 partly in another store; the last return was on receipt {}: check who \
+                 received the refund",
                 receipt.id
             )));
         }

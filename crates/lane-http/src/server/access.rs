@@ -1,9 +1,9 @@
-//! The part of the local API about who may change the store: managers, badges and the tokens of programs.
+//! The local API's access control endpoints: managers, badges and program tokens.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use api::Problem;
+use api::LaneProblem;
 use axum::Json;
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::StatusCode;
@@ -16,8 +16,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::description::{Operation, Taken};
-use super::{Failure, Local, Route, Shared, failure};
+use super::description::{DescribeRequest, Operation};
+use super::{ApiError, Route, ServerState, Shared, failure};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;
@@ -26,54 +26,61 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/author",
-            "Checks a manager or a token, and answers the name under which their changes are journalled.",
+            "Verifies a manager's credentials or a token, and returns the author name under \
+             which their changes are journaled.",
             author,
         ),
         Route::post(
             "/v1/employees/{number}/badge",
-            "Issues a badge, replacing the employee's last one, or revokes it.",
+            "Issues or revokes an employee's badge. A new badge replaces the previous one.",
             badge,
         ),
         Route::post(
             "/v1/tokens/{name}",
-            "Issues a token for a program, replacing its last one, or revokes it.",
+            "Issues or revokes a program's token. A new token replaces the previous one.",
             token,
         ),
     ]
 }
 
-/// The manager or program that a request's headers prove.
+/// The manager or program that a request's headers authenticate.
 pub(super) struct Author(pub String);
 
-impl FromRequestParts<Arc<Local>> for Author {
-    type Rejection = Failure;
+impl FromRequestParts<Arc<ServerState>> for Author {
+    type Rejection = ApiError;
 
-    async fn from_request_parts(parts: &mut Parts, local: &Arc<Local>) -> Result<Author, Failure> {
+    async fn from_request_parts(
+        parts: &mut Parts,
+        local: &Arc<ServerState>,
+    ) -> Result<Author, ApiError> {
         let headers = [MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER].map(|name| {
             let value = parts.headers.get(name)?;
             Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
         });
-        let given = match headers {
+        let credentials = match headers {
             [_, _, Some(token)] => Authorization::Token(token),
             [manager, Some(pin), _] => {
                 Authorization::Manager(EmployeeId(manager.unwrap_or_default()), Pin(pin))
             }
             _ => Authorization::None,
         };
-        match local.lane.authorize(&given).await {
+        match local.lane.authorize(&credentials).await {
             Ok(author) => Ok(Author(author)),
-            Err(problem @ Problem::Refused { .. }) => Err(Failure(StatusCode::FORBIDDEN, problem)),
+            Err(problem @ LaneProblem::Refused { .. }) => {
+                Err(ApiError(StatusCode::FORBIDDEN, problem))
+            }
             Err(problem) => Err(failure(problem)),
         }
     }
 }
 
-impl Taken for Author {
+impl DescribeRequest for Author {
     fn describe(operation: &mut Operation<'_>) {
         for (name, about) in [
             (
                 MANAGER_HEADER,
-                "A manager's number. A store that has managers answers 403 without one or a token.",
+                "A manager's employee number. If the store has managers, a request without \
+                 this or a token gets a 403 response.",
             ),
             (PIN_HEADER, "That manager's PIN or badge."),
             (TOKEN_HEADER, "A program's token, instead of a manager."),
@@ -88,7 +95,7 @@ impl Taken for Author {
     }
 }
 
-async fn author(_: Shared, Author(author): Author) -> Result<Json<String>, Failure> {
+async fn author(_: Shared, Author(author): Author) -> Result<Json<String>, ApiError> {
     Ok(Json(author))
 }
 
@@ -98,7 +105,7 @@ async fn author(_: Shared, Author(author): Author) -> Result<Json<String>, Failu
 struct CredentialRequest {
     manager: EmployeeId,
     pin: Pin,
-    /// What a token may change.
+    /// The kinds of data that the token may change.
     #[serde(default)]
     scopes: BTreeSet<TokenScope>,
     #[serde(default)]
@@ -107,7 +114,7 @@ struct CredentialRequest {
 
 #[derive(Serialize, JsonSchema)]
 struct IssuedCredential {
-    /// Shown only this once; null after a revocation.
+    /// The secret, which is shown only once. It is null after a revocation.
     secret: Option<String>,
 }
 
@@ -115,7 +122,7 @@ async fn badge(
     State(local): Shared,
     Path(number): Path<EmployeeId>,
     Json(request): Json<CredentialRequest>,
-) -> Result<Json<IssuedCredential>, Failure> {
+) -> Result<Json<IssuedCredential>, ApiError> {
     set(&local, CredentialHolder::Employee(number), request).await
 }
 
@@ -123,37 +130,41 @@ async fn token(
     State(local): Shared,
     Path(name): Path<String>,
     Json(request): Json<CredentialRequest>,
-) -> Result<Json<IssuedCredential>, Failure> {
+) -> Result<Json<IssuedCredential>, ApiError> {
     if name.len() > NAME_BYTES_MAX || (request.scopes.is_empty() && !request.revoke) {
         let message =
-            format!("Give the token a name of at most {NAME_BYTES_MAX} letters, and a scope.");
-        return Err(Failure(
+            format!("Give the token a name of at most {NAME_BYTES_MAX} characters, and a scope.");
+        return Err(ApiError(
             StatusCode::CONFLICT,
-            Problem::Unavailable { message },
+            LaneProblem::Unavailable { message },
         ));
     }
     set(&local, CredentialHolder::Program(name), request).await
 }
 
 async fn set(
-    local: &Local,
+    local: &ServerState,
     holder: CredentialHolder,
     request: CredentialRequest,
-) -> Result<Json<IssuedCredential>, Failure> {
+) -> Result<Json<IssuedCredential>, ApiError> {
     let lane = &local.lane;
-    let manager = lane.prove(&request.manager, &request.pin, Role::Manager);
+    let manager = lane.authenticate(&request.manager, &request.pin, Role::Manager);
     let manager = manager.await.map_err(failure)?.id;
     if !request.revoke {
-        let secret = lane.issue(manager, holder, request.scopes).await;
+        let secret = lane.issue_credential(manager, holder, request.scopes).await;
         let secret = Some(secret.map_err(failure)?);
         return Ok(Json(IssuedCredential { secret }));
     }
-    if lane.revoke(manager, holder).await.map_err(failure)? {
+    if lane
+        .revoke_credential(manager, holder)
+        .await
+        .map_err(failure)?
+    {
         return Ok(Json(IssuedCredential { secret: None }));
     }
     let message = "There is no such badge or token. Check the number or name.".to_owned();
-    Err(Failure(
+    Err(ApiError(
         StatusCode::NOT_FOUND,
-        Problem::Unavailable { message },
+        LaneProblem::Unavailable { message },
     ))
 }

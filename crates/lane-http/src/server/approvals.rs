@@ -1,67 +1,67 @@
-//! The part of the local API about what cashiers ask others to approve.
+//! The local API's endpoints for approval requests.
 
-use api::Done;
+use api::CommandOutput;
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::EmployeeId;
-use sale::{ApprovalAsked, Command, Pin};
+use sale::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Failure, Route, Shared, answered, refused, unavailable};
+use super::{ApiError, Route, Shared, refused, to_response, unavailable};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/approvals",
-            "Answers what cashiers of this lane and of those in reach ask others to approve, this \
-             lane first.",
+            "Returns the open approval requests of this lane and of reachable lanes, this \
+             lane's first.",
             approvals,
         ),
         Route::post(
             "/v1/approvals",
-            "Asks for the approval of a command, here and at every lane in reach. The command is \
-             carried out once somebody approves it. Anything else that is done at this lane \
-             withdraws the request, and so do two minutes.",
-            ask,
+            "Requests approval of a command at this lane and every reachable one. The \
+             command is executed once someone approves it. The request is withdrawn after \
+             two minutes, or when anything else is done at this lane.",
+            request_approval,
         ),
         Route::post(
             "/v1/approvals/{id}",
-            "Approves what is asked for, here or at another lane. The PIN is checked at this lane \
-             and goes no further.",
+            "Approves a request from this lane or another. The PIN is verified at this lane \
+             and is not sent to any other.",
             approve,
         ),
     ]
 }
 
-/// A command that needs an approval.
+/// A command that needs approval.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Asking {
+struct RequestApprovalBody {
     command: Command,
     /// The reason, if the command has none of its own.
     #[serde(default)]
     reason: String,
 }
 
-/// Who approves it.
+/// The approver's credentials.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Approving {
+struct ApproveBody {
     employee: EmployeeId,
     pin: Pin,
 }
 
-async fn approvals(State(local): Shared) -> Json<Vec<ApprovalAsked>> {
+async fn approvals(State(local): Shared) -> Json<Vec<ApprovalRequest>> {
     Json(local.lane.approvals())
 }
 
-async fn ask(
+async fn request_approval(
     State(local): Shared,
-    Json(asking): Json<Asking>,
-) -> Result<Json<ApprovalAsked>, Failure> {
-    let asked = local.lane.ask_approval(&asking.command, &asking.reason);
+    Json(body): Json<RequestApprovalBody>,
+) -> Result<Json<ApprovalRequest>, ApiError> {
+    let asked = local.lane.request_approval(&body.command, &body.reason);
     let asked = asked.map_err(unavailable)?;
     let asked = asked.map_err(|refusal| refused(&local, StatusCode::CONFLICT, refusal))?;
     Ok(Json(asked))
@@ -70,8 +70,8 @@ async fn ask(
 async fn approve(
     State(local): Shared,
     Path(id): Path<String>,
-    Json(approving): Json<Approving>,
-) -> Result<Json<Done>, Failure> {
-    let Approving { employee, pin } = approving;
-    answered(local.lane.approve(&id, employee, pin).await)
+    Json(body): Json<ApproveBody>,
+) -> Result<Json<CommandOutput>, ApiError> {
+    let ApproveBody { employee, pin } = body;
+    to_response(local.lane.approve(&id, employee, pin).await)
 }

@@ -1,6 +1,6 @@
-//! The part of the local API about customers. It needs someone signed in, and the journal says who looked.
+//! The local API's customer endpoints. They require a signed-in employee, and each access is journaled.
 
-use api::{CustomerFound, CustomerKnown, PurchaseSummary};
+use api::{CustomerMatch, CustomerProfile, PurchaseSummary};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use catalog::CustomerId;
@@ -8,27 +8,26 @@ use i18n::missing;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Failure, Route, Shared, failure, not_found, unavailable};
+use super::{ApiError, Route, Shared, failure, not_found, unavailable};
 
-/// The most receipts of one answer.
+/// The maximum number of receipts in one response.
 const RECEIPTS_MAX: usize = 100;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/customers",
-            "Finds customers, 30 at most, in the order of their numbers.",
+            "Searches for customers and returns up to 30, ordered by number.",
             search,
         ),
         Route::get(
             "/v1/customers/{number}",
-            "Looks up a customer by the number on the loyalty card. Two customers who were merged \
-             are one.",
+            "Looks up a customer by loyalty card number. Merged customers are returned as one.",
             customer,
         ),
         Route::get(
             "/v1/customers/{number}/receipts",
-            "Answers a page of what a customer bought, the newest receipt first. The last page \
+            "Returns a page of a customer's purchases, newest receipt first. The last page \
              has fewer receipts than `limit`.",
             receipts,
         ),
@@ -37,7 +36,7 @@ pub(super) fn routes() -> Vec<Route> {
 
 #[derive(Deserialize, JsonSchema)]
 struct CustomerQuery {
-    /// A customer's number, the last digits of a telephone number, at least four, an e-mail address, or words of a
+    /// A customer number, at least the last four digits of a phone number, an email address, or words from a
     /// name.
     search: String,
 }
@@ -45,7 +44,7 @@ struct CustomerQuery {
 async fn search(
     State(local): Shared,
     Query(query): Query<CustomerQuery>,
-) -> Result<Json<Vec<CustomerFound>>, Failure> {
+) -> Result<Json<Vec<CustomerMatch>>, ApiError> {
     local
         .lane
         .find_customers(&query.search)
@@ -57,10 +56,10 @@ async fn search(
 async fn customer(
     State(local): Shared,
     Path(number): Path<CustomerId>,
-) -> Result<Json<CustomerKnown>, Failure> {
+) -> Result<Json<CustomerProfile>, ApiError> {
     local
         .lane
-        .viewing(vec![number.clone()])
+        .audit_customer_access(vec![number.clone()])
         .await
         .map_err(failure)?;
     match local.lane.customer(&number).map_err(unavailable)? {
@@ -73,7 +72,7 @@ async fn customer(
 struct ReceiptsQuery {
     /// The receipt after which the page begins.
     after: Option<String>,
-    /// 100 at most, which is also the default.
+    /// The page size. The default and maximum is 100.
     limit: Option<usize>,
 }
 
@@ -81,10 +80,10 @@ async fn receipts(
     State(local): Shared,
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
-) -> Result<Json<Vec<PurchaseSummary>>, Failure> {
+) -> Result<Json<Vec<PurchaseSummary>>, ApiError> {
     local
         .lane
-        .viewing(vec![number.clone()])
+        .audit_customer_access(vec![number.clone()])
         .await
         .map_err(failure)?;
     let limit = query.limit.unwrap_or(RECEIPTS_MAX).clamp(1, RECEIPTS_MAX);

@@ -1,4 +1,4 @@
-//! The part of the local API about a lane's day: its reports.
+//! The local API's endpoints for a lane's reports.
 
 use std::sync::Arc;
 
@@ -6,54 +6,54 @@ use api::LaneView;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use catalog::{EmployeeId, Permission, Reference, Settings};
-use devices::{Document, ReportHead, ReportKind, ReportNames, Title};
+use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
 use i18n::missing;
-use lane::{report_names, z_on_paper};
+use lane::{report_names, z_report_document};
 use ledger::StoreView;
 use sale::{Event, LocalTime, Refusal, Register, Sales, Tally};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::paper::{FormatQuery, Rendered, render};
-use super::{Failure, Local, Route, Shared, not_found, refused, store_day, unavailable};
+use super::render::{FormatQuery, Rendered, render};
+use super::{ApiError, Route, ServerState, Shared, not_found, refused, store_day, unavailable};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/reports/x",
-            "Answers the sums since this lane's last Z report. On paper, the same sums are a \
-             reprint the second time.",
+            "Returns the totals since this lane's last Z report. Rendering the same totals \
+             as a document a second time marks it as a reprint.",
             report_x,
         ),
         Route::get(
             "/v1/reports/z/{number}",
-            "Answers a Z report of this lane, by its number from 1. Its first paper is the \
-             report, all others are reprints.",
+            "Returns one of this lane's Z reports by number, starting at 1. The first \
+             rendered document is the original, and later ones are reprints.",
             report_z,
         ),
         Route::get(
             "/v1/reports/day",
-            "Answers the report of a business day of the whole store, as far as this lane knows: \
-             an X report while the day is open, a Z report once it is closed.",
+            "Returns the whole store's report for a business day, as far as this lane \
+             knows: an X report while the day is open, and a Z report once it is closed.",
             store_day::report_day,
         ),
     ]
 }
 
-/// The sums of a report, and how much was sold.
+/// A report's totals and sales figures.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct Report {
     #[serde(flatten)]
-    sums: Arc<Tally>,
+    totals: Arc<Tally>,
     sales: Sales,
 }
 
 impl Report {
-    pub(super) fn of(sums: impl Into<Arc<Tally>>) -> Report {
-        let sums = sums.into();
+    pub(super) fn of(totals: impl Into<Arc<Tally>>) -> Report {
+        let totals = totals.into();
         Report {
-            sales: sums.sales(),
-            sums,
+            sales: totals.sales(),
+            totals,
         }
     }
 }
@@ -62,12 +62,12 @@ impl Report {
 #[derive(Serialize, JsonSchema)]
 #[serde(untagged)]
 enum ReportX {
-    /// Of a training; nothing of it counts.
+    /// A report from training mode, whose totals do not count.
     Training {
         training: bool,
         report: Report,
     },
-    Sums(Report),
+    Totals(Report),
 }
 
 /// A Z report.
@@ -79,8 +79,8 @@ struct ReportZ {
     at: LocalTime,
 }
 
-/// How the store calls what a report has sums by; ids alone where its data cannot be read.
-pub(super) fn names_of(local: &Local, report: &Tally) -> ReportNames {
+/// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
+pub(super) fn names_of(local: &ServerState, report: &Tally) -> ReportNames {
     let read = local
         .lane
         .read(|tables| report_names(report, &StoreView::new(tables)));
@@ -90,37 +90,37 @@ pub(super) fn names_of(local: &Local, report: &Tally) -> ReportNames {
 async fn report_x(
     State(local): Shared,
     Query(query): Query<FormatQuery>,
-) -> Result<Rendered<ReportX>, Failure> {
-    allowed(&local, Permission::ReportX)?;
+) -> Result<Rendered<ReportX>, ApiError> {
+    require_permission(&local, Permission::ReportX)?;
     let view = local.lane.view().borrow().clone();
-    let register = local.lane.working();
+    let register = local.lane.working_register();
     let report = || Report::of(register.period.clone());
     render(
         &local,
         &query,
-        &Title::ReportX.said(view.language),
+        &DocumentTitle::ReportX.localize(view.language),
         || match register.is_training {
             true => ReportX::Training {
                 training: true,
                 report: report(),
             },
-            false => ReportX::Sums(report()),
+            false => ReportX::Totals(report()),
         },
-        || x_on_paper(&local, &view, &register),
+        || render_x(&local, &view, &register),
     )
 }
 
-/// The same on paper, with its title.
-pub(super) fn report_x_paper(local: &Local) -> Result<(String, Document), Failure> {
-    allowed(local, Permission::ReportX)?;
+/// Returns the X report as a document, with its title.
+pub(super) fn report_x_document(local: &ServerState) -> Result<(String, Document), ApiError> {
+    require_permission(local, Permission::ReportX)?;
     let view = local.lane.view().borrow().clone();
-    let document = x_on_paper(local, &view, &local.lane.working());
-    Ok((Title::ReportX.said(view.language), document))
+    let document = render_x(local, &view, &local.lane.working_register());
+    Ok((DocumentTitle::ReportX.localize(view.language), document))
 }
 
-fn x_on_paper(local: &Local, view: &LaneView, register: &Register) -> Document {
+fn render_x(local: &ServerState, view: &LaneView, register: &Register) -> Document {
     let tally = &register.period;
-    let head = ReportHead {
+    let head = ReportHeader {
         store_name: view.store_name.clone(),
         kind: match register.is_training {
             true => ReportKind::TrainingX,
@@ -129,7 +129,7 @@ fn x_on_paper(local: &Local, view: &LaneView, register: &Register) -> Document {
         lane_name: view.lane_name.clone(),
         at: view.now,
         language: view.language,
-        reprint: !register.is_training && local.lane.reprints_x(register.reports_z, tally),
+        reprint: !register.is_training && local.lane.record_x_print(register.reports_z, tally),
         names: names_of(local, tally),
     };
     devices::report(&head, tally, view.currency)
@@ -139,55 +139,58 @@ async fn report_z(
     State(local): Shared,
     Path(number): Path<u64>,
     Query(query): Query<FormatQuery>,
-) -> Result<Rendered<ReportZ>, Failure> {
-    let made = z_of(&local, number)?;
+) -> Result<Rendered<ReportZ>, ApiError> {
+    let stored = load_z_report(&local, number)?;
     render(
         &local,
         &query,
-        &title_of_z(&made, number),
+        &z_title(&stored, number),
         || ReportZ {
             number,
-            report: Report::of(made.report.clone()),
-            by: made.by.clone(),
-            at: made.at,
+            report: Report::of(stored.report.clone()),
+            by: stored.by.clone(),
+            at: stored.at,
         },
-        || made.on_paper(&local, number),
+        || stored.document(&local, number),
     )
 }
 
-/// The same on paper, with its title.
-pub(super) fn report_z_paper(local: &Local, number: u64) -> Result<(String, Document), Failure> {
-    let made = z_of(local, number)?;
-    Ok((title_of_z(&made, number), made.on_paper(local, number)))
+/// Returns a Z report as a document, with its title.
+pub(super) fn report_z_document(
+    local: &ServerState,
+    number: u64,
+) -> Result<(String, Document), ApiError> {
+    let stored = load_z_report(local, number)?;
+    Ok((z_title(&stored, number), stored.document(local, number)))
 }
 
-fn title_of_z(made: &Made, number: u64) -> String {
-    Title::ReportZ(number).said(made.settings.language)
+fn z_title(stored: &StoredZReport, number: u64) -> String {
+    DocumentTitle::ReportZ(number).localize(stored.settings.language)
 }
 
-/// A Z report that was made.
-struct Made {
+/// A Z report loaded from the journal.
+struct StoredZReport {
     report: Box<Tally>,
     by: EmployeeId,
     at: LocalTime,
     settings: Settings,
 }
 
-impl Made {
-    fn on_paper(&self, local: &Local, number: u64) -> Document {
+impl StoredZReport {
+    fn document(&self, local: &ServerState, number: u64) -> Document {
         let lane_name = &local.lane.identity().lane_name;
-        let reprint = local.lane.reprints_z(number);
+        let reprint = local.lane.record_z_print(number);
         let names = names_of(local, &self.report);
         let (report, settings) = (&self.report, &self.settings);
-        z_on_paper(number, report, self.at, lane_name, settings, reprint, names)
+        z_report_document(number, report, self.at, lane_name, settings, reprint, names)
     }
 }
 
-fn z_of(local: &Local, number: u64) -> Result<Made, Failure> {
-    let settings = allowed(local, Permission::ReportZ)?;
+fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiError> {
+    let settings = require_permission(local, Permission::ReportZ)?;
     let found = local.lane.report_z(number);
     match found.map_err(unavailable)? {
-        Some(Event::ReportedZ { report, by, at, .. }) => Ok(Made {
+        Some(Event::ReportedZ { report, by, at, .. }) => Ok(StoredZReport {
             report,
             by,
             at,
@@ -197,15 +200,18 @@ fn z_of(local: &Local, number: u64) -> Result<Made, Failure> {
     }
 }
 
-/// The store's settings, where whoever is signed in may have a report: it says what should be in the
-/// drawer.
-pub(super) fn allowed(local: &Local, action: Permission) -> Result<Settings, Failure> {
+/// Checks that the signed-in employee has the permission, and returns the store's settings. Reports are
+/// restricted because they reveal how much should be in the drawer.
+pub(super) fn require_permission(
+    local: &ServerState,
+    action: Permission,
+) -> Result<Settings, ApiError> {
     let settings = local
         .lane
         .read(|tables| Ok(StoreView::new(tables).settings()))
         .map_err(unavailable)?;
     let needs = settings.role_for(action);
-    let refusal = match &local.lane.working().cashier {
+    let refusal = match &local.lane.working_register().cashier {
         None => Refusal::NotSignedIn,
         Some(cashier) if cashier.role < needs => Refusal::NotAllowed { needs },
         Some(_) => return Ok(Arc::unwrap_or_clone(settings)),

@@ -1,7 +1,6 @@
-//! The description of the API in OpenAPI 3.1, made from its routes and from the types that their handlers take
-//! and answer.
+//! Generates the API's OpenAPI 3.1 description from its routes and its handlers' request and response types.
 
-use api::Problem;
+use api::LaneProblem;
 use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
@@ -10,24 +9,25 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
-use super::{DESCRIPTION_PATH, Failure, Route, TokenProblem};
+use super::{ApiError, DESCRIPTION_PATH, Route, TokenProblem};
 
-/// Where the description has its schemas.
+/// The location of the schemas within the description.
 const SCHEMAS: &str = "/components/schemas";
 
-const ABOUT: &str = "The local API of one lane, on loopback. It takes the same commands and shows the same events \
-    as the lane's window. Every request but that for this description carries the token of the lane's data folder \
-    (file api-token). While the lane runs, api.json in the same folder says the address.";
+const ABOUT: &str = "The local API of one lane, served on loopback. It accepts the same commands and reports \
+ the same events as the lane's window. Every request, except the one for this description, \
+ must carry the token from the file api-token in the lane's data directory. While the lane \
+ is running, api.json in the same directory contains its address.";
 
-const ABOUT_PROBLEMS: &str = "It was not done, and nothing was changed. 404: there is no such thing. 409: the \
-    rules do not allow it as things stand. 503: the lane cannot do it now.";
+const ABOUT_PROBLEMS: &str = "The request failed and nothing was changed. 404: not found. 409: the rules do not allow it \
+ in the current state. 503: the lane is temporarily unable to do it.";
 
-/// The schemas of everything that goes over the API.
+/// The schemas of all request and response types.
 struct Schemas {
-    /// Of requests, which may leave out what has a default.
+    /// Request schemas, in which fields with a default are optional.
     requests: SchemaGenerator,
-    /// Of answers, which always have it.
-    answers: SchemaGenerator,
+    /// Response schemas, in which fields with a default are always present.
+    responses: SchemaGenerator,
 }
 
 impl Schemas {
@@ -36,12 +36,12 @@ impl Schemas {
         let settings = settings.with(|settings| settings.definitions_path = SCHEMAS.into());
         Schemas {
             requests: settings.clone().for_deserialize().into_generator(),
-            answers: settings.for_serialize().into_generator(),
+            responses: settings.for_serialize().into_generator(),
         }
     }
 }
 
-/// An operation as far as it is described.
+/// A builder for one operation's description.
 pub(super) struct Operation<'a> {
     path: &'static str,
     parameters: Vec<Value>,
@@ -51,18 +51,18 @@ pub(super) struct Operation<'a> {
 }
 
 impl Operation<'_> {
-    /// The schema of what is answered.
-    pub(super) fn answer_schema<T: JsonSchema>(&mut self) -> Value {
-        self.schemas.answers.subschema_for::<T>().to_value()
+    /// Returns the schema for a response type.
+    pub(super) fn response_schema<T: JsonSchema>(&mut self) -> Value {
+        self.schemas.responses.subschema_for::<T>().to_value()
     }
 
-    /// Describes the answer where all went well, by media types.
-    pub(super) fn answers(&mut self, content: Value) {
+    /// Describes the success response, keyed by media type.
+    pub(super) fn set_response(&mut self, content: Value) {
         let answer = json!({ "description": "Success.", "content": content });
         self.responses.insert("200".to_owned(), answer);
     }
 
-    fn takes(&mut self, content: Value) {
+    fn set_request_body(&mut self, content: Value) {
         self.body = Some(json!({ "required": true, "content": content }));
     }
 
@@ -70,11 +70,11 @@ impl Operation<'_> {
         &mut self,
         place: &str,
         name: &str,
-        is_needed: bool,
+        is_required: bool,
         mut schema: Value,
     ) {
         let about = schema["description"].take();
-        // What may be left out of an address is never null there.
+        // An optional URL parameter can be omitted but is never null.
         for kinds in ["type", "anyOf"] {
             if let Some(Value::Array(kinds)) = schema.get_mut(kinds) {
                 kinds.retain(|kind| *kind != "null" && kind["type"] != "null");
@@ -84,14 +84,14 @@ impl Operation<'_> {
             fields.retain(|_, field| !field.is_null());
         }
         let mut parameter =
-            json!({ "name": name, "in": place, "required": is_needed, "schema": schema });
+            json!({ "name": name, "in": place, "required": is_required, "schema": schema });
         if about.is_string() {
             parameter["description"] = about;
         }
         self.parameters.push(parameter);
     }
 
-    fn described(self, about: &str) -> Value {
+    fn finish(self, about: &str) -> Value {
         let mut described = json!({
             "summary": about,
             "parameters": self.parameters,
@@ -105,16 +105,16 @@ impl Operation<'_> {
     }
 }
 
-/// A part of a request, as a handler takes it.
-pub(super) trait Taken {
+/// An extractor that can describe its part of a request.
+pub(super) trait DescribeRequest {
     fn describe(operation: &mut Operation<'_>);
 }
 
-impl<S> Taken for State<S> {
+impl<S> DescribeRequest for State<S> {
     fn describe(_: &mut Operation<'_>) {}
 }
 
-impl<T: JsonSchema> Taken for Path<T> {
+impl<T: JsonSchema> DescribeRequest for Path<T> {
     fn describe(operation: &mut Operation<'_>) {
         let schema = operation.schemas.requests.subschema_for::<T>();
         let path = operation.path;
@@ -123,54 +123,54 @@ impl<T: JsonSchema> Taken for Path<T> {
     }
 }
 
-impl<T: JsonSchema> Taken for Query<T> {
+impl<T: JsonSchema> DescribeRequest for Query<T> {
     fn describe(operation: &mut Operation<'_>) {
         let mut schema = T::json_schema(&mut operation.schemas.requests);
-        let needed = schema.remove("required").unwrap_or_default();
+        let required = schema.remove("required").unwrap_or_default();
         let Some(Value::Object(fields)) = schema.remove("properties") else {
             return;
         };
         for (name, field) in fields {
-            let mut needed = needed.as_array().into_iter().flatten();
-            let is_needed = needed.any(|needed| *needed == name);
-            operation.parameter("query", &name, is_needed, field);
+            let mut required = required.as_array().into_iter().flatten();
+            let is_required = required.any(|required| *required == name);
+            operation.parameter("query", &name, is_required, field);
         }
     }
 }
 
-impl<T: JsonSchema> Taken for Json<T> {
+impl<T: JsonSchema> DescribeRequest for Json<T> {
     fn describe(operation: &mut Operation<'_>) {
         let schema = operation.schemas.requests.subschema_for::<T>();
-        operation.takes(json!({ "application/json": { "schema": schema } }));
+        operation.set_request_body(json!({ "application/json": { "schema": schema } }));
     }
 }
 
-impl Taken for Bytes {
+impl DescribeRequest for Bytes {
     fn describe(operation: &mut Operation<'_>) {
-        operation.takes(json!({ "application/octet-stream": {} }));
+        operation.set_request_body(json!({ "application/octet-stream": {} }));
     }
 }
 
-/// What a handler answers.
-pub(super) trait Answered {
+/// A response type that can describe itself.
+pub(super) trait DescribeResponse {
     fn describe(operation: &mut Operation<'_>);
 }
 
-impl<T: JsonSchema> Answered for Json<T> {
+impl<T: JsonSchema> DescribeResponse for Json<T> {
     fn describe(operation: &mut Operation<'_>) {
-        let schema = operation.answer_schema::<T>();
-        operation.answers(json!({ "application/json": { "schema": schema } }));
+        let schema = operation.response_schema::<T>();
+        operation.set_response(json!({ "application/json": { "schema": schema } }));
     }
 }
 
-impl Answered for NoContent {
+impl DescribeResponse for NoContent {
     fn describe(operation: &mut Operation<'_>) {
         let answer = json!({ "description": "Success." });
         operation.responses.insert("204".to_owned(), answer);
     }
 }
 
-impl<T: Answered> Answered for Result<T, Failure> {
+impl<T: DescribeResponse> DescribeResponse for Result<T, ApiError> {
     fn describe(operation: &mut Operation<'_>) {
         T::describe(operation);
         let problem = json!({ "$ref": "#/components/responses/Problem" });
@@ -178,22 +178,22 @@ impl<T: Answered> Answered for Result<T, Failure> {
     }
 }
 
-/// A handler, described by its types.
-pub(super) trait Described<Parts> {
+/// A handler whose description is derived from its parameter and return types.
+pub(super) trait DescribeHandler<Parts> {
     fn describe(operation: &mut Operation<'_>);
 }
 
 macro_rules! described {
     ($($part:ident)*) => {
-        impl<F, Reply, $($part),*> Described<($($part,)*)> for F
+        impl<F, Reply, $($part),*> DescribeHandler<($($part,)*)> for F
         where
             F: Fn($($part),*) -> Reply,
-            Reply: Future<Output: Answered>,
-            $($part: Taken),*
+            Reply: Future<Output: DescribeResponse>,
+            $($part: DescribeRequest),*
         {
             fn describe(operation: &mut Operation<'_>) {
-                $(<$part as Taken>::describe(operation);)*
-                <Reply::Output as Answered>::describe(operation);
+                $(<$part as DescribeRequest>::describe(operation);)*
+                <Reply::Output as DescribeResponse>::describe(operation);
             }
         }
     };
@@ -215,20 +215,20 @@ fn paths(routes: &[Route], schemas: &mut Schemas) -> Map<String, Value> {
             schemas,
         };
         (route.describe)(&mut operation);
-        let operation = operation.described(route.about);
+        let operation = operation.finish(route.summary);
         let path = paths.entry(route.path).or_insert_with(|| json!({}));
         path[route.method] = operation;
     }
     paths
 }
 
-/// Describes the API that these routes make.
+/// Builds the OpenAPI description for these routes.
 pub(super) fn describe(routes: &[Route]) -> Value {
     let mut schemas = Schemas::new();
     let paths = paths(routes, &mut schemas);
-    let problem = schemas.answers.subschema_for::<Problem>();
-    let unauthorized = schemas.answers.subschema_for::<TokenProblem>();
-    let mut all = schemas.answers.take_definitions(true);
+    let problem = schemas.responses.subschema_for::<LaneProblem>();
+    let unauthorized = schemas.responses.subschema_for::<TokenProblem>();
+    let mut all = schemas.responses.take_definitions(true);
     for (name, request) in schemas.requests.take_definitions(true) {
         let known = all.entry(name).or_insert_with(|| request.clone());
         debug_assert_eq!(*known, request, "a type has one schema");
@@ -245,7 +245,7 @@ pub(super) fn describe(routes: &[Route]) -> Value {
             "url": "http://127.0.0.1:{port}",
             "description": format!("This description is at {DESCRIPTION_PATH}."),
             "variables": {
-                "port": { "default": "0", "description": "See api.json in the lane's folder." },
+                "port": { "default": "0", "description": "See api.json in the lane's data directory." },
             },
         }],
         "security": [{ "token": [] }],
@@ -255,7 +255,7 @@ pub(super) fn describe(routes: &[Route]) -> Value {
                 "token": {
                     "type": "http",
                     "scheme": "bearer",
-                    "description": "The content of api-token in the lane's data folder.",
+                    "description": "The contents of the file api-token in the lane's data directory.",
                 },
             },
             "responses": {

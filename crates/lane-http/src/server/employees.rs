@@ -1,4 +1,4 @@
-//! The part of the local API about employees.
+//! The local API's employee endpoints.
 
 use axum::Json;
 use axum::extract::{Path, State};
@@ -8,27 +8,27 @@ use sale::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{Failure, Route, Shared, failure};
+use super::{ApiError, Route, Shared, failure};
 use crate::employees;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::post(
             "/v1/employees/{number}/pin",
-            "Gives an employee another PIN. The lanes have to be together.",
+            "Changes an employee's PIN. This requires a quorum of lanes.",
             change_pin,
         ),
         Route::post(
             "/v1/employees/{number}/leave",
-            "Notes that an employee has left: they may do nothing any more, and stay on record. \
-             Importing them again takes it back. A manager has to confirm it, and the lanes have \
-             to be together.",
+            "Records that an employee has left. They lose all permissions but stay on \
+             record, and importing them again reactivates them. This requires a manager's \
+             confirmation and a quorum of lanes.",
             leave,
         ),
     ]
 }
 
-/// Another PIN for someone who proves the one they have.
+/// An employee's current PIN and the new one.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct NewPin {
@@ -41,17 +41,17 @@ async fn change_pin(
     State(local): Shared,
     Path(number): Path<EmployeeId>,
     Json(NewPin { pin, new_pin }): Json<NewPin>,
-) -> Result<NoContent, Failure> {
+) -> Result<NoContent, ApiError> {
     let changed = employees::change_pin(&local.lane, &number, &pin, &new_pin).await;
     changed.map_err(failure)?;
     Ok(NoContent)
 }
 
-/// Who confirms that somebody has left.
+/// The credentials of the manager who confirms that an employee has left.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Leaving {
-    /// The number of a manager.
+struct LeaveRequest {
+    /// A manager's employee number.
     manager: EmployeeId,
     pin: Pin,
 }
@@ -59,9 +59,9 @@ struct Leaving {
 async fn leave(
     State(local): Shared,
     Path(number): Path<EmployeeId>,
-    Json(Leaving { manager, pin }): Json<Leaving>,
-) -> Result<NoContent, Failure> {
-    let left = employees::leave(&local.lane, &number, &manager, &pin).await;
+    Json(LeaveRequest { manager, pin }): Json<LeaveRequest>,
+) -> Result<NoContent, ApiError> {
+    let left = employees::deactivate(&local.lane, &number, &manager, &pin).await;
     left.map_err(failure)?;
     Ok(NoContent)
 }

@@ -1,4 +1,4 @@
-//! The part of the local API about what goods cost and what gift cards hold.
+//! The local API's endpoints for prices and gift card balances.
 
 use axum::Json;
 use axum::extract::{Path, State};
@@ -8,26 +8,26 @@ use sale::{PriceCheck, PromotionVerdict, Refusal};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{Failure, Route, Shared, refused, unavailable};
+use super::{ApiError, Route, Shared, refused, unavailable};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/prices/{code}",
-            "Answers what one of what a code stands for costs now at this lane. It can be any \
-             code that can be scanned. No sale is changed, and nobody has to be signed in. If a \
-             sale is open, its prices and promotions apply, and its customer.",
+            "Returns the current unit price at this lane for any scannable code. This does \
+             not change the sale, and nobody needs to be signed in. If a sale is open, its \
+             prices, promotions and customer apply.",
             price,
         ),
         Route::get(
             "/v1/why",
-            "Says of each promotion that the lines of the open sale are about why it is given, or \
-             is not.",
+            "Explains why each promotion that matches the open sale's lines was or was not \
+             applied.",
             why,
         ),
         Route::get(
             "/v1/gift-cards/{number}",
-            "Answers what a gift card holds, as far as this lane knows.",
+            "Returns a gift card's balance, as far as this lane knows.",
             gift_card,
         ),
     ]
@@ -36,46 +36,51 @@ pub(super) fn routes() -> Vec<Route> {
 async fn price(
     State(local): Shared,
     Path(code): Path<String>,
-) -> Result<Json<PriceCheck>, Failure> {
+) -> Result<Json<PriceCheck>, ApiError> {
     match local.lane.price_check(&code).map_err(unavailable)? {
         Ok(check) => Ok(Json(check)),
         Err(refusal) => Err(refused(&local, StatusCode::CONFLICT, refusal)),
     }
 }
 
-async fn why(State(local): Shared) -> Result<Json<Vec<WhyRow>>, Failure> {
-    match local.lane.why().map_err(unavailable)? {
-        Some(verdicts) => Ok(Json(verdicts.into_iter().map(WhyRow::of).collect())),
+async fn why(State(local): Shared) -> Result<Json<Vec<ExplainedVerdict>>, ApiError> {
+    match local.lane.explain_promotions().map_err(unavailable)? {
+        Some(verdicts) => Ok(Json(
+            verdicts.into_iter().map(ExplainedVerdict::of).collect(),
+        )),
         None => Err(refused(&local, StatusCode::CONFLICT, Refusal::NoSale)),
     }
 }
 
-/// A verdict, and the same in words.
+/// A promotion verdict with a human-readable explanation.
 #[derive(Serialize, JsonSchema)]
-struct WhyRow {
+struct ExplainedVerdict {
     #[serde(flatten)]
     verdict: PromotionVerdict,
-    words: String,
+    explanation: String,
 }
 
-impl WhyRow {
-    fn of(verdict: PromotionVerdict) -> WhyRow {
-        let words = verdict.why.to_string();
-        WhyRow { verdict, words }
+impl ExplainedVerdict {
+    fn of(verdict: PromotionVerdict) -> ExplainedVerdict {
+        let explanation = verdict.why.to_string();
+        ExplainedVerdict {
+            verdict,
+            explanation,
+        }
     }
 }
 
 async fn gift_card(
     State(local): Shared,
     Path(number): Path<String>,
-) -> Result<Json<GiftCard>, Failure> {
+) -> Result<Json<GiftCard>, ApiError> {
     match local
         .lane
         .gift_card_balance(&number)
         .await
         .map_err(super::failure)?
     {
-        Some(holds) => Ok(Json(GiftCard { number, holds })),
+        Some(balance) => Ok(Json(GiftCard { number, balance })),
         None => {
             let refusal = Refusal::UnknownGiftCard { number };
             Err(refused(&local, StatusCode::NOT_FOUND, refusal))
@@ -83,9 +88,9 @@ async fn gift_card(
     }
 }
 
-/// A gift card and what it holds.
+/// A gift card and its balance.
 #[derive(Serialize, JsonSchema)]
 struct GiftCard {
     number: String,
-    holds: Money,
+    balance: Money,
 }

@@ -1,201 +1,222 @@
-//! The part of the local API about the lane's printer, and receipts by e-mail.
+//! The local API's endpoints for printing and for emailing receipts.
 
-use api::{PrinterStatus, Problem};
+use api::{LaneProblem, PrinterStatus};
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
-use devices::Beside;
+use devices::ReceiptAttachment;
 use i18n::missing;
-use lane::{NotKept, NotSent, PapersSent};
+use lane::{PrintRequestError, RedirectError, RedirectedJobs};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Failure, Local, Route, Shared, day, not_found, slips};
+use super::{ApiError, Route, ServerState, Shared, day, not_found, tickets};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/printer",
-            "Answers the state of the lane's receipt printer, and the papers that wait for it, \
-             the oldest first.",
+            "Returns the status of the lane's receipt printer and its queued jobs, oldest \
+             first.",
             printer,
         ),
         Route::post(
-            "/v1/printer/papers",
-            "Prints a paper. It waits until the printer has printed it, also over a restart. What \
-             a sale prints by itself needs no request.",
+            "/v1/printer/jobs",
+            "Queues a document for printing. The job stays queued until it is printed, even \
+             across a restart. Documents that a sale prints automatically need no request.",
             print,
         ),
         Route::post(
-            "/v1/printer/papers/{number}/cancel",
-            "Cancels a paper that waits. What a printer has begun comes out all the same.",
+            "/v1/printer/jobs/{number}/cancel",
+            "Cancels a queued print job. A job that has already started printing is not \
+             stopped.",
             cancel,
         ),
         Route::post(
-            "/v1/printer/papers/elsewhere",
-            "Prints everything that waits at another lane. If nobody can say whether a paper \
-             arrived there, it comes out here, marked as a reprint.",
-            elsewhere,
+            "/v1/printer/jobs/redirect",
+            "Redirects all queued print jobs to another lane. If it is unknown whether a \
+             job arrived there, it is printed here and marked as a reprint.",
+            redirect,
         ),
         Route::post(
             "/v1/emails",
-            "Sends a receipt by e-mail. It waits at this lane until the mail server takes it.",
+            "Emails a receipt. The email stays queued at this lane until the mail server \
+             accepts it.",
             email,
         ),
     ]
 }
 
-/// A paper that can be printed.
+/// A document that can be printed.
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 enum Printable {
-    /// A receipt of any lane, by its number, as a reprint.
+    /// A reprint of a receipt from any lane, by receipt number.
     Receipt(String),
-    /// A receipt of any lane without prices.
+    /// A receipt from any lane, without prices.
     GiftReceipt(String),
-    /// What cards paid on a receipt of any lane.
+    /// The card payments on a receipt from any lane.
     CardSlip(String),
-    /// The credit note that a receipt of any lane made, as a reprint.
-    CreditNote(String),
-    /// The slip of a sale that is put aside.
-    Slip(String),
-    /// The X report of this lane.
+    /// A reprint of the store credit issued by a receipt from any lane.
+    StoreCredit(String),
+    /// The ticket for a suspended sale.
+    Ticket(String),
+    /// This lane's X report.
     ReportX,
-    /// A Z report of this lane.
+    /// One of this lane's Z reports, by number.
     ReportZ(u64),
 }
 
-/// A paper that waits.
+/// A queued print job.
 #[derive(Serialize, JsonSchema)]
-struct WaitingPaper {
+struct QueuedJob {
     number: u64,
     title: String,
-    /// In milliseconds since 1970, by this lane's clock.
+    /// The creation time in Unix milliseconds, by this lane's clock.
     made_at_ms: u64,
-    /// A printer has taken some of it.
-    begun: bool,
+    /// Whether the printer has started on the job.
+    started: bool,
 }
 
-/// The number of a paper.
+/// The number of a print job.
 #[derive(Serialize, JsonSchema)]
-struct PaperNumber {
+struct JobNumber {
     number: u64,
 }
 
-/// The printer, and what waits for it.
+/// The printer's status and its queued jobs.
 #[derive(Serialize, JsonSchema)]
 struct PrinterView {
-    /// None where the lane has no printer and no paper waits.
+    /// Null if the lane has no printer and no queued jobs.
     printer: Option<PrinterStatus>,
-    papers: Vec<WaitingPaper>,
+    jobs: Vec<QueuedJob>,
 }
 
 async fn printer(State(local): Shared) -> Json<PrinterView> {
     let print = local.lane.print();
-    let papers = print.waiting();
-    let papers = papers.iter().map(|paper| WaitingPaper {
-        number: paper.number,
-        title: paper.title.clone(),
-        made_at_ms: paper.made_at_ms,
-        begun: paper.begun,
+    let jobs = print.jobs();
+    let jobs = jobs.iter().map(|job| QueuedJob {
+        number: job.number,
+        title: job.title.clone(),
+        made_at_ms: job.made_at_ms,
+        started: job.started,
     });
     Json(PrinterView {
-        papers: papers.collect(),
+        jobs: jobs.collect(),
         printer: print.status.borrow().clone(),
     })
 }
 
-/// Answers once the paper is kept.
+/// Responds once the job is queued.
 async fn print(
     State(local): Shared,
-    Json(asked): Json<Printable>,
-) -> Result<Json<PaperNumber>, Failure> {
+    Json(request): Json<Printable>,
+) -> Result<Json<JobNumber>, ApiError> {
     let lane = &local.lane;
-    let paper = match asked {
-        Printable::Receipt(id) => return answer(&local, lane.print_receipt(&id).await),
+    let titled = match request {
+        Printable::Receipt(id) => return job_response(&local, lane.print_receipt(&id).await),
         Printable::GiftReceipt(id) => {
-            return answer(&local, lane.print_beside(Beside::GiftReceipt, &id).await);
+            return job_response(
+                &local,
+                lane.print_attachment(ReceiptAttachment::GiftReceipt, &id)
+                    .await,
+            );
         }
         Printable::CardSlip(id) => {
-            return answer(&local, lane.print_beside(Beside::CardSlip, &id).await);
+            return job_response(
+                &local,
+                lane.print_attachment(ReceiptAttachment::CardSlip, &id)
+                    .await,
+            );
         }
-        Printable::CreditNote(id) => {
-            may_copy_credit_note(&local)?;
-            return answer(&local, lane.print_beside(Beside::CreditNote, &id).await);
+        Printable::StoreCredit(id) => {
+            check_store_credit_reprint(&local)?;
+            return job_response(
+                &local,
+                lane.print_attachment(ReceiptAttachment::StoreCredit, &id)
+                    .await,
+            );
         }
-        Printable::Slip(slip) => slips::slip_paper(&local, &slip)?,
-        Printable::ReportX => day::report_x_paper(&local)?,
-        Printable::ReportZ(number) => day::report_z_paper(&local, number)?,
+        Printable::Ticket(slip) => tickets::ticket_document(&local, &slip)?,
+        Printable::ReportX => day::report_x_document(&local)?,
+        Printable::ReportZ(number) => day::report_z_document(&local, number)?,
     };
-    let (title, document) = paper;
-    answer(&local, local.lane.print().print(title, document).await)
+    let (title, document) = titled;
+    job_response(&local, local.lane.print().print(title, document).await)
 }
 
-fn answer(local: &Local, kept: Result<u64, NotKept>) -> Result<Json<PaperNumber>, Failure> {
-    match kept {
-        Ok(number) => Ok(Json(PaperNumber { number })),
-        Err(error) => Err(not_kept(local, &error)),
+fn job_response(
+    local: &ServerState,
+    queued: Result<u64, PrintRequestError>,
+) -> Result<Json<JobNumber>, ApiError> {
+    match queued {
+        Ok(number) => Ok(Json(JobNumber { number })),
+        Err(error) => Err(print_error(local, &error)),
     }
 }
 
-pub(super) fn not_kept(local: &Local, error: &NotKept) -> Failure {
-    let message = error.said(local.language());
+pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> ApiError {
+    let message = error.localize(local.language());
     let status = match error {
-        NotKept::Unknown | NotKept::OtherStore(_) | NotKept::Without => StatusCode::NOT_FOUND,
-        NotKept::NoPrinter | NotKept::Full => StatusCode::CONFLICT,
-        NotKept::NoHeadOffice(_) | NotKept::Closing | NotKept::Unreadable(_) => {
-            StatusCode::SERVICE_UNAVAILABLE
-        }
+        PrintRequestError::UnknownReceipt
+        | PrintRequestError::OtherStore(_)
+        | PrintRequestError::NoSuchDocument => StatusCode::NOT_FOUND,
+        PrintRequestError::NoPrinter | PrintRequestError::QueueFull => StatusCode::CONFLICT,
+        PrintRequestError::NoHeadOffice(_)
+        | PrintRequestError::Closing
+        | PrintRequestError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
     };
-    Failure(status, Problem::Unavailable { message })
+    ApiError(status, LaneProblem::Unavailable { message })
 }
 
-/// Where papers are printed.
+/// The destination of a redirect.
 #[derive(Deserialize, JsonSchema)]
-struct OtherPrinter {
-    /// The number of the lane. If it is left out, the first one that can.
+struct RedirectRequest {
+    /// The lane's number. If omitted, the first lane that can print is used.
     #[serde(default)]
     lane: Option<u32>,
 }
 
-async fn elsewhere(
+async fn redirect(
     State(local): Shared,
-    Json(to): Json<OtherPrinter>,
-) -> Result<Json<PapersSent>, Failure> {
-    let sent = local.lane.print_elsewhere(to.lane).await;
+    Json(to): Json<RedirectRequest>,
+) -> Result<Json<RedirectedJobs>, ApiError> {
+    let sent = local.lane.redirect_print_jobs(to.lane).await;
     sent.map(Json).map_err(|error| {
         let status = match error {
-            NotSent::NoLane => StatusCode::NOT_FOUND,
-            NotSent::Nothing | NotSent::UnderWay | NotSent::Refused(_) => StatusCode::CONFLICT,
-            NotSent::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
+            RedirectError::NoLane => StatusCode::NOT_FOUND,
+            RedirectError::NoJobs | RedirectError::InProgress | RedirectError::Refused(_) => {
+                StatusCode::CONFLICT
+            }
+            RedirectError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
         };
-        let message = error.said(local.language());
-        Failure(status, Problem::Unavailable { message })
+        let message = error.localize(local.language());
+        ApiError(status, LaneProblem::Unavailable { message })
     })
 }
 
 async fn cancel(
     State(local): Shared,
     Path(number): Path<u64>,
-) -> Result<Json<PaperNumber>, Failure> {
+) -> Result<Json<JobNumber>, ApiError> {
     match local.lane.print().cancel(number).await {
-        Some(true) => Ok(Json(PaperNumber { number })),
-        Some(false) => Err(not_found(&local, missing::PAPER)),
-        None => Err(not_kept(&local, &NotKept::Closing)),
+        Some(true) => Ok(Json(JobNumber { number })),
+        Some(false) => Err(not_found(&local, missing::PRINT_JOB)),
+        None => Err(print_error(&local, &PrintRequestError::Closing)),
     }
 }
 
-/// A receipt and who gets it.
+/// A request to email a receipt.
 #[derive(Deserialize, JsonSchema)]
 struct EmailRequest {
-    /// Its number.
+    /// The receipt number.
     receipt: String,
-    /// If it is left out, the address of the receipt's customer.
+    /// The recipient's address. The default is the address of the receipt's customer.
     #[serde(default)]
     to: String,
 }
 
-/// Who gets an e-mail.
+/// The recipient of an email.
 #[derive(Serialize, JsonSchema)]
 struct Recipient {
     to: String,
@@ -203,18 +224,21 @@ struct Recipient {
 
 async fn email(
     State(local): Shared,
-    Json(asked): Json<EmailRequest>,
-) -> Result<Json<Recipient>, Failure> {
-    let to = local.lane.email_receipt(&asked.receipt, &asked.to).await;
+    Json(request): Json<EmailRequest>,
+) -> Result<Json<Recipient>, ApiError> {
+    let to = local
+        .lane
+        .email_receipt(&request.receipt, &request.to)
+        .await;
     to.map(|to| Json(Recipient { to }))
-        .map_err(|problem| Failure(StatusCode::CONFLICT, problem))
+        .map_err(|problem| ApiError(StatusCode::CONFLICT, problem))
 }
 
 /// A copy can be spent like the original, so a supervisor must be signed in.
-pub(super) fn may_copy_credit_note(local: &Local) -> Result<(), Failure> {
+pub(super) fn check_store_credit_reprint(local: &ServerState) -> Result<(), ApiError> {
     local
         .lane
-        .needs(catalog::Role::Supervisor)
+        .require_role(catalog::Role::Supervisor)
         .map(drop)
         .map_err(super::failure)
 }

@@ -1,61 +1,61 @@
-//! Receipts over the local API: each with what of it came back, and the papers that go with it.
+//! The local API's receipt endpoint, which also returns a receipt's returns and attachments.
 
-use api::ReceiptFound;
+use api::ReceiptLookup;
 use axum::extract::{Path, Query, State};
-use devices::{Beside, PrintKind, Title};
+use devices::{DocumentTitle, PrintKind, ReceiptAttachment};
 use i18n::missing;
-use lane::receipt_on_paper;
+use lane::receipt_document;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::paper::{FormatQuery, Rendered, on_paper, render};
-use super::{Failure, Route, Shared, not_found, printer};
+use super::render::{FormatQuery, Rendered, render, render_document};
+use super::{ApiError, Route, Shared, not_found, printer};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![Route::get(
         "/v1/receipts/{id}",
-        "Answers a receipt of any lane, by its number, such as 1-000042, or by what its barcode \
-         says; on paper it is a reprint. By its barcode, a receipt of another store with the same \
-         head office can be had as JSON.",
+        "Returns a receipt from any lane by its number, such as 1-000042, or by its \
+         barcode. A rendered receipt is marked as a reprint. A receipt from another store \
+         with the same head office is available by barcode, as JSON only.",
         receipt,
     )]
 }
 
 #[derive(Deserialize, JsonSchema)]
-struct BesideQuery {
-    /// A paper that goes with the receipt, in its place. There is no JSON of it.
+struct AttachmentQuery {
+    /// An attachment to return instead of the receipt. It is not available as JSON.
     #[serde(default)]
-    paper: Option<Beside>,
+    attachment: Option<ReceiptAttachment>,
 }
 
 async fn receipt(
     State(local): Shared,
     Path(id): Path<String>,
     Query(query): Query<FormatQuery>,
-    Query(BesideQuery { paper: beside }): Query<BesideQuery>,
-) -> Result<Rendered<ReceiptFound>, Failure> {
+    Query(AttachmentQuery { attachment }): Query<AttachmentQuery>,
+) -> Result<Rendered<ReceiptLookup>, ApiError> {
     let format = query.format.as_deref();
-    if let Some(beside) = beside {
-        if matches!(beside, Beside::CreditNote) {
-            printer::may_copy_credit_note(&local)?;
+    if let Some(attachment) = attachment {
+        if matches!(attachment, ReceiptAttachment::StoreCredit) {
+            printer::check_store_credit_reprint(&local)?;
         }
-        let laid_out = local.lane.beside(beside, &id);
-        let (title, document) = laid_out.map_err(|error| printer::not_kept(&local, &error))?;
+        let laid_out = local.lane.attachment_document(attachment, &id);
+        let (title, document) = laid_out.map_err(|error| printer::print_error(&local, &error))?;
         return match format {
             Some("json") => Err(not_found(&local, missing::JSON_FORM)),
-            format => on_paper(&local, format.unwrap_or("text"), &title, || document),
+            format => render_document(&local, format.unwrap_or("text"), &title, || document),
         };
     }
     let found = match format {
-        None | Some("json") => local.lane.receipt_of_any_store(&id).await,
+        None | Some("json") => local.lane.receipt_from_any_store(&id).await,
         Some(_) => local.lane.receipt(&id).await,
     };
-    let (sold, settings) = found.map_err(|error| printer::not_kept(&local, &error))?;
+    let (sold, settings) = found.map_err(|error| printer::print_error(&local, &error))?;
     render(
         &local,
         &query,
-        &Title::Receipt(&sold.receipt.id).said(settings.language),
-        || ReceiptFound::from(&sold),
-        || receipt_on_paper(&sold.receipt, settings, PrintKind::Reprint),
+        &DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language),
+        || ReceiptLookup::from(&sold),
+        || receipt_document(&sold.receipt, settings, PrintKind::Reprint),
     )
 }

@@ -1,4 +1,4 @@
-//! The part of the local API about what is in stock.
+//! The local API's stock endpoints.
 
 use std::collections::BTreeMap;
 
@@ -10,38 +10,38 @@ use money::Unit;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Failure, Route, Shared, item_of_code, not_found, unavailable};
+use super::{ApiError, Route, Shared, find_item, not_found, unavailable};
 
-/// The most rows of one answer.
+/// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::get(
             "/v1/stock",
-            "Answers a page of the stock of all items whose stock has ever changed, in the order \
-             of their numbers. The last page has fewer rows than `limit`.",
+            "Returns a page of stock levels for all items whose stock has ever changed, \
+             ordered by item number. The last page has fewer rows than `limit`.",
             stock,
         ),
         Route::get(
             "/v1/stock/{code}",
-            "Answers the stock of an item, by a GTIN, a PLU, a store code or its number.",
+            "Returns an item's stock level by GTIN, PLU, store code or item number.",
             stock_of,
         ),
     ]
 }
 
-/// What is in stock of an item, as far as this lane knows.
+/// An item's stock level, as far as this lane knows.
 #[derive(Serialize, JsonSchema)]
 struct StockRow {
     item: ItemId,
-    /// Empty for an item that is not in the catalog any more.
+    /// Empty if the item is no longer in the catalog.
     description: String,
     unit: Option<Unit>,
-    /// Thousandths of the unit, below zero once more was sold than came in; none where nothing was
-    /// ever moved of it.
+    /// The stock in thousandths of the unit. It is negative if more was sold than received, and null if the
+    /// item has had no stock movements.
     stock_milli: Option<i64>,
-    /// Of goods whose stock is kept by lot: what is there of each, in thousandths.
+    /// For items tracked by lot, the stock of each lot in thousandths.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     lots: BTreeMap<String, i64>,
 }
@@ -61,8 +61,8 @@ impl StockRow {
 async fn stock_of(
     State(local): Shared,
     Path(code): Path<String>,
-) -> Result<Json<StockRow>, Failure> {
-    let item = item_of_code(&local, &code)?;
+) -> Result<Json<StockRow>, ApiError> {
+    let item = find_item(&local, &code)?;
     let item = item.ok_or_else(|| not_found(&local, missing::ITEM))?;
     let known = local.lane.query(|queries| {
         let store = &queries.store;
@@ -83,14 +83,14 @@ async fn stock_of(
 struct StockQuery {
     /// The item after which the page begins.
     after: Option<ItemId>,
-    /// 1000 at most, which is also the default.
+    /// The page size. The default and maximum is 1000.
     limit: Option<usize>,
 }
 
 async fn stock(
     State(local): Shared,
     Query(query): Query<StockQuery>,
-) -> Result<Json<Vec<StockRow>>, Failure> {
+) -> Result<Json<Vec<StockRow>>, ApiError> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
     let rows = local.lane.query(|queries| {
         let store = &queries.store;

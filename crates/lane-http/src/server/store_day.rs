@@ -1,50 +1,50 @@
-//! The report of a business day of the whole store: an X report while it is open, a Z report once it was
-//! closed. It has what this lane knows, also where the store has not agreed on it yet.
+//! The whole store's report for a business day: an X report while the day is open, and a Z report once it is
+//! closed. It is built from the tentative state, so it includes entries that are not committed yet.
 
 use std::sync::Arc;
 
 use axum::extract::{Query, State};
 use catalog::{EmployeeId, Permission, Settings};
-use devices::{Document, StoreLane, StoreReportHead, Title};
+use devices::{Document, DocumentTitle, StoreReportHeader, StoreReportLane};
 use i18n::missing;
 use ledger::{LaneId, LaneRecord, StoreDayRecord};
-use sale::{BusinessDay, LaneAtClose, LaneStands, LocalTime, StoreQueries as _, Sum, Tally};
+use sale::{BusinessDay, LaneAtClose, LaneDayStatus, LocalTime, StoreQueries as _, Sum, Tally};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::day::{Report, allowed, names_of};
-use super::paper::{FormatQuery, Rendered, render};
-use super::{Failure, Local, Shared, not_found, unavailable};
+use super::day::{Report, names_of, require_permission};
+use super::render::{FormatQuery, Rendered, render};
+use super::{ApiError, ServerState, Shared, not_found, unavailable};
 
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct DayQuery {
-    /// If it is left out, the day on which this lane sells.
+    /// The business day. The default is this lane's current one.
     day: Option<BusinessDay>,
 }
 
-/// The report of a business day of the store.
+/// The store's report for a business day.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct DayReport {
     day: BusinessDay,
-    /// Left empty while the day is open.
+    /// Null while the day is open.
     closed: Option<ClosedDay>,
     lanes: Vec<LaneReport>,
-    /// Receipts of the day that the store has not applied yet.
-    unshared_receipts: u64,
+    /// The number of the day's receipts that the store has not applied yet.
+    unreplicated_receipts: u64,
     sum: Report,
 }
 
-/// Who closed a business day of the store.
+/// Details of how the store's business day was closed.
 #[derive(Serialize, JsonSchema)]
 struct ClosedDay {
-    /// On which lane.
+    /// The lane on which the day was closed.
     on: LaneId,
     by: EmployeeId,
     at: LocalTime,
     lanes: Vec<LaneAtClose>,
 }
 
-/// What one lane did on a business day.
+/// One lane's activity on a business day.
 #[derive(Serialize, JsonSchema)]
 struct LaneReport {
     lane: LaneId,
@@ -52,9 +52,9 @@ struct LaneReport {
     lane_name: String,
     /// Whether the lane has closed the day.
     closed: bool,
-    stands: Option<LaneStands>,
+    status: Option<LaneDayStatus>,
     report: Option<Report>,
-    /// Receipts that came after the day was closed.
+    /// Receipts that arrived after the day was closed.
     late: Option<Sum>,
 }
 
@@ -62,32 +62,32 @@ struct LaneReport {
 #[derive(Default)]
 struct StoreDay {
     closed: Option<StoreDayRecord>,
-    lanes: Vec<LaneOfDay>,
-    /// Receipts of the day that the store has not agreed on yet.
-    unshared_receipts: u64,
+    lanes: Vec<LaneDayData>,
+    /// The number of the day's receipts that the store has not committed yet.
+    unreplicated_receipts: u64,
 }
 
-struct LaneOfDay {
+struct LaneDayData {
     record: LaneRecord,
     has_closed: bool,
-    stands: Option<LaneStands>,
+    status: Option<LaneDayStatus>,
     report: Option<Tally>,
 }
 
 impl StoreDay {
-    fn read(local: &Local, day: &BusinessDay) -> Result<StoreDay, Failure> {
+    fn read(local: &ServerState, day: &BusinessDay) -> Result<StoreDay, ApiError> {
         let found = local.lane.query(|queries| {
-            let standing = queries.lanes(day);
-            let unshared_receipts = queries.unshared_on(day)?;
+            let statuses = queries.lanes(day);
+            let unreplicated_receipts = queries.unreplicated_on(day)?;
             let store = &queries.store;
             let tallies = store.tallies(day)?;
             let mut lanes = Vec::new();
             for record in store.lanes()? {
                 let has_closed = store.lane_day(record.lane)?.closed;
                 let report = tallies.iter().find(|(of, _)| *of == record.lane);
-                lanes.push(LaneOfDay {
+                lanes.push(LaneDayData {
                     has_closed: has_closed.is_some_and(|closed| closed >= *day),
-                    stands: stands(&standing, record.number),
+                    status: find_status(&statuses, record.number),
                     report: report.map(|(_, tally)| tally.clone()),
                     record,
                 });
@@ -95,7 +95,7 @@ impl StoreDay {
             Ok(StoreDay {
                 closed: store.store_day(day)?,
                 lanes,
-                unshared_receipts,
+                unreplicated_receipts,
             })
         });
         found.map_err(unavailable)
@@ -108,7 +108,7 @@ impl StoreDay {
         sum
     }
 
-    fn late(&self, lane: &LaneOfDay) -> Option<Sum> {
+    fn late(&self, lane: &LaneDayData) -> Option<Sum> {
         self.closed.as_ref()?.late.get(&lane.record.lane).copied()
     }
 
@@ -118,12 +118,12 @@ impl StoreDay {
             lane_number: lane.record.number,
             lane_name: lane.record.name.clone(),
             closed: lane.has_closed,
-            stands: lane.stands,
+            status: lane.status,
             report: lane.report.clone().map(Report::of),
             late: self.late(lane),
         });
         let closed = self.closed.as_ref().map(|closed| ClosedDay {
-            on: closed.on,
+            on: closed.closed_on,
             by: closed.by.clone(),
             at: closed.at,
             lanes: closed.lanes.clone(),
@@ -132,57 +132,57 @@ impl StoreDay {
             day: day.clone(),
             closed,
             lanes: lanes.collect(),
-            unshared_receipts: self.unshared_receipts,
+            unreplicated_receipts: self.unreplicated_receipts,
             sum: Report::of(self.sum()),
         }
     }
 
-    fn on_paper(&self, local: &Local, day: &BusinessDay, settings: Settings) -> Document {
+    fn document(&self, local: &ServerState, day: &BusinessDay, settings: Settings) -> Document {
         let sum = Arc::new(self.sum());
         let lanes = self.lanes.iter().filter(|lane| {
-            lane.report.is_some() || lane.stands.is_some_and(|s| s != LaneStands::Closed)
+            lane.report.is_some() || lane.status.is_some_and(|s| s != LaneDayStatus::Closed)
         });
-        let lanes = lanes.map(|lane| StoreLane {
+        let lanes = lanes.map(|lane| StoreReportLane {
             name: &lane.record.name,
-            stands: self.stood(lane),
+            status: self.status_at_close(lane),
             receipts: lane.report.as_ref().map_or(Sum::default(), |r| r.receipts),
             late: self.late(lane).unwrap_or_default(),
         });
         let closed = self.closed.as_ref();
-        let head = StoreReportHead {
+        let head = StoreReportHeader {
             store_name: &settings.store_name,
             day,
             closed: closed.map(|closed| (&closed.by, closed.at)),
             at: local.lane.view().borrow().now,
             language: settings.language,
-            reprint: local.lane.reprints_day(day, closed.is_some(), &sum),
-            unshared_receipts: self.unshared_receipts,
+            reprint: local.lane.record_day_print(day, closed.is_some(), &sum),
+            unreplicated_receipts: self.unreplicated_receipts,
             names: &names_of(local, &sum),
         };
         devices::store_report(&head, &lanes.collect::<Vec<_>>(), &sum, settings.currency)
     }
 
-    /// How a lane stood as the day was closed, or stands now.
-    fn stood(&self, lane: &LaneOfDay) -> LaneStands {
-        let stood = match &self.closed {
-            Some(closed) => stands(&closed.lanes, lane.record.number),
-            None => lane.stands,
+    /// Returns a lane's status when the day was closed, or its current status if the day is still open.
+    fn status_at_close(&self, lane: &LaneDayData) -> LaneDayStatus {
+        let status = match &self.closed {
+            Some(closed) => find_status(&closed.lanes, lane.record.number),
+            None => lane.status,
         };
-        stood.unwrap_or(LaneStands::Closed)
+        status.unwrap_or(LaneDayStatus::Closed)
     }
 }
 
-fn stands(lanes: &[LaneAtClose], number: u32) -> Option<LaneStands> {
+fn find_status(lanes: &[LaneAtClose], number: u32) -> Option<LaneDayStatus> {
     let lane = lanes.iter().find(|lane| lane.number == number);
-    lane.map(|lane| lane.stands)
+    lane.map(|lane| lane.status)
 }
 
 pub(super) async fn report_day(
     State(local): Shared,
     Query(query): Query<DayQuery>,
     Query(format): Query<FormatQuery>,
-) -> Result<Rendered<DayReport>, Failure> {
-    let settings = allowed(&local, Permission::ReportX)?;
+) -> Result<Rendered<DayReport>, ApiError> {
+    let settings = require_permission(&local, Permission::ReportX)?;
     let day = match query.day {
         Some(day) if day.is_date() => day,
         Some(_) => return Err(not_found(&local, missing::DAY)),
@@ -191,23 +191,23 @@ pub(super) async fn report_day(
     let found = StoreDay::read(&local, &day)?;
     let title = match found.closed {
         Some(_) => {
-            allowed(&local, Permission::ReportZ)?;
-            Title::StoreReportZ(&day)
+            require_permission(&local, Permission::ReportZ)?;
+            DocumentTitle::StoreReportZ(&day)
         }
-        None => Title::StoreReportX(&day),
+        None => DocumentTitle::StoreReportX(&day),
     };
     render(
         &local,
         &format,
-        &title.said(settings.language),
+        &title.localize(settings.language),
         || found.report(&day),
-        || found.on_paper(&local, &day, settings.clone()),
+        || found.document(&local, &day, settings.clone()),
     )
 }
 
-/// The business day on which this lane sells.
-fn today(local: &Local, settings: &Settings) -> BusinessDay {
+/// Returns this lane's current business day.
+fn today(local: &ServerState, settings: &Settings) -> BusinessDay {
     let now = local.lane.view().borrow().now;
-    let open = local.lane.working().day;
+    let open = local.lane.working_register().day;
     open.unwrap_or_else(|| now.business_day_from(settings.day_starts_at_hour))
 }

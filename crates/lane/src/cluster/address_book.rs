@@ -1,5 +1,5 @@
-//! Where siblings were last reached: kept over restarts and told on, so that lanes find each other
-//! again without multicast.
+//! Stores the last known addresses of peers. They are persisted and gossiped, so that lanes can find each
+//! other again without multicast.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -8,29 +8,29 @@ use providers::{PeerId, SharedDisk, SharedNetwork};
 use wire::LaneContact;
 
 const CONTACTS_FILE: &str = "contacts.json";
-/// Addresses kept per lane, newest first.
+/// The maximum number of addresses stored per lane. The newest come first.
 const ADDRESSES_MAX: usize = 8;
-/// Lanes kept.
+/// The maximum number of lanes stored.
 const CONTACTS_MAX: usize = 256;
 
-/// Addresses by peer, and which of the peers a member has vouched for. Discovery alone makes nobody
-/// a member: what it hears may come from anyone.
+/// Each peer's addresses, and which peers are known to be members. Discovery alone never makes a peer a
+/// member, because anyone can send an announcement.
 pub struct AddressBook {
     disk: SharedDisk,
     network: SharedNetwork,
     known: Mutex<BTreeMap<PeerId, Vec<String>>>,
     members: Mutex<BTreeSet<PeerId>>,
-    /// Peers of lanes that have left the store, whoever still vouches for them.
+    /// The peer ids of lanes that have left the store, even if another lane still lists them as members.
     left: Mutex<BTreeSet<PeerId>>,
 }
 
 impl AddressBook {
-    /// Keeps what a joining lane was told, for its first start.
-    pub fn begin(disk: &SharedDisk, members: &[LaneContact]) {
+    /// Saves the contacts that a joining lane received, for use at its first start.
+    pub fn save_initial(disk: &SharedDisk, members: &[LaneContact]) {
         write(disk, members);
     }
 
-    /// Reads what was kept. A file that cannot be read counts as empty: addresses are only hints.
+    /// Loads the saved addresses. An unreadable file is treated as empty, because addresses are only hints.
     pub fn open(disk: SharedDisk, network: SharedNetwork) -> AddressBook {
         let contacts = AddressBook {
             known: Mutex::default(),
@@ -39,18 +39,18 @@ impl AddressBook {
             disk,
             network,
         };
-        let kept = contacts.disk.read(CONTACTS_FILE).ok().flatten();
-        let kept = kept.and_then(|bytes| serde_json::from_slice::<Vec<LaneContact>>(&bytes).ok());
-        for contact in kept.unwrap_or_default() {
+        let saved = contacts.disk.read(CONTACTS_FILE).ok().flatten();
+        let saved = saved.and_then(|bytes| serde_json::from_slice::<Vec<LaneContact>>(&bytes).ok());
+        for contact in saved.unwrap_or_default() {
             let peer = PeerId(contact.peer);
-            contacts.note(&peer, &contact.addresses);
-            contacts.vouch([peer]);
+            contacts.add_addresses(&peer, &contact.addresses);
+            contacts.add_members([peer]);
         }
         contacts
     }
 
-    /// Notes addresses of a peer; returns whether any was new.
-    pub fn note(&self, peer: &PeerId, addresses: &[String]) -> bool {
+    /// Adds addresses for a peer and returns whether any were new.
+    pub fn add_addresses(&self, peer: &PeerId, addresses: &[String]) -> bool {
         if *peer == self.network.local_peer() {
             return false;
         }
@@ -58,24 +58,24 @@ impl AddressBook {
         if known.len() >= CONTACTS_MAX && !known.contains_key(peer) {
             return false;
         }
-        let kept = known.entry(peer.clone()).or_default();
-        let mut news = false;
+        let saved = known.entry(peer.clone()).or_default();
+        let mut changed = false;
         for address in addresses.iter().rev() {
-            if kept.first() == Some(address) {
+            if saved.first() == Some(address) {
                 continue;
             }
-            news |= !kept.contains(address);
-            kept.retain(|other| other != address);
-            kept.insert(0, address.clone());
-            kept.truncate(ADDRESSES_MAX);
+            changed |= !saved.contains(address);
+            saved.retain(|other| other != address);
+            saved.insert(0, address.clone());
+            saved.truncate(ADDRESSES_MAX);
             self.network.add_address(peer, address);
         }
-        news
+        changed
     }
 
-    /// Takes over what a member knows of the others, and keeps it.
+    /// Merges the contacts received from a member and saves them if anything changed.
     pub fn merge(&self, contacts: &[LaneContact]) {
-        let mut news = false;
+        let mut changed = false;
         for contact in contacts.iter().take(CONTACTS_MAX) {
             let addresses: Vec<String> = contact
                 .addresses
@@ -84,17 +84,16 @@ impl AddressBook {
                 .cloned()
                 .collect();
             let peer = PeerId(contact.peer.clone());
-            news |= self.note(&peer, &addresses);
-            news |= self.vouch([peer]);
+            changed |= self.add_addresses(&peer, &addresses);
+            changed |= self.add_members([peer]);
         }
-        if news {
-            self.keep();
+        if changed {
+            self.save();
         }
     }
 
-    /// Counts peers as members, because the store lists them or a member named them. Returns
-    /// whether any was new.
-    pub fn vouch(&self, peers: impl IntoIterator<Item = PeerId>) -> bool {
+    /// Marks peers as members because the store or another member lists them. Returns whether any were new.
+    pub fn add_members(&self, peers: impl IntoIterator<Item = PeerId>) -> bool {
         let left = lock(&self.left);
         let mut members = lock(&self.members);
         let before = members.len();
@@ -103,25 +102,26 @@ impl AddressBook {
         members.len() > before
     }
 
-    /// Counts `peers`, and no other ones, as those of lanes that have left the store.
+    /// Replaces the set of peers that have left the store.
     pub fn set_left(&self, peers: BTreeSet<PeerId>) {
         let mut left = lock(&self.left);
         lock(&self.members).retain(|peer| !peers.contains(peer));
         *left = peers;
     }
 
-    /// Whether the peer is that of a lane that has left the store.
+    /// Whether the peer's lane has left the store.
     pub fn has_left(&self, peer: &PeerId) -> bool {
         lock(&self.left).contains(peer)
     }
 
-    /// Those who may ask anything at all: every member, and those who have left, who are told so.
+    /// Returns the peers that may connect: all members, plus former members so that they can be told they
+    /// have left.
     pub fn known_lanes(&self) -> BTreeSet<PeerId> {
         let left = lock(&self.left);
         lock(&self.members).union(&left).cloned().collect()
     }
 
-    /// Every member, this lane first, with the addresses known of it.
+    /// Returns every member with its known addresses, this lane first.
     pub fn all(&self) -> Vec<LaneContact> {
         let own = LaneContact {
             peer: self.network.local_peer().0,
@@ -137,12 +137,11 @@ impl AddressBook {
         std::iter::once(own).chain(others).collect()
     }
 
-    /// Every member.
     pub fn members(&self) -> BTreeSet<PeerId> {
         lock(&self.members).clone()
     }
 
-    pub fn keep(&self) {
+    pub fn save(&self) {
         write(&self.disk, &self.all()[1..]);
     }
 }
@@ -154,6 +153,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 fn write(disk: &SharedDisk, contacts: &[LaneContact]) {
     let bytes = serde_json::to_vec_pretty(contacts).unwrap_or_default();
     if let Err(error) = disk.write(CONTACTS_FILE, &bytes) {
-        tracing::warn!(%error, "the addresses of siblings were not kept");
+        tracing::warn!(%error, "failed to save peer addresses");
     }
 }

@@ -1,14 +1,15 @@
-//! What the store's log has to say before a lane works: that there is a store, and which epoch it is in.
+//! Writes the log entries that must exist before a lane can operate: the creation of the store and the start
+//! of its epoch.
 
 use consensus::{Consensus, ConsensusError, Member};
 use ledger::{Outcome, Proposal};
 use providers::SharedNetwork;
 
 use crate::cluster::propose::Proposer;
-use crate::{Identity, LaneError, MANAGER_LIMIT, Recovering};
+use crate::{Identity, LaneError, MANAGER_TIMEOUT, PendingRecovery};
 
-/// Writes the first entries of a new store's log. Repeated where it was interrupted.
-pub async fn found(
+/// Writes the first entries of a new store's log. This runs again if it was interrupted.
+pub async fn create_store(
     identity: &Identity,
     supports: u16,
     network: &SharedNetwork,
@@ -26,12 +27,12 @@ pub async fn found(
         peer,
         supports,
     };
-    let outcome = proposer.propose(&command, MANAGER_LIMIT).await;
+    let outcome = proposer.propose(&command, MANAGER_TIMEOUT).await;
     outcome.map_err(|failure| ConsensusError::Other(failure.to_string()))?;
     Ok(())
 }
 
-/// This lane as the others are to know it.
+/// Returns this lane's Raft membership record.
 pub fn member(identity: &Identity, network: &SharedNetwork) -> Member {
     Member {
         lane: identity.lane,
@@ -40,21 +41,20 @@ pub fn member(identity: &Identity, network: &SharedNetwork) -> Member {
     }
 }
 
-/// Has the store's books begin the epoch into which this lane was recovered. Repeated where it was
-/// interrupted.
+/// Commits the start of the epoch that this lane was recovered into. This runs again if it was interrupted.
 pub async fn begin_epoch(
     identity: &Identity,
-    recovering: Recovering,
+    recovering: PendingRecovery,
     proposer: &Proposer,
 ) -> Result<(), LaneError> {
     let command = Proposal::Recover {
         epoch: identity.epoch,
-        keeper: identity.lane,
+        survivor: identity.lane,
         by: recovering.by,
         now_ms: recovering.at_ms,
     };
     let failed = |reason: String| LaneError::from(ConsensusError::Other(reason));
-    match proposer.propose(&command, MANAGER_LIMIT).await {
+    match proposer.propose(&command, MANAGER_TIMEOUT).await {
         Ok(Outcome::Refused { reason }) => Err(failed(reason)),
         Ok(_) => Ok(()),
         Err(failure) => Err(failed(failure.to_string())),

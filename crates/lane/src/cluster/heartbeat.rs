@@ -1,9 +1,9 @@
-//! How this lane stands with its siblings, and they with it: who has left the store, which epoch it
-//! is in, and whether two processes work with one lane's disk.
+//! Heartbeats between lanes. They tell a lane whether it has left the store, which epoch the store is in, and
+//! whether two processes are running from the same lane's disk.
 //!
-//! Every lane says hello to every sibling once a second, more often until each that answers deals
-//! with it; [`crate::cluster::run_registry`] says what they make of it. Which of two processes with one lane's disk
-//! goes on is decided once, by an entry of the store's log, so that no two siblings stop one each.
+//! Every lane sends a hello to every peer once a second, and more often until all responding peers have
+//! accepted it. [`crate::cluster::incarnations`] describes how peers handle a hello. A single entry in the
+//! Raft log decides which of two cloned processes continues, so different peers can never fence one each.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -13,95 +13,99 @@ use futures::future::join_all;
 use ledger::{Epoch, Head, LaneId};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::{mpsc, watch};
-use wire::{Hello, LaneRequest, LaneResponse, SeenRun, Standing, Verdict};
+use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, SeenIncarnation, Verdict};
 
 use crate::Core;
 use crate::clock::Witness;
-use crate::cluster::run_registry::FencingQuestion;
+use crate::cluster::incarnations::FencingCheck;
 use crate::replication::journal_mirror::JournalMirror;
 
-const HELLO_EVERY: Duration = Duration::from_secs(1);
-/// Until every sibling that answers deals with this process.
-const HELLO_SOON: Duration = Duration::from_millis(250);
-const HELLO_LIMIT: Duration = Duration::from_secs(1);
-/// How long a voter may take to say which run of a lane it deals with.
-const QUESTION_LIMIT: Duration = Duration::from_millis(200);
-/// How long a process that has just started waits for the voters to come into reach, and to answer, before it
-/// goes by those that have. One that met a copied disk first would have nobody to ask whether the original
-/// lives, and with the copy's vote it could lead against those that deal with the original.
-const VOTERS_IN_REACH_WITHIN: Duration = Duration::from_secs(1);
-/// The same where there is no other voter that could be asked: it waits for the original itself, for
-/// longer than it takes that to dial once more after a dial that came to nothing.
-const ORIGINAL_IN_REACH_WITHIN: Duration = Duration::from_secs(3);
-const VOTERS_LOOKED_FOR_EVERY: Duration = Duration::from_millis(50);
-/// Lanes that have left are asked in one round of so many: one of them may have been recovered, too.
-const LEFT_ASKED_EVERY: u64 = 10;
-/// How long the only voter of a store looks for its siblings before it takes it that none is there,
-/// and how long one that answered must have been silent.
+const HELLO_INTERVAL: Duration = Duration::from_secs(1);
+/// The hello interval until every responding peer has accepted this process.
+const HELLO_RETRY_INTERVAL: Duration = Duration::from_millis(250);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a voter may take to report which incarnation of a lane it accepts.
+const FENCING_QUERY_TIMEOUT: Duration = Duration::from_millis(200);
+/// How long a newly started process waits for all voters to connect and respond before it relies on those
+/// that have. Without this wait, a process that met a clone first could not ask anyone whether the original
+/// is alive, and could use the clone's vote to win an election against the lanes that accept the original.
+const VOTER_CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long a newly started process waits for the original itself when there is no other voter to ask. This
+/// is longer than the original takes to redial after a failed dial.
+const ORIGINAL_CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+const VOTER_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Lanes that have left are contacted once in this many rounds, because one of them may also have been
+/// recovered.
+const FORMER_MEMBER_ROUNDS: u64 = 10;
+/// How long a store's only voter looks for its peers before assuming it is alone. A peer that responded
+/// earlier must also be silent for this long.
 const ALONE_AFTER: Duration = Duration::from_secs(2);
 
-/// Why this lane must not go on as it does.
+/// A membership problem that prevents this lane from operating normally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MembershipFault {
-    /// It has left the store; why.
+    /// The lane has left the store, for the given reason.
     Left(String),
-    /// The store was recovered without it.
+    /// The store was recovered without this lane.
     Superseded(Epoch),
-    /// The store was recovered on two lanes, apart from each other.
+    /// The store was recovered independently on two lanes.
     TwoRecoveries(Epoch),
-    /// Another process works with a copy of this lane's disk.
-    Copied,
-    /// The store has other entries of this lane than its journal: a copy of its disk was at work.
-    Parted,
+    /// Another process is running from a clone of this lane's disk.
+    Cloned,
+    /// The store's entries for this lane differ from the local journal, because a clone of its disk was used.
+    Forked,
 }
 
 impl MembershipFault {
-    /// For the person at this lane.
-    pub fn in_words(&self) -> String {
-        let join_again = "close this lane, show a code on a lane of the store with `lanemesh invite`, \
-                          and run `lanemesh join DIR --again --code CODE` here";
+    /// Returns a message for the lane's operator.
+    pub fn message(&self) -> String {
+        let join_again = "close this lane, run `lanemesh invite` on a lane of the store to get a code, and \
+         run `lanemesh join DIR --again --code CODE` here";
         match self {
             MembershipFault::Left(why) => format!(
-                "This lane does not belong to the store any more: {why}. It still sells, and keeps \
-                 what it sells. To share it: {join_again}."
+                "This lane does not belong to the store any more: {why}. It can still sell, \
+                 and its sales are kept. To sync them: {join_again}."
             ),
             MembershipFault::Superseded(epoch) => format!(
-                "The store was recovered on another lane while this one was missing (epoch {}). \
-                 This lane still sells, and keeps what it sells. To share it: {join_again}.",
+                "The store was recovered on another lane while this one was missing (epoch \
+                 {}). This lane can still sell, and its sales are kept. To sync them: \
+                 {join_again}.",
                 epoch.number
             ),
             MembershipFault::TwoRecoveries(epoch) => format!(
-                "The store was recovered on two lanes apart from each other (epoch {}). Decide which \
-                 of them goes on; on the other one: {join_again}. Nothing that was sold is lost.",
+                "The store was recovered on two lanes independently (epoch {}). Decide \
+                 which one to keep. On the other one: {join_again}. No sales are lost.",
                 epoch.number
             ),
-            MembershipFault::Copied => format!(
-                "This machine works with a copy of another register's disk, and that register is \
-                 running. So that no sale counts twice, this one has stopped; what it sold is kept \
-                 here. To go on as a register of its own: {join_again}."
+            MembershipFault::Cloned => format!(
+                "This machine is running with a copy of another register's disk, and that \
+                 register is running. This register has stopped so that no sale is counted \
+                 twice. Its sales are kept here. To set it up as a separate register: \
+                 {join_again}."
             ),
-            MembershipFault::Parted => format!(
-                "Another machine worked as this register with a copy of its disk, and the store goes \
-                 on with what was sold there. So that no right is used twice, this one has stopped; \
-                 what it sold is kept here. To go on as a register of its own: {join_again}."
+            MembershipFault::Forked => format!(
+                "Another machine ran as this register with a copy of its disk, and the \
+                 store has accepted that machine's sales. This register has stopped so that \
+                 no balance is spent twice. Its sales are kept here. To set it up as a \
+                 separate register: {join_again}."
             ),
         }
     }
 
-    /// Whether it must say nothing more to its siblings: what it would say is not this lane's.
-    pub fn silences(&self) -> bool {
+    /// Whether this process must stop talking to its peers, because it no longer represents this lane.
+    pub fn stops_communication(&self) -> bool {
         self.stops_selling()
     }
 
-    /// Whether it must not even sell: what rights its lane has, another machine has, too.
+    /// Whether this process must also stop selling, because another machine holds the same reservations.
     pub fn stops_selling(&self) -> bool {
-        matches!(self, MembershipFault::Copied | MembershipFault::Parted)
+        matches!(self, MembershipFault::Cloned | MembershipFault::Forked)
     }
 
-    fn weight(&self) -> u8 {
+    fn severity(&self) -> u8 {
         match self {
-            MembershipFault::Copied => 4,
-            MembershipFault::Parted => 3,
+            MembershipFault::Cloned => 4,
+            MembershipFault::Forked => 3,
             MembershipFault::Superseded(_) => 2,
             MembershipFault::TwoRecoveries(_) => 1,
             MembershipFault::Left(_) => 0,
@@ -109,109 +113,112 @@ impl MembershipFault {
     }
 }
 
-/// Says hello, and finds out how this lane stands.
+/// The task that sends hellos to peers and detects membership faults.
 pub struct Heartbeat {
     pub core: Core,
-    /// Where its journal stood when this run had noted its start.
+    /// The journal head right after this incarnation journaled its start.
     pub started: Head,
-    pub trouble: watch::Sender<Option<MembershipFault>>,
-    pub reception: watch::Sender<Reception>,
+    pub fault: watch::Sender<Option<MembershipFault>>,
+    pub acceptance: watch::Sender<PeerAcceptance>,
 }
 
-/// How the siblings receive this process.
+/// Whether peers have accepted this process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Reception {
-    /// None has answered yet.
-    Silence,
-    /// Some answer, and none of them deals with this process.
-    Waits,
-    /// One deals with it.
-    Seated,
+pub enum PeerAcceptance {
+    /// No peer has responded yet.
+    NoResponse,
+    /// Some peers respond, but none has accepted this process.
+    Pending,
+    /// At least one peer has accepted this process.
+    Accepted,
 }
 
 impl Heartbeat {
-    /// Until this lane is found to work with a disk that was copied.
+    /// Runs until this lane is found to be a clone or to have a forked journal.
     pub async fn run(self) {
         let mut tickets: BTreeMap<PeerId, u64> = BTreeMap::new();
         for round in 0_u64.. {
-            let mut peers = match round % LEFT_ASKED_EVERY {
-                0 => self.core.contacts.known_lanes(),
-                _ => self.core.contacts.members(),
+            let mut peers = match round % FORMER_MEMBER_ROUNDS {
+                0 => self.core.address_book.known_lanes(),
+                _ => self.core.address_book.members(),
             };
             peers.remove(&self.core.network.local_peer());
             tickets.retain(|peer, _| peers.contains(peer));
-            let asks = peers.iter().map(|peer| {
+            let requests = peers.iter().map(|peer| {
                 let ticket = tickets.get(peer).copied().unwrap_or(0);
-                self.ask(peer, ticket)
+                self.send_hello(peer, ticket)
             });
             let mut received = (0_usize, 0_usize);
-            let answers = join_all(asks).await;
+            let answers = join_all(requests).await;
             let times = answers
                 .iter()
                 .flatten()
-                .map(|answer| (Witness::Sibling(answer.lane), answer.time));
-            self.core.time.hear(times);
+                .map(|answer| (Witness::Peer(answer.lane), answer.time));
+            self.core.time.record_reports(times);
             for (peer, standing) in peers.iter().zip(answers) {
                 let Some(standing) = standing else { continue };
-                tickets.insert(peer.clone(), standing.ticket);
+                tickets.insert(peer.clone(), standing.nonce);
                 received.0 += 1;
-                received.1 += usize::from(standing.seated);
-                if let Some(trouble) = trouble_in(self.core.identity.epoch, &standing) {
-                    report(&self.trouble, trouble);
+                received.1 += usize::from(standing.active);
+                if let Some(fault) = detect_fault(self.core.identity.epoch, &standing) {
+                    report(&self.fault, fault);
                 }
             }
             if self
-                .trouble
+                .fault
                 .borrow()
                 .as_ref()
-                .is_some_and(MembershipFault::silences)
+                .is_some_and(MembershipFault::stops_communication)
             {
                 return;
             }
-            let (answered, seated) = received;
-            self.reception.send_replace(match (answered, seated) {
-                (0, _) => Reception::Silence,
-                (_, 0) => Reception::Waits,
-                _ => Reception::Seated,
+            let (answered, accepted) = received;
+            self.acceptance.send_replace(match (answered, accepted) {
+                (0, _) => PeerAcceptance::NoResponse,
+                (_, 0) => PeerAcceptance::Pending,
+                _ => PeerAcceptance::Accepted,
             });
-            let pause = match seated < answered {
-                true => HELLO_SOON,
-                false => HELLO_EVERY,
+            let pause = match accepted < answered {
+                true => HELLO_RETRY_INTERVAL,
+                false => HELLO_INTERVAL,
             };
             self.core.clock.sleep(pause).await;
         }
     }
 
-    async fn ask(&self, peer: &PeerId, ticket: u64) -> Option<Standing> {
+    async fn send_hello(&self, peer: &PeerId, nonce: u64) -> Option<HelloResponse> {
         let hello = Hello {
             lane: self.core.identity.lane,
             epoch: self.core.identity.epoch,
-            run: self.core.run,
-            ticket,
-            stamp: self.core.stamps.newest(),
+            incarnation: self.core.incarnation,
+            nonce,
+            timestamp: self.core.hybrid_clock.newest(),
             started: Some(self.started),
         };
-        let ask = LaneRequest::Standing(hello);
+        let request = LaneRequest::Hello(hello);
         let asked = self
             .core
-            .links
-            .ask(peer, StreamClass::Control, ask, HELLO_LIMIT);
+            .rpc
+            .call(peer, StreamClass::Control, request, HELLO_TIMEOUT);
         match asked.await {
-            Ok(LaneResponse::Standing(standing)) => {
-                // Now, and not once all have answered: by then another process may answer there.
-                self.core.stamps.hear(standing.stamp);
-                self.core
-                    .run_registry
-                    .hear_answer(standing.lane, standing.run, standing.started);
+            Ok(LaneResponse::Hello(standing)) => {
+                // Record the response now instead of after the whole round, when another process may be
+                // answering for that lane.
+                self.core.hybrid_clock.observe(standing.timestamp);
+                self.core.incarnations.record_response(
+                    standing.lane,
+                    standing.incarnation,
+                    standing.started,
+                );
                 Some(standing)
             }
-            // A lane that is away.
+            // The lane is unreachable.
             _ => None,
         }
     }
 }
 
-/// Asks the voters which run of a lane they deal with, wherever a new one has appeared.
+/// Asks the voters which incarnation of a lane they accept whenever a new incarnation appears.
 pub struct FencingPoll {
     pub core: Core,
     /// When this process started, on the monotonic clock.
@@ -219,70 +226,71 @@ pub struct FencingPoll {
 }
 
 impl FencingPoll {
-    pub async fn run(self, mut questions: mpsc::Receiver<FencingQuestion>) {
-        let inquirer = Arc::new(self);
-        while let Some(question) = questions.recv().await {
-            providers::spawn(inquirer.clone().ask(question));
+    pub async fn run(self, mut fencing_checks: mpsc::Receiver<FencingCheck>) {
+        let poll = Arc::new(self);
+        while let Some(fencing_check) = fencing_checks.recv().await {
+            providers::spawn(poll.clone().resolve(fencing_check));
         }
     }
 
-    async fn ask(self: Arc<Self>, question: FencingQuestion) {
+    async fn resolve(self: Arc<Self>, fencing_check: FencingCheck) {
         loop {
-            let voters = self.voters_in_time(question.lane).await;
-            let answers = self.answers_of(&voters, question.lane).await;
-            if is_enough(answers.len(), voters.len(), self.age()) {
-                let seen: Vec<SeenRun> = answers.into_iter().flatten().collect();
-                return self.core.run_registry.decide(question, &seen);
+            let voters = self.wait_for_voters(fencing_check.lane).await;
+            let answers = self.query_voters(&voters, fencing_check.lane).await;
+            if has_enough_responses(answers.len(), voters.len(), self.age()) {
+                let seen: Vec<SeenIncarnation> = answers.into_iter().flatten().collect();
+                return self.core.incarnations.decide(fencing_check, &seen);
             }
-            self.core.clock.sleep(VOTERS_LOOKED_FOR_EVERY).await;
+            self.core.clock.sleep(VOTER_POLL_INTERVAL).await;
         }
     }
 
-    /// What those of the voters say that answer.
-    async fn answers_of(&self, voters: &[PeerId], lane: LaneId) -> Vec<Option<SeenRun>> {
-        let asks = voters.iter().map(|peer| {
-            let ask = LaneRequest::WhichRun { lane };
+    /// Asks `voters` which incarnation of `lane` they have seen, and returns the responses that arrive.
+    async fn query_voters(&self, voters: &[PeerId], lane: LaneId) -> Vec<Option<SeenIncarnation>> {
+        let requests = voters.iter().map(|peer| {
+            let request = LaneRequest::WhichIncarnation { lane };
             self.core
-                .links
-                .ask(peer, StreamClass::Control, ask, QUESTION_LIMIT)
+                .rpc
+                .call(peer, StreamClass::Control, request, FENCING_QUERY_TIMEOUT)
         });
-        let answers = join_all(asks).await.into_iter();
+        let answers = join_all(requests).await.into_iter();
         answers
             .filter_map(|answer| match answer {
-                Ok(LaneResponse::Run(seen)) => Some(seen),
+                Ok(LaneResponse::Incarnation(seen)) => Some(seen),
                 _ => None,
             })
             .collect()
     }
 
-    /// For how long this process has run.
+    /// Returns how long this process has been running.
     fn age(&self) -> Duration {
         self.core.clock.monotonic().saturating_sub(self.since)
     }
 
-    /// The other voters in reach; for a process that has just started, once all are, if they come.
-    async fn voters_in_time(&self, lane: LaneId) -> Vec<PeerId> {
+    /// Returns the other voters that are connected. A newly started process first waits briefly for all of
+    /// them to connect.
+    async fn wait_for_voters(&self, lane: LaneId) -> Vec<PeerId> {
         loop {
-            let voters = self.voters_but(lane);
+            let voters = self.voters_except(lane);
             let connected = self.core.network.connected();
-            let in_reach: Vec<PeerId> = voters
+            let reachable: Vec<PeerId> = voters
                 .iter()
                 .filter(|peer| connected.contains(peer))
                 .cloned()
                 .collect();
             let (has_all, limit) = match voters.is_empty() {
-                true => (false, ORIGINAL_IN_REACH_WITHIN),
-                false => (in_reach.len() == voters.len(), VOTERS_IN_REACH_WITHIN),
+                true => (false, ORIGINAL_CONNECT_TIMEOUT),
+                false => (reachable.len() == voters.len(), VOTER_CONNECT_TIMEOUT),
             };
             if has_all || self.age() >= limit {
-                return in_reach;
+                return reachable;
             }
-            self.core.clock.sleep(VOTERS_LOOKED_FOR_EVERY).await;
+            self.core.clock.sleep(VOTER_POLL_INTERVAL).await;
         }
     }
 
-    /// The voters but this lane and the one in question.
-    fn voters_but(&self, lane: LaneId) -> Vec<PeerId> {
+    /// Returns all voters except this lane and `lane`.
+    fn voters_except(&self, lane: LaneId) -> Vec<PeerId> {
         let status = self.core.consensus.status().borrow().clone();
         let voters = status.voters.iter().filter(|node| **node != status.me);
         let voters = voters.filter_map(|node| status.members.get(node));
@@ -293,115 +301,122 @@ impl FencingPoll {
     }
 }
 
-/// Whether a process of this age may go by so many answers of the voters that it asked. Who did not answer may
-/// deal with another run all the same: one that has just started asks again, since it cannot even dial them
-/// in its first moments.
-fn is_enough(answers: usize, asked: usize, age: Duration) -> bool {
-    answers == asked || age >= VOTERS_IN_REACH_WITHIN
+/// Whether enough voters have responded to make a decision. A voter that did not respond may have accepted
+/// another incarnation. A newly started process therefore asks again, because it cannot dial anyone in its
+/// first moments.
+fn has_enough_responses(answers: usize, asked: usize, age: Duration) -> bool {
+    answers == asked || age >= VOTER_CONNECT_TIMEOUT
 }
 
-/// Lets the only voter of a store lead it once a sibling deals with this process, or none can be
-/// reached: a process with a copy of its disk would else agree with itself alone.
-pub async fn lead_when_received(core: Core, mut reception: watch::Receiver<Reception>) {
+/// Lets a store's only voter start elections once a peer accepts this process or no peer is reachable.
+/// Otherwise a process running from a clone of the voter's disk could commit entries on its own.
+pub async fn enable_elections_when_accepted(
+    core: Core,
+    mut acceptance: watch::Receiver<PeerAcceptance>,
+) {
     loop {
-        let seen = *reception.borrow_and_update();
-        if seen == Reception::Seated {
+        let seen = *acceptance.borrow_and_update();
+        if seen == PeerAcceptance::Accepted {
             break;
         }
-        let changed = timeout(core.clock.as_ref(), ALONE_AFTER, reception.changed()).await;
+        let changed = timeout(core.clock.as_ref(), ALONE_AFTER, acceptance.changed()).await;
         match changed {
-            None if seen == Reception::Silence => break,
+            None if seen == PeerAcceptance::NoResponse => break,
             Some(Err(_)) => return,
             _ => {}
         }
     }
-    core.consensus.stand_for_election();
+    core.consensus.enable_elections();
 }
 
-/// Ends this lane's part in the store's decisions once it is out of them: what a copy or a lane of
-/// an earlier epoch says must count nowhere. A copy falls silent altogether.
-pub async fn step_back(
+/// Shuts down the Raft node if this lane is a clone or belongs to an earlier epoch, because its messages must
+/// not count. A clone also stops all other communication.
+pub async fn withdraw_on_fault(
     core: Core,
-    copies: Arc<JournalMirror>,
-    mut trouble: watch::Receiver<Option<MembershipFault>>,
+    mirror: Arc<JournalMirror>,
+    mut fault: watch::Receiver<Option<MembershipFault>>,
 ) {
-    let out = trouble.wait_for(|trouble| {
-        let trouble = trouble.as_ref();
-        trouble.is_some_and(|t| t.silences() || matches!(t, MembershipFault::Superseded(_)))
+    let out = fault.wait_for(|fault| {
+        let fault = fault.as_ref();
+        fault
+            .is_some_and(|t| t.stops_communication() || matches!(t, MembershipFault::Superseded(_)))
     });
     if out.await.is_err() {
         return;
     }
     core.consensus.shutdown().await;
-    let silent =
-        trouble.wait_for(|trouble| trouble.as_ref().is_some_and(MembershipFault::silences));
+    let silent = fault.wait_for(|fault| {
+        fault
+            .as_ref()
+            .is_some_and(MembershipFault::stops_communication)
+    });
     if silent.await.is_ok() {
-        copies.close();
+        mirror.close();
         core.network.set_members(BTreeSet::new());
     }
 }
 
-/// Shows `trouble` unless a heavier one is shown.
-pub fn report(shown: &watch::Sender<Option<MembershipFault>>, trouble: MembershipFault) {
+/// Publishes `fault` unless a more severe one is already published.
+pub fn report(shown: &watch::Sender<Option<MembershipFault>>, fault: MembershipFault) {
     shown.send_if_modified(|shown| {
         if shown
             .as_ref()
-            .is_some_and(|s| s.weight() >= trouble.weight())
+            .is_some_and(|s| s.severity() >= fault.severity())
         {
             return false;
         }
-        tracing::error!("{}", trouble.in_words());
-        *shown = Some(trouble);
+        tracing::error!("{}", fault.message());
+        *shown = Some(fault);
         true
     });
 }
 
-fn trouble_in(epoch: Epoch, standing: &Standing) -> Option<MembershipFault> {
+fn detect_fault(epoch: Epoch, standing: &HelloResponse) -> Option<MembershipFault> {
     if standing.epoch.number > epoch.number {
-        let is_unnoticed = planted::is("recovery-not-noticed");
+        let is_unnoticed = failpoints::is("recovery-not-noticed");
         return (!is_unnoticed).then_some(MembershipFault::Superseded(standing.epoch));
     }
     if standing.epoch.number == epoch.number && standing.epoch != epoch {
         return Some(MembershipFault::TwoRecoveries(epoch));
     }
-    // What a lane of an earlier epoch thinks of this one is of no weight.
+    // Ignore the verdict of a lane from an earlier epoch.
     match &standing.verdict {
         _ if standing.epoch.number < epoch.number => None,
         Verdict::Member => None,
-        Verdict::Left { why } => Some(MembershipFault::Left(why.clone())),
-        Verdict::Copied => Some(MembershipFault::Copied),
-        Verdict::Parted => Some(MembershipFault::Parted),
+        Verdict::Left { reason } => Some(MembershipFault::Left(reason.clone())),
+        Verdict::Cloned => Some(MembershipFault::Cloned),
+        Verdict::Forked => Some(MembershipFault::Forked),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use ledger::{Hlc, Run};
+    use ledger::{Hlc, Incarnation};
 
     use super::*;
 
     const LANE: LaneId = LaneId([7; 16]);
 
     #[test]
-    fn only_a_sibling_of_this_epoch_can_say_that_a_lane_has_left() {
+    fn only_a_peer_in_the_same_epoch_can_report_that_a_lane_has_left() {
         let epoch = |number, mark| Epoch { number, mark };
         let check = |theirs: Epoch, verdict: Verdict, expected: Option<MembershipFault>| {
-            let standing = Standing {
+            let standing = HelloResponse {
                 lane: LANE,
                 epoch: theirs,
                 verdict,
-                ticket: 1,
+                nonce: 1,
                 applied: 0,
                 time: None,
-                stamp: Hlc::default(),
-                run: Run(1),
-                seated: true,
+                timestamp: Hlc::default(),
+                incarnation: Incarnation(1),
+                active: true,
                 started: Head::default(),
             };
-            assert_eq!(trouble_in(epoch(2, 7), &standing), expected);
+            assert_eq!(detect_fault(epoch(2, 7), &standing), expected);
         };
         let left = || Verdict::Left {
-            why: "x".to_owned(),
+            reason: "x".to_owned(),
         };
         check(epoch(2, 7), Verdict::Member, None);
         check(
@@ -409,8 +424,8 @@ mod tests {
             left(),
             Some(MembershipFault::Left("x".to_owned())),
         );
-        check(epoch(2, 7), Verdict::Copied, Some(MembershipFault::Copied));
-        check(epoch(2, 7), Verdict::Parted, Some(MembershipFault::Parted));
+        check(epoch(2, 7), Verdict::Cloned, Some(MembershipFault::Cloned));
+        check(epoch(2, 7), Verdict::Forked, Some(MembershipFault::Forked));
         check(epoch(1, 0), left(), None);
         check(
             epoch(3, 1),
@@ -425,20 +440,20 @@ mod tests {
     }
 
     #[test]
-    fn the_heavier_trouble_stays_shown() {
+    fn the_most_severe_fault_stays_published() {
         let (shown, _) = watch::channel(None);
         report(&shown, MembershipFault::Left("x".to_owned()));
-        report(&shown, MembershipFault::Copied);
+        report(&shown, MembershipFault::Cloned);
         report(&shown, MembershipFault::Superseded(Epoch::FIRST));
-        assert_eq!(*shown.borrow(), Some(MembershipFault::Copied));
+        assert_eq!(*shown.borrow(), Some(MembershipFault::Cloned));
     }
 
     #[test]
-    fn a_voter_that_has_not_answered_is_asked_again_while_a_process_is_young() {
-        let young = VOTERS_IN_REACH_WITHIN - Duration::from_millis(1);
+    fn a_newly_started_process_retries_voters_that_did_not_respond() {
+        let young = VOTER_CONNECT_TIMEOUT - Duration::from_millis(1);
         let check = |answers, asked, age, expected| {
             assert_eq!(
-                is_enough(answers, asked, age),
+                has_enough_responses(answers, asked, age),
                 expected,
                 "{answers} {asked}"
             );
@@ -447,7 +462,7 @@ mod tests {
         check(1, 2, young, false);
         check(2, 2, Duration::ZERO, true);
         check(0, 0, Duration::ZERO, true);
-        // Who does not answer then may be gone.
-        check(0, 1, VOTERS_IN_REACH_WITHIN, true);
+        // A voter that has not responded by then may be gone.
+        check(0, 1, VOTER_CONNECT_TIMEOUT, true);
     }
 }

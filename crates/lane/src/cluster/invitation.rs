@@ -1,9 +1,8 @@
-//! Invitation codes, and the proof by which both sides show that they know one.
+//! Invitation codes, and the proofs with which both sides show that they know a code.
 //!
-//! A code has 80 random bits, written in Crockford's base 32 as `K7QF-2M9X-PD4T-8WZ1`. The store
-//! replicates only a key derived from it. The proof is a keyed hash over what the encrypted stream
-//! has already authenticated, the two peers, so it is worth nothing to anyone who overhears or
-//! relays it.
+//! A code has 80 random bits, written in Crockford's base 32, such as `K7QF-2M9X-PD4T-8WZ1`. The store
+//! replicates only a key derived from the code. A proof is a keyed hash of the two peer ids, which the
+//! encrypted stream has already authenticated, so it is useless to anyone who intercepts or relays it.
 
 use providers::{PeerId, Random};
 use sale::LaneId;
@@ -12,37 +11,37 @@ const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE_BYTES: usize = 10;
 const CODE_CHARS: usize = 16;
 
-/// How long an invitation is good for.
+/// How long an invitation is valid.
 pub const VALID_FOR_MINUTES: u32 = 60;
 pub const VALID_FOR_MS: u64 = VALID_FOR_MINUTES as u64 * 60_000;
 
-/// A one-time code. Shown to a person, never stored or logged.
+/// A one-time invitation code. It is shown to the user but never stored or logged.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Code([u8; CODE_BYTES]);
+pub struct InvitationCode([u8; CODE_BYTES]);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "'{0}' is not an invitation code: it has 16 letters and digits, such as K7QF-2M9X-PD4T-8WZ1"
 )]
-pub struct NotACode(String);
+pub struct InvalidInvitationCode(String);
 
-/// Which side of a join a proof speaks for.
+/// The side of a join that produced a proof.
 #[derive(Clone, Copy)]
 pub enum Side {
     Joining,
     Store,
 }
 
-impl Code {
-    pub fn new(random: &dyn Random) -> Code {
+impl InvitationCode {
+    pub fn new(random: &dyn Random) -> InvitationCode {
         let mut bytes = [0; CODE_BYTES];
         random.fill(&mut bytes);
-        Code(bytes)
+        InvitationCode(bytes)
     }
 
-    /// Reads a code as a person types it: any case, with or without dashes; O is 0, I and L are 1.
-    pub fn parse(text: &str) -> Result<Code, NotACode> {
-        let bad = || NotACode(text.to_owned());
+    /// Parses a typed code. Case and dashes are ignored, O is read as 0, and I and L are read as 1.
+    pub fn parse(text: &str) -> Result<InvitationCode, InvalidInvitationCode> {
+        let bad = || InvalidInvitationCode(text.to_owned());
         let mut bits: u128 = 0;
         let mut chars = 0;
         for char in text.chars().filter(|c| !matches!(c, '-' | ' ')) {
@@ -65,10 +64,10 @@ impl Code {
         let bytes = bits.to_be_bytes();
         let mut code = [0; CODE_BYTES];
         code.copy_from_slice(&bytes[16 - CODE_BYTES..]);
-        Ok(Code(code))
+        Ok(InvitationCode(code))
     }
 
-    /// As shown to a person.
+    /// Formats the code for display.
     pub fn text(&self) -> String {
         let bits = self.0.iter().fold(0_u128, |n, b| (n << 8) | u128::from(*b));
         let mut text = String::with_capacity(CODE_CHARS + 3);
@@ -82,19 +81,19 @@ impl Code {
         text
     }
 
-    /// Names the invitation without giving the code away.
+    /// Returns an id that identifies the invitation without revealing the code.
     pub fn id(&self) -> u32 {
         let hash = blake3::derive_key("lanemesh invitation id v1", &self.0);
         u32::from_be_bytes([hash[0], hash[1], hash[2], hash[3]])
     }
 
-    /// What the store replicates.
+    /// Returns the derived key that the store replicates.
     pub fn key(&self) -> [u8; 32] {
         blake3::derive_key("lanemesh invitation key v1", &self.0)
     }
 }
 
-/// The proof of one side that it knows the code behind `key`.
+/// Computes one side's proof that it knows the code from which `key` was derived.
 pub fn proof(
     key: &[u8; 32],
     side: Side,
@@ -124,8 +123,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_code_survives_being_typed() {
-        let code = Code([0xff, 0, 1, 2, 3, 4, 5, 6, 7, 0x80]);
+    fn parses_a_code_despite_typing_variations() {
+        let code = InvitationCode([0xff, 0, 1, 2, 3, 4, 5, 6, 7, 0x80]);
         let text = code.text();
         assert_eq!(text.len(), 19);
         for typed in [
@@ -134,16 +133,16 @@ mod tests {
             text.replace('-', ""),
             text.replace('0', "o").replace('1', "l"),
         ] {
-            assert!(Code::parse(&typed).unwrap() == code, "{typed}");
+            assert!(InvitationCode::parse(&typed).unwrap() == code, "{typed}");
         }
         for wrong in ["", "K7QF", &text[1..], &format!("{text}X"), "!!!!"] {
-            assert!(Code::parse(wrong).is_err(), "{wrong}");
+            assert!(InvitationCode::parse(wrong).is_err(), "{wrong}");
         }
     }
 
     #[test]
     fn a_proof_is_for_one_pair_of_peers_and_one_side() {
-        let key = Code([7; CODE_BYTES]).key();
+        let key = InvitationCode([7; CODE_BYTES]).key();
         let (a, b) = (PeerId("a".to_owned()), PeerId("b".to_owned()));
         let lane = LaneId([1; 16]);
         let good = proof(&key, Side::Joining, &a, &b, lane);

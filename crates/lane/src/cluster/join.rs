@@ -1,4 +1,4 @@
-//! Joining a store: a lane that is no member finds one that is, and shows that it knows the code.
+//! Joining a store: a new lane finds a member and proves that it knows the invitation code.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -11,15 +11,15 @@ use sale::LaneId;
 use wire::{JoinRequest, LaneContact, LaneRequest, LaneResponse, Welcome};
 
 use crate::cluster::address_book::AddressBook;
-use crate::cluster::invitation::{Code, Side, proof, proof_matches};
+use crate::cluster::invitation::{InvitationCode, Side, proof, proof_matches};
 use crate::cluster::rpc_client::RpcClient;
 use crate::{Identity, IdentityError, LANE_FILE};
 
-/// The id of a join that has begun.
+/// The file that holds the lane id of a join in progress.
 const JOINING_FILE: &str = "joining.json";
-/// What a lane that joins again leaves behind, moved aside. Its journal stays: under the old lane's
-/// id it is a copy now, which the new lane shares.
-const LEFT_BEHIND: [&str; 9] = [
+/// The files that are moved aside when a lane rejoins. The journal stays: it becomes a replica of the old
+/// lane's journal, and the new lane replicates it.
+const FILES_TO_ARCHIVE: [&str; 9] = [
     "lane.key",
     "raft.db",
     "store.db",
@@ -30,33 +30,34 @@ const LEFT_BEHIND: [&str; 9] = [
     "snapshot-2.db",
     "snapshot-3.db",
 ];
-/// What says that those files were there, and would make the new lane miss them.
-const FORGOTTEN: [&str; 4] = [
+/// Marker files that are deleted when a lane rejoins. Otherwise the new lane would report the moved files as
+/// missing.
+const FILES_TO_DELETE: [&str; 4] = [
     "raft.db.status",
     "store.db.status",
     "raft.lost",
     JOINING_FILE,
 ];
 /// How long one lane may take to answer.
-const ANSWER_LIMIT: Duration = Duration::from_secs(12);
-/// How long discovery is listened to between two rounds of asking.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(12);
+/// How long to listen for discovery results between rounds of join requests.
 const LISTEN_FOR: Duration = Duration::from_millis(500);
-/// How often a lane that refused is asked again: its copy of the store may lag behind the lane
-/// that showed the code.
+/// The number of join attempts per lane. A lane may refuse at first because its replica lags behind the lane
+/// that issued the code.
 const TRIES_PER_LANE: u32 = 3;
 
-pub struct JoinParts {
+pub struct JoinDeps {
     pub providers: Providers,
     pub discovery: Arc<dyn Discovery>,
-    pub code: Code,
+    pub code: InvitationCode,
     pub lane_name: String,
-    /// Lanes to ask besides those that discovery finds.
-    pub known: Vec<LaneContact>,
+    /// Lanes to contact in addition to those that discovery finds.
+    pub known_lanes: Vec<LaneContact>,
     /// How long to look for a lane of the store.
     pub limit: Duration,
 }
 
-/// What a lane that joined has to keep besides its identity.
+/// The result of a successful join: the lane's identity and its head office token.
 pub struct Joined {
     pub identity: Identity,
     pub hq_token: Option<String>,
@@ -78,23 +79,24 @@ pub enum JoinError {
     )]
     Unreachable(String),
     #[error(
-        "a lane answered without knowing the code. It was not believed: somebody may be posing as your store"
+        "a lane answered without knowing the code and was ignored: someone may be \
+         impersonating your store"
     )]
     Impostor,
     #[error(transparent)]
     Identity(#[from] IdentityError),
 }
 
-/// Looks for a lane of the store that the code is for, and joins. The identity is written last:
-/// until then the folder holds no lane.
-pub async fn join(parts: JoinParts) -> Result<Joined, JoinError> {
+/// Finds a lane of the store that issued the code, and joins that store. The identity file is written last,
+/// so the data directory does not count as a lane until the join is complete.
+pub async fn join(parts: JoinDeps) -> Result<Joined, JoinError> {
     let clock = parts.providers.clock.clone();
-    let links = RpcClient::new(parts.providers.network.clone(), clock.clone());
-    let lane = begun(&parts.providers)?;
+    let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone());
+    let lane = joining_lane_id(&parts.providers)?;
     let deadline = clock.monotonic() + parts.limit;
     let mut candidates: BTreeMap<PeerId, u32> = BTreeMap::new();
-    for contact in &parts.known {
-        note(&parts, &mut candidates, contact);
+    for contact in &parts.known_lanes {
+        add_candidate(&parts, &mut candidates, contact);
     }
     let mut last = None;
     loop {
@@ -105,23 +107,24 @@ pub async fn join(parts: JoinParts) -> Result<Joined, JoinError> {
                 peer: found.peer.0,
                 addresses: found.addresses,
             };
-            note(&parts, &mut candidates, &contact);
+            add_candidate(&parts, &mut candidates, &contact);
         }
         for (peer, tries) in candidates.iter_mut().filter(|(_, t)| **t < TRIES_PER_LANE) {
             *tries += 1;
-            match ask(&parts, &links, peer, lane).await {
+            match request_join(&parts, &rpc, peer, lane).await {
                 Ok(welcome) => return finish(&parts, lane, welcome),
                 Err(error) => last = Some(error),
             }
         }
-        let all_asked = !candidates.is_empty() && candidates.values().all(|t| *t >= TRIES_PER_LANE);
+        let all_tried = !candidates.is_empty() && candidates.values().all(|t| *t >= TRIES_PER_LANE);
         let out_of_time = clock.monotonic() >= deadline;
-        // A refusal is final once every lane has had its tries; an unreachable one may come back.
+        // A refusal is final once all attempts on every lane are used up. An unreachable lane may still come
+        // back.
         match last {
-            Some(JoinError::Refused(_) | JoinError::Impostor) if all_asked => {}
+            Some(JoinError::Refused(_) | JoinError::Impostor) if all_tried => {}
             _ if out_of_time => {}
             _ => {
-                if all_asked {
+                if all_tried {
                     candidates.values_mut().for_each(|tries| *tries = 0);
                 }
                 clock.sleep(LISTEN_FOR).await;
@@ -129,13 +132,13 @@ pub async fn join(parts: JoinParts) -> Result<Joined, JoinError> {
             }
         }
         return Err(last.unwrap_or_else(|| {
-            let why = parts.discovery.unavailable();
+            let why = parts.discovery.unavailable_reason();
             JoinError::NoneFound(why.map_or(String::new(), |why| format!(" ({why})")))
         }));
     }
 }
 
-fn note(parts: &JoinParts, candidates: &mut BTreeMap<PeerId, u32>, contact: &LaneContact) {
+fn add_candidate(parts: &JoinDeps, candidates: &mut BTreeMap<PeerId, u32>, contact: &LaneContact) {
     const CANDIDATES_MAX: usize = 64;
     let peer = PeerId(contact.peer.clone());
     for address in &contact.addresses {
@@ -146,9 +149,9 @@ fn note(parts: &JoinParts, candidates: &mut BTreeMap<PeerId, u32>, contact: &Lan
     }
 }
 
-async fn ask(
-    parts: &JoinParts,
-    links: &RpcClient,
+async fn request_join(
+    parts: &JoinDeps,
+    rpc: &RpcClient,
     peer: &PeerId,
     lane: LaneId,
 ) -> Result<Welcome, JoinError> {
@@ -161,13 +164,13 @@ async fn ask(
         lane_name: parts.lane_name.clone(),
         supports: CLUSTER_VERSION,
     };
-    let asked = links.ask(
+    let response = rpc.call(
         peer,
         StreamClass::Join,
         LaneRequest::Join(request),
-        ANSWER_LIMIT,
+        RESPONSE_TIMEOUT,
     );
-    match asked.await {
+    match response.await {
         Ok(LaneResponse::Welcome(welcome)) => {
             let expected = proof(&key, Side::Store, &me, peer, lane);
             match proof_matches(&expected, &welcome.proof) {
@@ -177,13 +180,13 @@ async fn ask(
         }
         Ok(LaneResponse::JoinRefused(refusal)) => Err(JoinError::Refused(refusal.reason)),
         Ok(other) => Err(JoinError::Refused(format!(
-            "the lane answered oddly: {other:?}"
+            "unexpected response from the lane: {other:?}"
         ))),
         Err(error) => Err(JoinError::Unreachable(error.to_string())),
     }
 }
 
-fn finish(parts: &JoinParts, lane: LaneId, welcome: Welcome) -> Result<Joined, JoinError> {
+fn finish(parts: &JoinDeps, lane: LaneId, welcome: Welcome) -> Result<Joined, JoinError> {
     let (hq_url, hq_token) = welcome.hq.unzip();
     let identity = Identity {
         format: 1,
@@ -198,40 +201,40 @@ fn finish(parts: &JoinParts, lane: LaneId, welcome: Welcome) -> Result<Joined, J
         epoch: welcome.epoch,
         recovering: None,
     };
-    AddressBook::begin(&parts.providers.disk, &welcome.members);
+    AddressBook::save_initial(&parts.providers.disk, &welcome.members);
     identity.write(&parts.providers.disk)?;
     if let Err(error) = parts.providers.disk.remove(JOINING_FILE) {
-        tracing::warn!(%error, "the note of this join was left behind");
+        tracing::warn!(%error, "failed to remove the join marker file");
     }
     Ok(Joined { identity, hq_token })
 }
 
-/// Makes the folder of a lane that was one that can join as a new lane: what it was is moved aside.
-/// The lane must not run.
-pub fn leave_behind(disk: &SharedDisk) -> Result<(), DiskError> {
-    let set_aside = |file: &str| match disk.set_aside(file) {
+/// Moves a lane's old identity and state aside, so that its data directory can join as a new lane. The lane
+/// must not be running.
+pub fn reset_for_rejoin(disk: &SharedDisk) -> Result<(), DiskError> {
+    let archive = |file: &str| match disk.quarantine(file) {
         Err(error) if error.source.kind() != ErrorKind::NotFound => Err(error),
         _ => Ok(()),
     };
-    for file in LEFT_BEHIND {
-        set_aside(file)?;
+    for file in FILES_TO_ARCHIVE {
+        archive(file)?;
         for suffix in ["-wal", "-shm"] {
             disk.remove(&format!("{file}{suffix}"))?;
         }
     }
-    for file in FORGOTTEN {
+    for file in FILES_TO_DELETE {
         disk.remove(file)?;
     }
-    // What makes the folder a lane's goes last, so that whoever is interrupted begins again.
-    set_aside(LANE_FILE)
+    // Move the identity file last, so that an interrupted reset can be run again.
+    archive(LANE_FILE)
 }
 
-/// The id under which this folder joins: that of an earlier try whose answer was lost, so that it
-/// gets the seat which that one may have been given.
-fn begun(providers: &Providers) -> Result<LaneId, JoinError> {
+/// Returns the lane id to join with. If an earlier attempt's response was lost, its id is reused, so that the
+/// lane gets any slot that was already assigned to it.
+fn joining_lane_id(providers: &Providers) -> Result<LaneId, JoinError> {
     let disk = &providers.disk;
-    let kept = disk.read(JOINING_FILE).map_err(IdentityError::from)?;
-    if let Some(lane) = kept.and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
+    let saved = disk.read(JOINING_FILE).map_err(IdentityError::from)?;
+    if let Some(lane) = saved.and_then(|bytes| serde_json::from_slice(&bytes).ok()) {
         return Ok(lane);
     }
     let lane = LaneId(providers.random.id());
@@ -246,18 +249,18 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use futures::future::BoxFuture;
-    use providers::{Disk, SqliteLocation, WorkerEnd};
+    use providers::{Disk, SqliteLocation, WorkerHandle};
     use storage::FileDisk;
 
     use super::*;
 
-    /// A disk that fails once so many files have been moved or removed.
-    struct Breaks {
+    /// A disk that fails after a given number of files have been moved or removed.
+    struct FailingDisk {
         disk: FileDisk,
         left: AtomicUsize,
     }
 
-    impl Breaks {
+    impl FailingDisk {
         fn step(&self, file: &str) -> Result<(), DiskError> {
             let taken = |left: usize| left.checked_sub(1);
             let left = self
@@ -271,7 +274,7 @@ mod tests {
         }
     }
 
-    impl Disk for Breaks {
+    impl Disk for FailingDisk {
         fn sqlite(&self, file: &str) -> SqliteLocation {
             self.disk.sqlite(file)
         }
@@ -284,9 +287,9 @@ mod tests {
             self.disk.write(file, bytes)
         }
 
-        fn set_aside(&self, file: &str) -> Result<String, DiskError> {
+        fn quarantine(&self, file: &str) -> Result<String, DiskError> {
             self.step(file)?;
-            self.disk.set_aside(file)
+            self.disk.quarantine(file)
         }
 
         fn remove(&self, file: &str) -> Result<(), DiskError> {
@@ -294,32 +297,37 @@ mod tests {
             self.disk.remove(file)
         }
 
-        fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerEnd {
+        fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {
             self.disk.spawn_worker(name, worker)
         }
     }
 
     #[test]
-    fn a_folder_that_was_left_behind_half_way_is_left_behind_when_asked_again() {
-        let files = || LEFT_BEHIND.iter().chain(&FORGOTTEN).chain([&LANE_FILE]);
+    fn an_interrupted_reset_completes_when_run_again() {
+        let files = || {
+            FILES_TO_ARCHIVE
+                .iter()
+                .chain(&FILES_TO_DELETE)
+                .chain([&LANE_FILE])
+        };
         for steps in 0.. {
             let folder = tempfile::tempdir().unwrap();
-            let breaks = Arc::new(Breaks {
+            let failing = Arc::new(FailingDisk {
                 disk: FileDisk::new(folder.path()).unwrap(),
                 left: AtomicUsize::new(steps),
             });
-            files().for_each(|file| breaks.write(file, b"x").unwrap());
-            breaks.write("journal.db", b"sales").unwrap();
-            let disk: SharedDisk = breaks.clone();
-            let was_interrupted = leave_behind(&disk).is_err();
-            let is_lane = breaks.read(LANE_FILE).unwrap().is_some();
+            files().for_each(|file| failing.write(file, b"x").unwrap());
+            failing.write("journal.db", b"sales").unwrap();
+            let disk: SharedDisk = failing.clone();
+            let was_interrupted = reset_for_rejoin(&disk).is_err();
+            let is_lane = failing.read(LANE_FILE).unwrap().is_some();
             assert_eq!(is_lane, was_interrupted, "after {steps} steps");
-            breaks.left.store(usize::MAX, Ordering::Relaxed);
-            leave_behind(&disk).unwrap();
+            failing.left.store(usize::MAX, Ordering::Relaxed);
+            reset_for_rejoin(&disk).unwrap();
             for file in files() {
-                assert_eq!(breaks.read(file).unwrap(), None, "{file} after {steps}");
+                assert_eq!(failing.read(file).unwrap(), None, "{file} after {steps}");
             }
-            let journal = breaks.read("journal.db").unwrap();
+            let journal = failing.read("journal.db").unwrap();
             assert_eq!(journal.as_deref(), Some(b"sales".as_slice()));
             if !was_interrupted {
                 return;

@@ -1,4 +1,4 @@
-//! Keeps the network, the copies and the Raft group in step with the store's list of lanes.
+//! Keeps the network, the journal mirror and the Raft group in sync with the store's list of lanes.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use consensus::Member;
 use futures::future::join_all;
-use ledger::{Head, LaneId, LaneRecord, LeftWhy, Proposal, StoreView};
+use ledger::{DepartureReason, Head, LaneId, LaneRecord, Proposal, StoreView};
 use providers::{Announcement, Discovery, PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
@@ -16,76 +16,79 @@ use crate::replication::fork_rescue::is_foreign;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::{Core, Identity};
 
-/// How often the list is looked at even if nothing seems to have changed.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// How often siblings tell each other their addresses.
-const GOSSIP_EVERY: Duration = Duration::from_secs(20);
-const GOSSIP_LIMIT: Duration = Duration::from_secs(2);
-/// How long a lane that was let in may take to begin its work.
-const SEAT_KEPT_MS: u64 = 7 * 24 * 60 * 60 * 1000;
-/// How long giving up such a seat may wait for the other lanes.
-const SEAT_LIMIT: Duration = Duration::from_secs(2);
-/// The rule's name in the store's books.
-const SEAT_RULE: &str = "seat kept for seven days";
+/// How often the list of lanes is checked for changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How often peers exchange addresses.
+const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
+const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long an admitted lane has to start before it is retired.
+const FIRST_START_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1000;
+/// How long the retirement of such a lane may wait to be committed.
+const RETIRE_TIMEOUT: Duration = Duration::from_secs(2);
+/// The author that the ledger records for such a retirement.
+const RETIRE_RULE: &str = "not started within seven days";
 
-pub struct Members {
+pub struct MembershipTracker {
     pub core: Core,
-    pub copies: Arc<JournalMirror>,
-    pub trouble: watch::Sender<Option<MembershipFault>>,
+    pub mirror: Arc<JournalMirror>,
+    pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
-/// The lanes and who of them belongs to the store: what the network and the copies follow.
-type Seats = Vec<(LaneId, bool)>;
+/// Each lane and whether it is still a member. The network and the journal mirror follow this list.
+type Memberships = Vec<(LaneId, bool)>;
 
-fn seats(lanes: &[LaneRecord]) -> Seats {
-    let seats = lanes.iter();
-    seats.map(|lane| (lane.lane, lane.is_member())).collect()
+fn memberships(lanes: &[LaneRecord]) -> Memberships {
+    let memberships = lanes.iter();
+    memberships
+        .map(|lane| (lane.lane, lane.is_member()))
+        .collect()
 }
 
-/// What the state said when it was last read.
-struct Listed {
-    /// The log had been applied so far at least.
+/// The list of lanes as last read from the state.
+struct LaneList {
+    /// The log had been applied at least up to this index when the list was read.
     applied: u64,
     lanes: Arc<Vec<LaneRecord>>,
     joining: bool,
 }
 
-/// The store's short name on the network: enough to tell two stores apart, no secret.
+/// Returns the store's short id for discovery. It is long enough to tell stores apart and is not secret.
 pub fn announced_store(identity: &Identity) -> String {
     identity.store.short()
 }
 
-impl Members {
-    /// Follows the list of lanes.
-    pub async fn follow(self) {
-        let mut known: Seats = Seats::new();
+impl MembershipTracker {
+    /// Tracks changes to the list of lanes. Runs forever.
+    pub async fn run(self) {
+        let mut known: Memberships = Memberships::new();
         let mut listed = None;
         let mut admitted = BTreeSet::new();
-        let mut gossip_at = self.core.clock.monotonic() + LOOK_EVERY;
+        let mut gossip_at = self.core.clock.monotonic() + POLL_INTERVAL;
         loop {
-            match self.look(&mut listed, &mut known, &mut admitted) {
-                Ok(lanes) => self.lead(&lanes).await,
-                Err(error) => tracing::error!(error, "the store's lanes cannot be read"),
+            match self.refresh(&mut listed, &mut known, &mut admitted) {
+                Ok(lanes) => self.reconcile_group(&lanes).await,
+                Err(error) => tracing::error!(error, "failed to read the store's lanes"),
             }
             if self.core.clock.monotonic() >= gossip_at {
                 self.gossip().await;
-                // A lane without the store's list has nobody else to tell it who there is.
+                // A lane that does not have the store's list yet depends on gossip to learn about the
+                // members.
                 let next = if known.is_empty() {
-                    LOOK_EVERY
+                    POLL_INTERVAL
                 } else {
-                    GOSSIP_EVERY
+                    GOSSIP_INTERVAL
                 };
                 gossip_at = self.core.clock.monotonic() + next;
             }
-            self.core.clock.sleep(LOOK_EVERY).await;
+            self.core.clock.sleep(POLL_INTERVAL).await;
         }
     }
 
-    /// The lanes as the state has them. They change with the log alone, so a lane at rest does not read
-    /// them again, except while an invitation is open, which ends with time alone. One that has ended
-    /// does not begin again where the clock is set back.
-    fn listed(&self, before: Option<Listed>) -> Result<(Listed, bool), String> {
-        // Looked at before the state is read: what is applied in between is read again next time.
+    /// Returns the list of lanes and whether it was reread. The list changes only with the log, so an idle
+    /// lane does not reread it. The exception is while an invitation is open, because invitations expire with
+    /// time. An expired invitation does not reopen if the clock is set back.
+    fn read_lanes(&self, before: Option<LaneList>) -> Result<(LaneList, bool), String> {
+        // Read the index before the state, so that entries applied in between trigger another read next time.
         let applied = self.core.consensus.status().borrow().applied;
         if let Some(listed) = before.filter(|l| l.applied == applied && !l.joining) {
             return Ok((listed, false));
@@ -96,12 +99,12 @@ impl Members {
             .state
             .read(|tables| {
                 let store = StoreView::new(tables);
-                let joining = store.invitation_open(now_ms)?;
+                let joining = store.has_open_invitation(now_ms)?;
                 Ok::<_, ledger::TableError>((store.lanes()?, joining))
             })
             .map_err(|e| e.to_string())?
             .map_err(|e| e.to_string())?;
-        let listed = Listed {
+        let listed = LaneList {
             applied,
             lanes: Arc::new(lanes),
             joining,
@@ -109,83 +112,86 @@ impl Members {
         Ok((listed, true))
     }
 
-    fn look(
+    fn refresh(
         &self,
-        listed: &mut Option<Listed>,
-        known: &mut Seats,
+        listed: &mut Option<LaneList>,
+        known: &mut Memberships,
         admitted: &mut BTreeSet<PeerId>,
     ) -> Result<Arc<Vec<LaneRecord>>, String> {
-        let (now, is_new) = self.listed(listed.take())?;
+        let (now, is_new) = self.read_lanes(listed.take())?;
         let lanes = now.lanes.clone();
         let joining = now.joining;
         *listed = Some(now);
         if is_new {
-            self.take_over(&lanes, joining);
+            self.apply_lane_list(&lanes, joining);
         }
-        let known_lanes = self.core.contacts.known_lanes();
+        let known_lanes = self.core.address_book.known_lanes();
         if known_lanes != *admitted {
             self.core.network.set_members(known_lanes.clone());
             *admitted = known_lanes;
-            self.core.contacts.keep();
+            self.core.address_book.save();
         }
-        if is_new && seats(&lanes) != *known {
-            self.copies.set_siblings(&lanes);
-            *known = seats(&lanes);
+        if is_new && memberships(&lanes) != *known {
+            self.mirror.set_peers(&lanes);
+            *known = memberships(&lanes);
         }
         Ok(lanes)
     }
 
-    /// Has the parts of this lane follow what the state says of the lanes.
-    fn take_over(&self, lanes: &[LaneRecord], joining: bool) {
+    /// Propagates the list of lanes to the other parts of this lane.
+    fn apply_lane_list(&self, lanes: &[LaneRecord], joining: bool) {
         self.core.network.set_joining(joining);
-        // A lane that has just joined, or was away while others did, has an old list: those whom a
-        // member named may bring the rest.
+        // A lane that has just joined, or was offline while others joined, has an outdated list. Peers named
+        // by a member stay allowed, so that they can deliver the missing entries.
         let peers = |member: bool| {
             let lanes = lanes.iter().filter(move |lane| lane.is_member() == member);
             lanes.map(|lane| PeerId(lane.peer.clone()))
         };
         let listed: BTreeSet<PeerId> = peers(true).collect();
         self.core
-            .contacts
+            .address_book
             .set_left(peers(false).filter(|peer| !listed.contains(peer)).collect());
-        self.core.contacts.vouch(listed);
+        self.core.address_book.add_members(listed);
         for record in lanes {
             self.core
-                .run_registry
-                .set_barred(record.lane, &record.barred);
+                .incarnations
+                .set_fenced(record.lane, &record.fenced);
         }
         let own = lanes
             .iter()
             .find(|lane| lane.lane == self.core.identity.lane);
-        if own.is_some_and(|own| own.barred.contains(&self.core.run)) {
-            report(&self.trouble, MembershipFault::Copied);
+        if own.is_some_and(|own| own.fenced.contains(&self.core.incarnation)) {
+            report(&self.fault, MembershipFault::Cloned);
         }
         if let Some(own) = own {
             self.compare_journals(own.head);
         }
     }
 
-    /// Whether the store goes on with this lane's journal, or with that of a copy of its disk.
+    /// Reports a fork if the store has applied entries from a clone of this lane's disk instead of from this
+    /// journal.
     fn compare_journals(&self, applied: Head) {
         match is_foreign(&self.core.journal, self.core.identity.lane, applied) {
-            Ok(true) => report(&self.trouble, MembershipFault::Parted),
+            Ok(true) => report(&self.fault, MembershipFault::Forked),
             Ok(false) => {}
-            Err(error) => tracing::error!(%error, "this lane's journal cannot be compared"),
+            Err(error) => {
+                tracing::error!(%error, "failed to compare this lane's journal with the store")
+            }
         }
     }
 
-    /// What the leader does about the lanes that come and go.
-    async fn lead(&self, lanes: &[LaneRecord]) {
+    /// Performs the leader's duties for lanes that join and leave.
+    async fn reconcile_group(&self, lanes: &[LaneRecord]) {
         let nodes = lanes.iter().filter(|lane| lane.closed);
         self.core
             .consensus
             .set_closed(nodes.map(|lane| lane.node).collect());
         self.admit_to_group(lanes).await;
         self.remove_from_group(lanes).await;
-        self.give_up_seats(lanes).await;
+        self.retire_unstarted_lanes(lanes).await;
     }
 
-    /// A lane that has left the store takes no part in its decisions.
+    /// Removes lanes that have left the store from the Raft group.
     async fn remove_from_group(&self, lanes: &[LaneRecord]) {
         for lane in lanes.iter().filter(|lane| !lane.is_member()) {
             let status = self.core.consensus.status().borrow().clone();
@@ -193,46 +199,48 @@ impl Members {
                 continue;
             }
             match self.core.consensus.remove_lane(lane.node).await {
-                Ok(()) => tracing::info!(lane = lane.name, "a lane is out of the group"),
+                Ok(()) => tracing::info!(lane = lane.name, "removed a lane from the Raft group"),
                 Err(error) => {
-                    tracing::warn!(lane = lane.name, %error, "a lane is still in the group");
+                    tracing::warn!(lane = lane.name, %error, "failed to remove a lane from the Raft group");
                 }
             }
         }
     }
 
-    /// A lane that was let in and never began, because its machine failed or its answer was lost,
-    /// does not stay on the list for ever.
-    async fn give_up_seats(&self, lanes: &[LaneRecord]) {
+    /// Retires lanes that were admitted but never started, for example because the machine failed or the join
+    /// response was lost.
+    async fn retire_unstarted_lanes(&self, lanes: &[LaneRecord]) {
         let now_ms = self.core.clock.wall_ms();
-        let is_empty = |lane: &LaneRecord| {
+        let never_started = |lane: &LaneRecord| {
             lane.is_member()
                 && lane.head == Head::default()
                 && lane.admitted_ms > 0
-                && now_ms.saturating_sub(lane.admitted_ms) > SEAT_KEPT_MS
+                && now_ms.saturating_sub(lane.admitted_ms) > FIRST_START_MS_MAX
         };
         if !self.core.consensus.status().borrow().is_leader {
             return;
         }
         let connected = self.core.network.connected();
-        for lane in lanes.iter().filter(|lane| is_empty(lane)) {
+        for lane in lanes.iter().filter(|lane| never_started(lane)) {
             if connected.contains(&PeerId(lane.peer.clone())) {
                 continue;
             }
             let command = Proposal::Retire {
                 lane: lane.lane,
-                why: LeftWhy::NeverCame,
-                by: SEAT_RULE.to_owned(),
+                reason: DepartureReason::NeverStarted,
+                by: RETIRE_RULE.to_owned(),
                 now_ms,
             };
-            match self.core.proposer.propose(&command, SEAT_LIMIT).await {
-                Ok(_) => tracing::info!(lane = lane.name, "a seat that was never taken is free"),
-                Err(error) => tracing::warn!(lane = lane.name, %error, "a seat is kept"),
+            match self.core.proposer.propose(&command, RETIRE_TIMEOUT).await {
+                Ok(_) => tracing::info!(lane = lane.name, "retired a lane that never started"),
+                Err(error) => {
+                    tracing::warn!(lane = lane.name, %error, "failed to retire a lane that never started")
+                }
             }
         }
     }
 
-    /// The leader lets every admitted lane take part in the Raft group.
+    /// Adds every admitted lane to the Raft group, if this lane is the leader.
     async fn admit_to_group(&self, lanes: &[LaneRecord]) {
         let status = self.core.consensus.status().borrow().clone();
         if !status.is_leader {
@@ -248,35 +256,35 @@ impl Members {
                 name: lane.name.clone(),
             };
             if let Err(error) = self.core.consensus.add_lane(lane.node, member).await {
-                tracing::warn!(lane = lane.name, %error, "a lane is not in the group yet");
+                tracing::warn!(lane = lane.name, %error, "failed to add a lane to the Raft group");
             }
         }
     }
 
-    /// Exchanges addresses with every lane that can be reached at a known one. Where multicast is
-    /// blocked, this is what makes a lane that has just joined known to the others.
+    /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how the other
+    /// lanes learn about a new one.
     async fn gossip(&self) {
-        let mut peers = self.core.contacts.members();
+        let mut peers = self.core.address_book.members();
         peers.extend(self.core.network.connected());
-        peers.retain(|peer| !self.core.contacts.has_left(peer));
+        peers.retain(|peer| !self.core.address_book.has_left(peer));
         peers.remove(&self.core.network.local_peer());
-        let asks = peers.iter().map(|peer| async move {
-            let known = self.core.contacts.all();
-            let ask = LaneRequest::Contacts { known };
-            let asked = self
+        let requests = peers.iter().map(|peer| async move {
+            let known = self.core.address_book.all();
+            let request = LaneRequest::Contacts { known };
+            let response = self
                 .core
-                .links
-                .ask(peer, StreamClass::Control, ask, GOSSIP_LIMIT);
-            if let Ok(LaneResponse::Contacts { known }) = asked.await {
-                self.core.contacts.merge(&known);
+                .rpc
+                .call(peer, StreamClass::Control, request, GOSSIP_TIMEOUT);
+            if let Ok(LaneResponse::Contacts { known }) = response.await {
+                self.core.address_book.merge(&known);
             }
         });
-        join_all(asks).await;
+        join_all(requests).await;
     }
 }
 
-/// Announces this lane, and again whenever its addresses have changed: a router that gives out new
-/// ones leaves the lanes nothing else by which they could find each other.
+/// Announces this lane at startup and whenever its addresses change. If a router assigns new addresses,
+/// announcements are the only way for lanes to find each other again.
 pub async fn announce(core: Core, discovery: Arc<dyn Discovery>) {
     let Core {
         identity,
@@ -296,17 +304,17 @@ pub async fn announce(core: Core, discovery: Arc<dyn Discovery>) {
             });
             announced = Some(addresses);
         }
-        clock.sleep(LOOK_EVERY).await;
+        clock.sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Feeds what discovery finds of this store into the contacts.
+/// Adds discovered lanes of this store to the address book.
 pub async fn listen(core: Core, discovery: Arc<dyn Discovery>) {
-    let (store, contacts) = (announced_store(&core.identity), core.contacts);
+    let (store, contacts) = (announced_store(&core.identity), core.address_book);
     while let Some(found) = discovery.next().await {
-        if found.store == store && contacts.note(&found.peer, &found.addresses) {
-            tracing::info!(peer = %found.peer, name = found.lane_name, "a sibling was seen");
-            contacts.keep();
+        if found.store == store && contacts.add_addresses(&found.peer, &found.addresses) {
+            tracing::info!(peer = %found.peer, name = found.lane_name, "discovered a peer");
+            contacts.save();
         }
     }
 }

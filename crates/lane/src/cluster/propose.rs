@@ -1,4 +1,4 @@
-//! Gets a command into the replicated log, wherever the leader is.
+//! Submits a command to the replicated log, forwarding it to the leader if necessary.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,19 +11,19 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::cluster::rpc_client::RpcClient;
 
-/// How long one attempt may take before the leader is looked for again.
-const ATTEMPT_LIMIT: Duration = Duration::from_secs(2);
-/// Between two attempts.
-const RETRY_AFTER: Duration = Duration::from_millis(50);
+/// How long one attempt may take before the leader is looked up again.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The delay between attempts.
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ProposeFailure {
     #[error(
-        "the lanes of this store cannot agree now, because too few of them can be reached: nothing \
-         was changed, try again when they are together"
+        "too few lanes of this store can be reached to commit the change: nothing was \
+         changed, try again when they are connected"
     )]
     NoQuorum,
-    #[error("this lane takes no part in the store's decisions: it is closing, or out of the store")]
+    #[error("this lane cannot make changes to the store: it is closing or has left the store")]
     Closing,
 }
 
@@ -31,21 +31,21 @@ pub enum ProposeFailure {
 #[derive(Clone)]
 pub struct Proposer {
     consensus: Consensus,
-    links: Arc<RpcClient>,
+    rpc: Arc<RpcClient>,
     clock: SharedClock,
 }
 
 impl Proposer {
-    pub fn new(consensus: Consensus, links: Arc<RpcClient>, clock: SharedClock) -> Proposer {
+    pub fn new(consensus: Consensus, rpc: Arc<RpcClient>, clock: SharedClock) -> Proposer {
         Proposer {
             consensus,
-            links,
+            rpc,
             clock,
         }
     }
 
-    /// Proposes `command` until it is committed or `limit` has gone by. A command whose answer was
-    /// lost may be committed twice; every command of the ledger is made so that this does no harm.
+    /// Retries `command` until it is committed or `limit` has elapsed. If a response is lost, the command may
+    /// be committed twice, so every ledger command is idempotent.
     pub async fn propose(
         &self,
         command: &Proposal,
@@ -56,7 +56,7 @@ impl Proposer {
         loop {
             match self.attempt(&payload).await {
                 Ok(Some(outcome)) => return Ok(outcome),
-                Ok(None) if planted::is("change-acknowledged-without-quorum") => {
+                Ok(None) if failpoints::is("change-acknowledged-without-quorum") => {
                     let version = catalog::BookVersion(2);
                     return Ok(Outcome::Changed { version });
                 }
@@ -66,11 +66,11 @@ impl Proposer {
             if self.clock.monotonic() >= deadline {
                 return Err(ProposeFailure::NoQuorum);
             }
-            self.clock.sleep(RETRY_AFTER).await;
+            self.clock.sleep(RETRY_DELAY).await;
         }
     }
 
-    /// One attempt; `None` where it is worth another.
+    /// Makes one attempt. Returns `None` if the command should be retried.
     async fn attempt(&self, payload: &[u8]) -> Result<Option<Outcome>, ProposeFailure> {
         let leader = match self.consensus.propose(payload.to_vec()).await {
             Ok(outcome) => return Ok(decode(&outcome)),
@@ -81,21 +81,24 @@ impl Proposer {
         let Some(leader) = leader else {
             return Ok(None);
         };
-        let ask = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
+        let request = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
         let peer = PeerId(leader.peer);
-        let limit = planted::instead("dead-leader-awaited", 3 * ATTEMPT_LIMIT, ATTEMPT_LIMIT);
-        let asked = self.links.ask(&peer, StreamClass::Copies, ask, limit);
-        // A leader that has died does not answer; its successor need not be kept waiting for it.
+        let limit =
+            failpoints::instead("dead-leader-awaited", 3 * ATTEMPT_TIMEOUT, ATTEMPT_TIMEOUT);
+        let response = self
+            .rpc
+            .call(&peer, StreamClass::Replication, request, limit);
+        // A dead leader never responds, so stop waiting as soon as a new leader is known.
         let answer = tokio::select! {
             biased;
-            answer = asked => answer,
-            () = self.led_by_another(&peer), if !planted::is("dead-leader-awaited") => return Ok(None),
+            answer = response => answer,
+            () = self.wait_for_other_leader(&peer), if !failpoints::is("dead-leader-awaited") => return Ok(None),
         };
         match answer {
             Ok(LaneResponse::Proposed(outcome)) => Ok(decode(&outcome)),
             Ok(_) => Ok(None),
             Err(error) => {
-                tracing::debug!(%peer, %error, "the leader was not reached");
+                tracing::debug!(%peer, %error, "failed to reach the leader");
                 Ok(None)
             }
         }
@@ -103,8 +106,8 @@ impl Proposer {
 }
 
 impl Proposer {
-    /// Completes once another lane than `peer` is known to lead.
-    async fn led_by_another(&self, peer: &PeerId) {
+    /// Completes once a lane other than `peer` is known to be the leader.
+    async fn wait_for_other_leader(&self, peer: &PeerId) {
         let mut status = self.consensus.status();
         let led = status.wait_for(|status| {
             status
@@ -120,6 +123,6 @@ impl Proposer {
 
 fn decode(outcome: &[u8]) -> Option<Outcome> {
     Outcome::decode(outcome)
-        .inspect_err(|error| tracing::error!(%error, "an outcome was not understood"))
+        .inspect_err(|error| tracing::error!(%error, "failed to decode an outcome"))
         .ok()
 }

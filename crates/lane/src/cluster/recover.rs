@@ -1,8 +1,8 @@
-//! Going on with one lane after the majority of the voting lanes was lost for good.
+//! Recovers a store on one lane after a majority of its voters has been permanently lost.
 //!
-//! A survey shows what is missing and what that means; a confirmed one is written into the lane's
-//! identity as one step. The next start of the lane begins the new epoch from there, and begins it
-//! again where it was interrupted. Nothing here touches the journal, the log or the state.
+//! A survey reports which lanes are missing and what recovery would mean. Confirming it updates the lane's
+//! identity file in one atomic step. The lane begins the new epoch at its next start, and retries if that is
+//! interrupted. This module does not modify the journal, the log or the state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,18 +14,18 @@ use providers::{DiskError, PeerId, Providers, StreamClass, timeout};
 use sale::{LocalTime, WrongPins};
 use serde::Serialize;
 use storage::{Journal, StateDb, StorageError};
-use wire::{Hello, LaneRequest, LaneResponse, Standing};
+use wire::{Hello, HelloResponse, LaneRequest, LaneResponse};
 
 use crate::cluster::address_book::AddressBook;
 use crate::cluster::rpc_client::RpcClient;
 use crate::register::PinCheck;
-use crate::register::authority::{Authority, NoAuthority};
-use crate::{Identity, IdentityError, Recovering, run_id};
+use crate::register::authority::{Authority, AuthorityError};
+use crate::{Identity, IdentityError, PendingRecovery, new_incarnation};
 
-/// Wrong PINs that were tried for a recovery, when no register runs to count them.
+/// The file that counts wrong PINs during recovery, when no register is running to count them.
 const WRONG_PINS_FILE: &str = "recovery-attempts.json";
-const ASK_LIMIT: Duration = Duration::from_secs(1);
-const ASK_EVERY: Duration = Duration::from_millis(300);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
+const PROBE_INTERVAL: Duration = Duration::from_millis(300);
 
 #[derive(Debug, thiserror::Error)]
 pub enum RecoverError {
@@ -40,60 +40,62 @@ pub enum RecoverError {
     #[error(transparent)]
     Consensus(#[from] ConsensusError),
     #[error(
-        "this folder's copy of the store is not whole ({0}). Nothing was changed: recover the store \
-         on another lane, and let this one join again"
+        "this directory's replica of the store is incomplete ({0}). Nothing was changed: \
+         recover the store on another lane, and let this one join again"
     )]
-    NotWhole(String),
+    IncompleteState(String),
     #[error(
-        "the store is not lost: {reachable} of {voters} voting lanes are here, which is enough for \
-         the lanes to agree. Nothing was changed: start this lane with `lanemesh lane`"
+        "the store is not lost: {reachable} of {voters} voting lanes are reachable, which \
+         is a quorum. Nothing was changed: start this lane with `lanemesh lane`"
     )]
-    MajorityLives { reachable: usize, voters: usize },
+    QuorumAvailable { reachable: usize, voters: usize },
     #[error(
-        "the store was recovered before, on {lane} (epoch {}). Nothing was changed: let this lane \
-         join again, with a code from there and `lanemesh join DIR --again --code CODE`", .epoch.number
+        "the store was already recovered on {lane} (epoch {}). Nothing was changed: get a \
+         code from that lane and rejoin with `lanemesh join DIR --again --code CODE`", .epoch.number
     )]
     RecoveredElsewhere { lane: String, epoch: Epoch },
-    #[error("this lane was told to recover the store already: start it with `lanemesh lane`")]
+    #[error("recovery was already confirmed on this lane: start it with `lanemesh lane`")]
     AlreadyConfirmed,
     #[error("too many wrong PINs. Nothing was changed: try again in {seconds} s")]
     TooManyWrongPins { seconds: u32 },
     #[error(transparent)]
-    NoAuthority(#[from] NoAuthority),
+    NoAuthority(#[from] AuthorityError),
 }
 
-/// A lane of the store as the survey found it.
+/// The survey's result for one lane of the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Surveyed {
+pub struct SurveyedLane {
     pub lane: LaneId,
     pub number: u32,
     pub name: String,
-    /// Whether it answered; a lane that does not is missing.
+    /// Whether the lane responded. A lane that did not is considered missing.
     pub reachable: bool,
     pub voter: bool,
-    /// Its last entry that this lane holds or has applied; what it sold after that is known to it
-    /// alone.
+    /// The lane's last entry that this lane holds or has applied. Any later sales exist only on that lane.
     pub known_up_to: u64,
-    /// It has applied more of the store's log than this lane: recover there instead.
+    /// Whether the lane has applied more of the log than this one. If so, recover the store there instead.
     pub knows_more: bool,
 }
 
-/// What a recovery would mean.
+/// A preview of the consequences of recovering the store on this lane.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Survey {
+pub struct RecoverySurvey {
     pub store_name: String,
     pub lane_number: u32,
     pub lane_name: String,
-    /// The epoch that ends.
+    /// The epoch that the recovery would end.
     pub epoch: Epoch,
     /// Every other lane that belongs to the store.
-    pub others: Vec<Surveyed>,
-    /// Whether a manager's PIN is asked for; a store without a manager has none.
+    pub others: Vec<SurveyedLane>,
+    /// Whether a manager's PIN is required. It is not if the store has no manager.
     pub needs_manager: bool,
 }
 
-/// Looks at the folder of a lane that does not run, and for the other lanes, `limit` long.
-pub async fn survey(providers: &Providers, limit: Duration) -> Result<Survey, RecoverError> {
+/// Inspects the data directory of a stopped lane and searches for the other lanes for up to `limit`.
+pub async fn survey(
+    providers: &Providers,
+    limit: Duration,
+) -> Result<RecoverySurvey, RecoverError> {
     let disk = &providers.disk;
     let identity = Identity::read(disk)?;
     if identity.recovering.is_some() {
@@ -101,22 +103,22 @@ pub async fn survey(providers: &Providers, limit: Duration) -> Result<Survey, Re
     }
     let (state, damaged) = StateDb::open(disk.clone())?;
     if let Some(note) = damaged {
-        return Err(RecoverError::NotWhole(note.to_string()));
+        return Err(RecoverError::IncompleteState(note.to_string()));
     }
     let (journal, damaged) = Journal::open(disk.clone(), identity.store)?;
     if let Some(note) = damaged {
-        return Err(RecoverError::NotWhole(note.to_string()));
+        return Err(RecoverError::IncompleteState(note.to_string()));
     }
     let (store, lanes, needs_manager) = state.reader().read(|tables| {
         let store = StoreView::new(tables);
         let authority = Authority::new(tables);
         Ok::<_, TableError>((store.store()?, store.lanes()?, authority.has_managers()?))
     })??;
-    let store = store.ok_or_else(|| RecoverError::NotWhole("it is empty".to_owned()))?;
+    let store = store.ok_or_else(|| RecoverError::IncompleteState("it is empty".to_owned()))?;
     let applied = state.reader().applied_index()?;
     let voters = consensus::voters(&state)?;
     let members: Vec<LaneRecord> = lanes.into_iter().filter(LaneRecord::is_member).collect();
-    let found = look_for(providers, &identity, &members, limit).await;
+    let found = probe_lanes(providers, &identity, &members, limit).await;
     for (lane, standing) in &found {
         if standing.epoch.number > identity.epoch.number {
             let record = members.iter().find(|record| record.lane == *lane);
@@ -133,7 +135,7 @@ pub async fn survey(providers: &Providers, limit: Duration) -> Result<Survey, Re
         .filter(|record| voters.contains(&record.node) && here(record))
         .count();
     if voters_here > voters.len() / 2 {
-        return Err(RecoverError::MajorityLives {
+        return Err(RecoverError::QuorumAvailable {
             reachable: voters_here,
             voters: voters.len(),
         });
@@ -141,18 +143,18 @@ pub async fn survey(providers: &Providers, limit: Duration) -> Result<Survey, Re
     let heads = journal.heads();
     let surveyed = |record: &LaneRecord| {
         let held = heads.get(&record.lane).copied().unwrap_or_default();
-        Surveyed {
+        SurveyedLane {
             lane: record.lane,
             number: record.number,
             name: record.name.clone(),
             reachable: found.contains_key(&record.lane),
             voter: voters.contains(&record.node),
-            known_up_to: last(held).max(last(record.head)),
+            known_up_to: last_seq(held).max(last_seq(record.head)),
             knows_more: found.get(&record.lane).is_some_and(|s| s.applied > applied),
         }
     };
     let others = members.iter().filter(|record| record.lane != identity.lane);
-    Ok(Survey {
+    Ok(RecoverySurvey {
         store_name: store.name,
         lane_number: identity.number,
         lane_name: identity.lane_name,
@@ -162,61 +164,61 @@ pub async fn survey(providers: &Providers, limit: Duration) -> Result<Survey, Re
     })
 }
 
-fn last(head: Head) -> u64 {
+fn last_seq(head: Head) -> u64 {
     head.next_seq - 1
 }
 
-/// Asks every other lane for its standing until all have answered or `limit` has gone by.
-async fn look_for(
+/// Polls every other lane for its status until all have responded or `limit` has elapsed.
+async fn probe_lanes(
     providers: &Providers,
     identity: &Identity,
     members: &[LaneRecord],
     limit: Duration,
-) -> BTreeMap<LaneId, Standing> {
+) -> BTreeMap<LaneId, HelloResponse> {
     let (network, clock) = (&providers.network, &providers.clock);
     let others = members.iter().filter(|record| record.lane != identity.lane);
     let peers: BTreeSet<PeerId> = others.map(|record| PeerId(record.peer.clone())).collect();
     network.set_members(peers.clone());
-    // Notes the addresses at which they were last reached.
+    // Opening the address book gives the network the lanes' last known addresses.
     let _contacts = AddressBook::open(providers.disk.clone(), network.clone());
-    let links = RpcClient::new(network.clone(), clock.clone());
+    let rpc = RpcClient::new(network.clone(), clock.clone());
     let hello = Hello {
         lane: identity.lane,
         epoch: identity.epoch,
-        run: run_id(providers.random.as_ref()),
-        ticket: 0,
-        stamp: Hlc::default(),
+        incarnation: new_incarnation(providers.random.as_ref()),
+        nonce: 0,
+        timestamp: Hlc::default(),
         started: None,
     };
     let mut found = BTreeMap::new();
     let mut missing = peers;
-    let asking = async {
+    let probing = async {
         while !missing.is_empty() {
-            let asks = missing.iter().map(|peer| {
-                let asked = links.ask(
+            let requests = missing.iter().map(|peer| {
+                let response = rpc.call(
                     peer,
                     StreamClass::Control,
-                    LaneRequest::Standing(hello),
-                    ASK_LIMIT,
+                    LaneRequest::Hello(hello),
+                    PROBE_TIMEOUT,
                 );
-                async move { (peer.clone(), asked.await) }
+                async move { (peer.clone(), response.await) }
             });
-            for (peer, answer) in join_all(asks).await {
-                if let Ok(LaneResponse::Standing(standing)) = answer {
+            for (peer, answer) in join_all(requests).await {
+                if let Ok(LaneResponse::Hello(standing)) = answer {
                     missing.remove(&peer);
                     found.insert(standing.lane, standing);
                 }
             }
-            clock.sleep(ASK_EVERY).await;
+            clock.sleep(PROBE_INTERVAL).await;
         }
     };
-    timeout(clock.as_ref(), limit, asking).await;
+    timeout(clock.as_ref(), limit, probing).await;
     found
 }
 
-/// Writes down that the lane is to go on alone. `by` is the manager's number and PIN, where the
-/// store has a manager.
-pub fn confirm(
+/// Records that this lane will continue the store on its own. `by` is a manager's number and PIN, which are
+/// required if the store has a manager.
+pub fn confirm_recovery(
     providers: &Providers,
     pin_check: &PinCheck,
     by: Option<(&str, &sale::Pin)>,
@@ -229,7 +231,7 @@ pub fn confirm(
     }
     let author = state
         .reader()
-        .read(|tables| Authority::new(tables).manager(by, pin_check))??;
+        .read(|tables| Authority::new(tables).verify_manager(by, pin_check))??;
     if by.is_some() {
         disk.remove(WRONG_PINS_FILE)?;
     }
@@ -239,8 +241,8 @@ pub fn confirm(
         number: identity.epoch.number + 1,
         mark: u32::from_be_bytes(mark),
     };
-    identity.epoch = planted::instead("recovery-keeps-the-epoch", identity.epoch, next);
-    identity.recovering = Some(Recovering {
+    identity.epoch = failpoints::instead("recovery-keeps-the-epoch", identity.epoch, next);
+    identity.recovering = Some(PendingRecovery {
         by: author,
         at_ms: providers.clock.wall_ms(),
     });
@@ -248,11 +250,11 @@ pub fn confirm(
     Ok(identity)
 }
 
-/// An attempt counts as wrong before its PIN is checked, so that killing the process gains nothing. All numbers
-/// share one wait.
+/// Counts an attempt as wrong before its PIN is checked, so that killing the process cannot bypass the limit.
+/// All employee numbers share one lockout.
 fn count_attempt(providers: &Providers) -> Result<(), RecoverError> {
-    let kept = providers.disk.read(WRONG_PINS_FILE)?.unwrap_or_default();
-    let mut wrong: WrongPins = serde_json::from_slice(&kept).unwrap_or_default();
+    let bytes = providers.disk.read(WRONG_PINS_FILE)?.unwrap_or_default();
+    let mut wrong: WrongPins = serde_json::from_slice(&bytes).unwrap_or_default();
     let now = LocalTime {
         unix_ms: providers.clock.wall_ms(),
         offset_minutes: 0,
@@ -262,6 +264,6 @@ fn count_attempt(providers: &Providers) -> Result<(), RecoverError> {
         return Err(RecoverError::TooManyWrongPins { seconds });
     }
     wrong.add(&anyone, now);
-    let kept = serde_json::to_vec(&wrong).expect("plain data always encodes");
-    Ok(providers.disk.write(WRONG_PINS_FILE, &kept)?)
+    let bytes = serde_json::to_vec(&wrong).expect("plain data always encodes");
+    Ok(providers.disk.write(WRONG_PINS_FILE, &bytes)?)
 }

@@ -1,64 +1,64 @@
-//! Questions to other lanes over long-lived streams, one stream per lane and kind of traffic.
+//! Sends requests to other lanes over long-lived streams, one per lane and traffic class.
 //!
-//! A stream is opened when something is first asked on it and kept. Answers are matched by number,
-//! so many questions are under way at once. A stream that breaks fails the questions on it; the
-//! next question opens a new one. Nothing is sent twice by this layer.
+//! A stream is opened on first use and then kept open. Responses are matched to requests by id, so many
+//! requests can be in flight at once. If a stream breaks, its requests fail and the next request opens a new
+//! stream. This layer never retries.
 //!
-//! A lane at work introduces itself on every stream. What only a sibling may be asked waits until the
-//! process at the other end is known and [`crate::cluster::run_registry`] has decided about it, and fails if this lane
-//! does not deal with it.
+//! A running lane introduces itself on every stream. A request that only members may receive is held until
+//! the remote process has identified itself and [`crate::cluster::incarnations`] has decided whether to
+//! accept it. The request fails if the process is not accepted.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use ledger::{Head, LaneId, Run};
+use ledger::{Head, Incarnation, LaneId};
 use providers::{
     FrameSink, FrameSource, NetworkError, PeerId, SharedClock, SharedNetwork, StreamClass, timeout,
 };
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::{Frame, Hello, LaneRequest, LaneResponse, WireError};
 
-use crate::cluster::run_registry::RunRegistry;
+use crate::cluster::incarnations::IncarnationRegistry;
 
-/// Questions under way on one stream; one more is refused.
+/// The maximum number of requests in flight on one stream. Further requests are rejected.
 const PENDING_MAX: usize = 1024;
-/// After a failed dial, questions to that lane fail at once for this long.
-const REDIAL_AFTER: Duration = Duration::from_millis(200);
-/// How often a question that waits for an introduction looks whether it still has to.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// After a failed dial, requests to that lane fail immediately for this long.
+const REDIAL_DELAY: Duration = Duration::from_millis(200);
+/// How often a held request checks whether the remote process has been accepted.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Debug, Clone, thiserror::Error)]
-pub enum LinkError {
+pub enum RpcError {
     #[error(transparent)]
     Network(#[from] NetworkError),
     #[error("{0} did not answer within {1:?}")]
     Timeout(PeerId, Duration),
-    #[error("too many questions to {0} are under way")]
+    #[error("too many requests to {0} are in flight")]
     Busy(PeerId),
-    #[error("the process that answers as {0} is not dealt with")]
-    NotSeated(PeerId),
+    #[error("the process that answers as {0} has not been accepted as that lane")]
+    NotAccepted(PeerId),
     #[error(transparent)]
     Wire(#[from] WireError),
 }
 
-type Waiting = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<LaneResponse, LinkError>>>>>;
+type InFlight = Arc<Mutex<BTreeMap<u64, oneshot::Sender<Result<LaneResponse, RpcError>>>>>;
 
 struct Call {
-    ask: LaneRequest,
-    answer: oneshot::Sender<Result<LaneResponse, LinkError>>,
+    request: LaneRequest,
+    reply: oneshot::Sender<Result<LaneResponse, RpcError>>,
 }
 
-/// How a lane at work introduces itself, and with whom it deals.
+/// The data that a running lane needs to introduce itself and to decide which processes it accepts.
 pub struct Introduction {
     pub hello: Hello,
-    /// Where this run's journal stood when it had noted its start: nothing is said before.
+    /// The journal head right after this incarnation journaled its start. Nothing is sent until it is set.
     pub started: watch::Receiver<Option<Head>>,
-    pub run_registry: Arc<RunRegistry>,
+    pub incarnations: Arc<IncarnationRegistry>,
 }
 
-/// The links of one lane to its siblings.
+/// A lane's RPC client for its peers.
 pub struct RpcClient {
     network: SharedNetwork,
     clock: SharedClock,
@@ -71,7 +71,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl RpcClient {
-    /// Links on which this lane says who it is only where it is asked to.
+    /// Creates a client that does not introduce itself automatically.
     pub fn new(network: SharedNetwork, clock: SharedClock) -> Arc<RpcClient> {
         Arc::new(RpcClient {
             network,
@@ -81,8 +81,8 @@ impl RpcClient {
         })
     }
 
-    /// Links between lanes at work.
-    pub fn introduced(
+    /// Creates a client for a running lane, which introduces itself on every stream.
+    pub fn with_introduction(
         network: SharedNetwork,
         clock: SharedClock,
         introduction: Introduction,
@@ -95,23 +95,23 @@ impl RpcClient {
         })
     }
 
-    /// Asks `peer` and waits for the answer, at most `limit`.
-    pub async fn ask(
+    /// Sends a request to `peer` and waits up to `limit` for the response.
+    pub async fn call(
         &self,
         peer: &PeerId,
         class: StreamClass,
-        ask: LaneRequest,
+        request: LaneRequest,
         limit: Duration,
-    ) -> Result<LaneResponse, LinkError> {
-        let (answer, answered) = oneshot::channel();
+    ) -> Result<LaneResponse, RpcError> {
+        let (reply, answered) = oneshot::channel();
         let calls = self.link(peer, class);
         calls
-            .try_send(Call { ask, answer })
-            .map_err(|_| LinkError::Busy(peer.clone()))?;
+            .try_send(Call { request, reply })
+            .map_err(|_| RpcError::Busy(peer.clone()))?;
         match timeout(self.clock.as_ref(), limit, answered).await {
             Some(Ok(result)) => result,
             Some(Err(_)) => Err(NetworkError::Closed("the link was shut down".to_owned()).into()),
-            None => Err(LinkError::Timeout(peer.clone(), limit)),
+            None => Err(RpcError::Timeout(peer.clone(), limit)),
         }
     }
 
@@ -152,50 +152,50 @@ struct Link {
     next_id: u64,
 }
 
-/// What is known of the process at the other end of a stream.
-enum OtherEnd {
-    /// Nobody wants to know.
-    Anyone,
-    Asked(oneshot::Receiver<Result<LaneResponse, LinkError>>),
-    Known(LaneId, Run, Head),
-    /// It did not say.
+/// The identity of the process at the other end of a stream, as far as it is known.
+enum RemoteIdentity {
+    /// The identity is not checked.
+    Unchecked,
+    Requested(oneshot::Receiver<Result<LaneResponse, RpcError>>),
+    Known(LaneId, Incarnation, Head),
+    /// The remote process did not identify itself.
     Unknown,
 }
 
-impl OtherEnd {
-    /// Its answer to the introduction, once.
-    async fn answered(&mut self) -> OtherEnd {
-        let OtherEnd::Asked(answer) = self else {
+impl RemoteIdentity {
+    /// Waits for the response to the introduction. Pends forever if none is outstanding.
+    async fn resolve(&mut self) -> RemoteIdentity {
+        let RemoteIdentity::Requested(answer) = self else {
             return std::future::pending().await;
         };
         match answer.await {
-            Ok(Ok(LaneResponse::Standing(standing))) => {
-                OtherEnd::Known(standing.lane, standing.run, standing.started)
+            Ok(Ok(LaneResponse::Hello(standing))) => {
+                RemoteIdentity::Known(standing.lane, standing.incarnation, standing.started)
             }
-            _ => OtherEnd::Unknown,
+            _ => RemoteIdentity::Unknown,
         }
     }
 }
 
-/// Why a stream is no longer talked on.
-enum Ended {
+/// The reason a stream is no longer used.
+enum CloseReason {
     Lost,
-    AtAnotherProcess(NetworkError),
+    WrongIncarnation(NetworkError),
 }
 
-/// Whether a question may be asked.
-enum Leave {
-    Given,
-    /// That is not known yet.
-    Waits,
-    Refused,
+/// Whether a request may be sent.
+enum SendPermission {
+    Granted,
+    /// No decision has been made yet.
+    Pending,
+    Denied,
 }
 
-/// Whether a question may be asked of a process that nothing is known of yet.
-fn is_open_to_all(ask: &LaneRequest) -> bool {
+/// Whether a request may be sent to a process that has not been identified yet.
+fn is_open_to_all(request: &LaneRequest) -> bool {
     matches!(
-        ask,
-        LaneRequest::Standing(_) | LaneRequest::WhichRun { .. } | LaneRequest::Join(_)
+        request,
+        LaneRequest::Hello(_) | LaneRequest::WhichIncarnation { .. } | LaneRequest::Join(_)
     )
 }
 
@@ -204,61 +204,61 @@ impl Link {
         while let Some(first) = self.calls.recv().await {
             match self.network.open(&self.peer, self.class).await {
                 Ok(stream) => {
-                    let ended = self.talk(first, stream.sink, stream.source).await;
-                    if let Ended::AtAnotherProcess(error) = ended {
-                        self.fail_for_a_while(&error).await;
+                    let ended = self.drive_stream(first, stream.sink, stream.source).await;
+                    if let CloseReason::WrongIncarnation(error) = ended {
+                        self.fail_until_redial(&error).await;
                     }
                 }
                 Err(error) => {
-                    let _ = first.answer.send(Err(error.clone().into()));
-                    self.fail_for_a_while(&error).await;
+                    let _ = first.reply.send(Err(error.clone().into()));
+                    self.fail_until_redial(&error).await;
                 }
             }
         }
     }
 
-    async fn fail_for_a_while(&mut self, error: &NetworkError) {
-        let pause = self.clock.sleep(REDIAL_AFTER);
+    async fn fail_until_redial(&mut self, error: &NetworkError) {
+        let pause = self.clock.sleep(REDIAL_DELAY);
         tokio::pin!(pause);
         loop {
             tokio::select! {
                 biased;
                 () = &mut pause => return,
                 call = self.calls.recv() => match call {
-                    Some(call) => { let _ = call.answer.send(Err(error.clone().into())); }
+                    Some(call) => { let _ = call.reply.send(Err(error.clone().into())); }
                     None => return,
                 },
             }
         }
     }
 
-    /// Writes questions until the stream ends; a task of its own reads the answers, so that a
-    /// stream is never written without being read.
-    async fn talk(
+    /// Writes requests until the stream ends. A separate task reads the responses, so that writing never
+    /// blocks reading.
+    async fn drive_stream(
         &mut self,
         first: Call,
         mut sink: Box<dyn FrameSink>,
         source: Box<dyn FrameSource>,
-    ) -> Ended {
-        let waiting: Waiting = Arc::default();
+    ) -> CloseReason {
+        let in_flight: InFlight = Arc::default();
         let (ended, mut end) = oneshot::channel();
-        providers::spawn(read_answers(source, waiting.clone(), ended));
-        let mut other_end = OtherEnd::Anyone;
+        providers::spawn(read_responses(source, in_flight.clone(), ended));
+        let mut remote = RemoteIdentity::Unchecked;
         let mut held = VecDeque::new();
         let mut next = Some(first);
         if let Some(introduction) = self.introduction.clone() {
             let mut started = introduction.started.clone();
             let started = match started.wait_for(Option::is_some).await {
                 Ok(started) => *started,
-                Err(_) => return Ended::Lost,
+                Err(_) => return CloseReason::Lost,
             };
-            let (answer, answered) = oneshot::channel();
-            let ask = LaneRequest::Standing(Hello {
+            let (reply, answered) = oneshot::channel();
+            let request = LaneRequest::Hello(Hello {
                 started,
                 ..introduction.hello
             });
-            other_end = OtherEnd::Asked(answered);
-            held.extend(next.replace(Call { ask, answer }));
+            remote = RemoteIdentity::Requested(answered);
+            held.extend(next.replace(Call { request, reply }));
         }
         let error = loop {
             let call = match next.take() {
@@ -268,12 +268,12 @@ impl Link {
                     error = &mut end => {
                         break error.unwrap_or(NetworkError::Closed("reader ended".to_owned()));
                     }
-                    known = other_end.answered() => {
-                        self.note(&known);
-                        other_end = known;
+                    known = remote.resolve() => {
+                        self.record_identity(&known);
+                        remote = known;
                         None
                     }
-                    () = self.clock.sleep(LOOK_EVERY), if !held.is_empty() => None,
+                    () = self.clock.sleep(POLL_INTERVAL), if !held.is_empty() => None,
                     call = self.calls.recv() => match call {
                         Some(call) => Some(call),
                         None => break NetworkError::Closed("shut down".to_owned()),
@@ -281,85 +281,93 @@ impl Link {
                 },
             };
             let sent = match call {
-                Some(call) if is_open_to_all(&call.ask) => {
-                    self.send(call, sink.as_mut(), &waiting).await
+                Some(call) if is_open_to_all(&call.request) => {
+                    self.send(call, sink.as_mut(), &in_flight).await
                 }
                 call => {
                     held.extend(call);
-                    self.send_held(&mut held, &other_end, sink.as_mut(), &waiting)
+                    self.send_held(&mut held, &remote, sink.as_mut(), &in_flight)
                         .await
                 }
             };
             if let Err(error) = sent {
                 break error;
             }
-            if self.leads_elsewhere(&other_end) {
-                break NetworkError::Closed("it led to another process of that lane".to_owned());
+            if self.is_wrong_incarnation(&remote) {
+                break NetworkError::Closed(
+                    "it is connected to another process of that lane".to_owned(),
+                );
             }
         };
-        fail_all(&waiting, held, &error);
-        match self.leads_elsewhere(&other_end) {
-            true => Ended::AtAnotherProcess(error),
-            false => Ended::Lost,
+        fail_all(&in_flight, held, &error);
+        match self.is_wrong_incarnation(&remote) {
+            true => CloseReason::WrongIncarnation(error),
+            false => CloseReason::Lost,
         }
     }
 
-    /// Whether the stream leads to one process of a lane while this lane deals with another one.
-    fn leads_elsewhere(&self, other_end: &OtherEnd) -> bool {
-        match (self.introduction.as_deref(), other_end) {
-            (Some(Introduction { run_registry, .. }), OtherEnd::Known(lane, run, _)) => {
-                run_registry
+    /// Whether the stream is connected to an incarnation other than the one this lane has accepted.
+    fn is_wrong_incarnation(&self, remote: &RemoteIdentity) -> bool {
+        match (self.introduction.as_deref(), remote) {
+            (Some(Introduction { incarnations, .. }), RemoteIdentity::Known(lane, run, _)) => {
+                incarnations
                     .seen(*lane)
-                    .is_some_and(|seen| seen.seated && seen.run != *run)
+                    .is_some_and(|seen| seen.active && seen.incarnation != *run)
             }
             _ => false,
         }
     }
 
-    fn note(&self, other_end: &OtherEnd) {
-        if let (Some(introduction), OtherEnd::Known(lane, run, started)) =
-            (&self.introduction, other_end)
+    fn record_identity(&self, remote: &RemoteIdentity) {
+        if let (Some(introduction), RemoteIdentity::Known(lane, run, started)) =
+            (&self.introduction, remote)
         {
-            introduction.run_registry.hear_answer(*lane, *run, *started);
+            introduction
+                .incarnations
+                .record_response(*lane, *run, *started);
         }
     }
 
-    fn leave(&self, other_end: &OtherEnd) -> Leave {
-        let Some(Introduction { run_registry, .. }) = self.introduction.as_deref() else {
-            return Leave::Given;
+    fn permission(&self, remote: &RemoteIdentity) -> SendPermission {
+        let Some(Introduction { incarnations, .. }) = self.introduction.as_deref() else {
+            return SendPermission::Granted;
         };
-        match other_end {
-            OtherEnd::Anyone => Leave::Given,
-            OtherEnd::Asked(_) => Leave::Waits,
-            OtherEnd::Known(lane, run, _) if run_registry.admits(*lane, *run) => Leave::Given,
-            OtherEnd::Known(lane, run, _) if run_registry.is_pending(*lane, *run) => Leave::Waits,
-            OtherEnd::Known(..) | OtherEnd::Unknown => Leave::Refused,
+        match remote {
+            RemoteIdentity::Unchecked => SendPermission::Granted,
+            RemoteIdentity::Requested(_) => SendPermission::Pending,
+            RemoteIdentity::Known(lane, run, _) if incarnations.accepts(*lane, *run) => {
+                SendPermission::Granted
+            }
+            RemoteIdentity::Known(lane, run, _) if incarnations.is_pending(*lane, *run) => {
+                SendPermission::Pending
+            }
+            RemoteIdentity::Known(..) | RemoteIdentity::Unknown => SendPermission::Denied,
         }
     }
 
-    /// Asks what was held back, where that may be asked now.
+    /// Sends the held requests if they are now allowed.
     async fn send_held(
         &mut self,
         held: &mut VecDeque<Call>,
-        other_end: &OtherEnd,
+        remote: &RemoteIdentity,
         sink: &mut dyn FrameSink,
-        waiting: &Waiting,
+        in_flight: &InFlight,
     ) -> Result<(), NetworkError> {
-        // Whoever asked may have stopped waiting; such places are free again.
-        held.retain(|call| !call.answer.is_closed());
+        // Free the slots of callers that have stopped waiting.
+        held.retain(|call| !call.reply.is_closed());
         while let Some(call) = held.pop_front() {
-            match self.leave(other_end) {
-                Leave::Given => self.send(call, sink, waiting).await?,
-                Leave::Waits if held.len() < PENDING_MAX => {
+            match self.permission(remote) {
+                SendPermission::Granted => self.send(call, sink, in_flight).await?,
+                SendPermission::Pending if held.len() < PENDING_MAX => {
                     held.push_front(call);
                     return Ok(());
                 }
-                Leave::Waits => {
-                    let _ = call.answer.send(Err(LinkError::Busy(self.peer.clone())));
+                SendPermission::Pending => {
+                    let _ = call.reply.send(Err(RpcError::Busy(self.peer.clone())));
                 }
-                Leave::Refused => {
-                    let refusal = LinkError::NotSeated(self.peer.clone());
-                    let _ = call.answer.send(Err(refusal));
+                SendPermission::Denied => {
+                    let refusal = RpcError::NotAccepted(self.peer.clone());
+                    let _ = call.reply.send(Err(refusal));
                 }
             }
         }
@@ -370,56 +378,61 @@ impl Link {
         &mut self,
         call: Call,
         sink: &mut dyn FrameSink,
-        waiting: &Waiting,
+        in_flight: &InFlight,
     ) -> Result<(), NetworkError> {
         self.next_id += 1;
         let id = self.next_id;
-        let frame = match wire::encode(&Frame::Ask { id, ask: call.ask }) {
+        let frame = match wire::encode(&Frame::Request {
+            id,
+            request: call.request,
+        }) {
             Ok(bytes) => Bytes::from(bytes),
             Err(error) => {
-                let _ = call.answer.send(Err(error.into()));
+                let _ = call.reply.send(Err(error.into()));
                 return Ok(());
             }
         };
         {
-            let mut waiting = lock(waiting);
-            // Whoever asked may have stopped waiting; such places are free again.
-            if waiting.len() >= PENDING_MAX {
-                waiting.retain(|_, answer| !answer.is_closed());
+            let mut in_flight = lock(in_flight);
+            // Free the slots of callers that have stopped waiting.
+            if in_flight.len() >= PENDING_MAX {
+                in_flight.retain(|_, answer| !answer.is_closed());
             }
-            if waiting.len() >= PENDING_MAX {
-                let _ = call.answer.send(Err(LinkError::Busy(self.peer.clone())));
+            if in_flight.len() >= PENDING_MAX {
+                let _ = call.reply.send(Err(RpcError::Busy(self.peer.clone())));
                 return Ok(());
             }
-            waiting.insert(id, call.answer);
+            in_flight.insert(id, call.reply);
         }
         sink.send(frame).await
     }
 }
 
-/// Answers all that wait for an answer, or to be asked, with an error.
-fn fail_all(waiting: &Waiting, held: VecDeque<Call>, error: &NetworkError) {
-    let waiting = std::mem::take(&mut *lock(waiting)).into_values();
-    for answer in waiting.chain(held.into_iter().map(|call| call.answer)) {
+/// Fails all in-flight and held requests with `error`.
+fn fail_all(in_flight: &InFlight, held: VecDeque<Call>, error: &NetworkError) {
+    let in_flight = std::mem::take(&mut *lock(in_flight)).into_values();
+    for answer in in_flight.chain(held.into_iter().map(|call| call.reply)) {
         let _ = answer.send(Err(error.clone().into()));
     }
 }
 
-async fn read_answers(
+async fn read_responses(
     mut source: Box<dyn FrameSource>,
-    waiting: Waiting,
+    in_flight: InFlight,
     ended: oneshot::Sender<NetworkError>,
 ) {
     let error = loop {
         match source.recv().await {
             Ok(Some(frame)) => match wire::decode::<Frame>(&frame) {
-                Ok(Frame::Answer { id, answer }) => {
-                    if let Some(asker) = lock(&waiting).remove(&id) {
-                        let _ = asker.send(Ok(answer));
+                Ok(Frame::Response { id, response }) => {
+                    if let Some(caller) = lock(&in_flight).remove(&id) {
+                        let _ = caller.send(Ok(response));
                     }
                 }
-                Ok(Frame::Ask { .. }) => {
-                    break NetworkError::Closed("a question came where answers belong".to_owned());
+                Ok(Frame::Request { .. }) => {
+                    break NetworkError::Closed(
+                        "received a request instead of a response".to_owned(),
+                    );
                 }
                 Err(error) => break NetworkError::Closed(error.to_string()),
             },

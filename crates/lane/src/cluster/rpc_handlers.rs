@@ -1,4 +1,4 @@
-//! What this lane answers its siblings, and a stranger with an invitation.
+//! Handles requests from peers, and join requests from non-members with an invitation.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -14,58 +14,58 @@ use serde_bytes::ByteBuf;
 use storage::StateReader;
 use tokio::sync::watch;
 use wire::{
-    Hello, JoinRefusal, JoinRequest, LaneRequest, LaneResponse, Standing, Verdict, Welcome,
+    Hello, HelloResponse, JoinRefusal, JoinRequest, LaneRequest, LaneResponse, Verdict, Welcome,
 };
 
 use crate::Core;
+use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
 use crate::cluster::invitation::{Side, proof, proof_matches};
-use crate::cluster::rpc_server::Answerer;
-use crate::cluster::run_registry::{Pass, RunConflict};
+use crate::cluster::rpc_server::RequestHandler;
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
 
-/// How long an admission may wait for the other lanes to agree.
-const ADMIT_LIMIT: Duration = Duration::from_secs(10);
+/// How long admitting a lane may wait to be committed.
+const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How long barring a copied lane may wait for the other lanes; the next hello tries again.
-const BAR_LIMIT: Duration = Duration::from_secs(1);
+/// How long fencing a cloned lane may wait to be committed. The next hello triggers a retry.
+const FENCE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Why a join was refused, the same for a wrong, a used and an expired code: a stranger learns
-/// nothing from it.
+/// The reason given for a refused join. It is the same for wrong, used and expired codes, so that it reveals
+/// nothing to an attacker.
 const JOIN_REFUSED: &str = "This store has no open invitation with that code. Check the code, or show a new one on a lane \
      of the store with `lanemesh invite`.";
-const OLDER_RELEASE: &str = "This machine runs an older release than the store. Install the release of the store's lanes on \
-     it, and join then.";
+const OLDER_RELEASE: &str = "This machine runs an older release than the store. Install the same release as on the \
+ store's lanes, then join again.";
 
 pub struct RpcHandlers {
     pub core: Core,
-    /// Opens head office for a new member.
+    /// The head office token that is given to a new member.
     pub hq_token: Option<String>,
     pub approvals: Arc<Approvals>,
-    /// Where the journal stood when this process had noted its start.
+    /// The journal head right after this process journaled its start.
     pub started: Head,
     pub print: PrintHandle,
-    pub records: LaneRecords,
+    pub records: LaneRecordCache,
 }
 
-/// What the store says of the lanes that say hello, each once a second. It is read again only once
-/// something was applied.
-pub struct LaneRecords {
+/// A cache of the store's lane records, which are needed for every hello. It is invalidated whenever an entry
+/// is applied.
+pub struct LaneRecordCache {
     state: StateReader,
     applied: watch::Receiver<u64>,
-    read: Mutex<ReadAt>,
+    read: Mutex<CachedRecords>,
 }
 
-/// What was read at one applied index.
+/// The records that were read at one applied index.
 #[derive(Default)]
-struct ReadAt {
+struct CachedRecords {
     applied: u64,
     records: BTreeMap<LaneId, Option<Arc<LaneRecord>>>,
 }
 
-impl LaneRecords {
-    pub fn new(state: StateReader, applied: watch::Receiver<u64>) -> LaneRecords {
-        LaneRecords {
+impl LaneRecordCache {
+    pub fn new(state: StateReader, applied: watch::Receiver<u64>) -> LaneRecordCache {
+        LaneRecordCache {
             state,
             applied,
             read: Mutex::default(),
@@ -73,11 +73,12 @@ impl LaneRecords {
     }
 
     fn get(&self, lane: LaneId) -> Result<Option<Arc<LaneRecord>>, String> {
-        // Before anything is read: what is applied meanwhile is read with the next hello.
+        // Read the index first, so that entries applied in the meantime invalidate the cache at the next
+        // hello.
         let applied = *self.applied.borrow();
         let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
         if read.applied != applied {
-            *read = ReadAt {
+            *read = CachedRecords {
                 applied,
                 records: BTreeMap::new(),
             };
@@ -101,94 +102,103 @@ fn refused(reason: impl ToString) -> LaneResponse {
 
 fn verdict(hello: &Hello, record: Option<&LaneRecord>) -> Verdict {
     match record {
-        // Known to whoever let it in, and soon to this lane.
+        // The lane that admitted it has its record, and this lane will have it soon.
         None => Verdict::Member,
-        Some(record) if record.barred.contains(&hello.run) => Verdict::Copied,
+        Some(record) if record.fenced.contains(&hello.incarnation) => Verdict::Cloned,
         Some(LaneRecord {
-            left: Some(left), ..
+            departure: Some(left),
+            ..
         }) => Verdict::Left {
-            why: left.why.in_words().to_owned(),
+            reason: left.reason.description().to_owned(),
         },
         Some(_) => Verdict::Member,
     }
 }
 
-impl Answerer for RpcHandlers {
-    type Caller = Pass;
+impl RequestHandler for RpcHandlers {
+    type Caller = StreamGuard;
 
-    fn greet(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Pass>) {
+    fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<StreamGuard>) {
         let record = match self.records.get(hello.lane) {
             Ok(record) => record,
             Err(reason) => return (refused(reason), None),
         };
         let record = record.as_deref();
-        // A lane speaks for itself alone, or it might have another one barred.
+        // A peer may speak only for its own lane. Otherwise it could get another lane fenced.
         if record.is_some_and(|record| record.peer != peer.0) {
             return (refused("this is not your lane"), None);
         }
         if let Some(record) = record {
             self.core
-                .run_registry
-                .set_barred(record.lane, &record.barred);
+                .incarnations
+                .set_fenced(record.lane, &record.fenced);
         }
-        self.core.stamps.hear(hello.stamp);
-        let heard = self.core.run_registry.hear(hello);
-        if let Some(conflict) = heard.conflict {
-            self.settle(hello, conflict, record);
+        self.core.hybrid_clock.observe(hello.timestamp);
+        let result = self.core.incarnations.record_hello(hello);
+        if let Some(conflict) = result.conflict {
+            self.resolve_conflict(hello, conflict, record);
         }
-        let standing = Standing {
+        let standing = HelloResponse {
             lane: self.core.identity.lane,
             epoch: self.core.identity.epoch,
-            verdict: match self.core.run_registry.is_parted(hello.lane, hello.run) {
-                true => Verdict::Parted,
+            verdict: match self
+                .core
+                .incarnations
+                .is_forked(hello.lane, hello.incarnation)
+            {
+                true => Verdict::Forked,
                 false => verdict(hello, record),
             },
-            ticket: heard.ticket,
+            nonce: result.ticket,
             applied: *self.core.consensus.applied().borrow(),
-            stamp: self.core.stamps.newest(),
-            run: self.core.run,
-            seated: heard.seated,
+            timestamp: self.core.hybrid_clock.newest(),
+            incarnation: self.core.incarnation,
+            active: result.accepted,
             time: self.core.time.report(),
             started: self.started,
         };
-        let pass = Pass::new(&self.core.run_registry, hello.lane, hello.run);
-        (LaneResponse::Standing(standing), Some(pass))
+        let pass = StreamGuard::new(&self.core.incarnations, hello.lane, hello.incarnation);
+        (LaneResponse::Hello(standing), Some(pass))
     }
 
-    async fn answer(
+    async fn handle(
         self: Arc<Self>,
         peer: PeerId,
-        caller: Option<Arc<Pass>>,
+        caller: Option<Arc<StreamGuard>>,
         class: StreamClass,
         ask: LaneRequest,
     ) -> LaneResponse {
-        // Whoever has left the store learns that, and nothing else.
-        if self.core.contacts.has_left(&peer) && !matches!(ask, LaneRequest::Join(_)) {
+        // A lane that has left the store is told so and gets no other information.
+        if self.core.address_book.has_left(&peer) && !matches!(ask, LaneRequest::Join(_)) {
             return refused("this lane has left the store");
         }
         match (class, ask) {
-            // Boxed, like what is asked seldom below: every answer would have its size.
+            // Rare requests, here and below, are boxed so that they do not inflate the size of every
+            // request's future.
             (StreamClass::Join, LaneRequest::Join(request)) => {
                 Box::pin(self.join(&peer, request)).await
             }
-            (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Standing(_)) => {
-                refused("not on this stream")
+            (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Hello(_)) => {
+                refused("this request is not allowed on this stream")
             }
-            (_, LaneRequest::WhichRun { lane }) => {
-                LaneResponse::Run(self.core.run_registry.seen(lane))
+            (_, LaneRequest::WhichIncarnation { lane }) => {
+                LaneResponse::Incarnation(self.core.incarnations.seen(lane))
             }
             (class, ask) => {
                 let Some(caller) = caller else {
-                    return refused("whoever asks says first which process it is");
+                    return refused("the caller must identify itself first");
                 };
                 match self
                     .core
-                    .run_registry
-                    .admits_in_time(caller.lane, caller.run)
+                    .incarnations
+                    .wait_until_accepted(caller.lane, caller.incarnation)
                     .await
                 {
-                    true => self.answer_sibling(peer, caller.lane, class, ask).await,
-                    false => refused("another process of your lane is dealt with"),
+                    true => {
+                        self.handle_peer_request(peer, caller.lane, class, ask)
+                            .await
+                    }
+                    false => refused("another process of your lane is active"),
                 }
             }
         }
@@ -196,7 +206,7 @@ impl Answerer for RpcHandlers {
 }
 
 impl RpcHandlers {
-    async fn answer_sibling(
+    async fn handle_peer_request(
         &self,
         peer: PeerId,
         lane: LaneId,
@@ -211,30 +221,31 @@ impl RpcHandlers {
             }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
             LaneRequest::Entries { lane, from } => self.entries(lane, from),
-            LaneRequest::Copy { entries } => self.copy(entries).await,
+            LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
             LaneRequest::Contacts { known } => {
-                self.core.contacts.merge(&known);
+                self.core.address_book.merge(&known);
                 LaneResponse::Contacts {
-                    known: self.core.contacts.all(),
+                    known: self.core.address_book.all(),
                 }
             }
-            LaneRequest::AskApproval(asked) => {
-                self.approvals.hear(lane, peer, asked.map(|asked| *asked));
+            LaneRequest::RequestApproval(asked) => {
+                self.approvals
+                    .receive(lane, peer, asked.map(|asked| *asked));
                 LaneResponse::ApprovalShown
             }
             LaneRequest::Approve { id, by } => Box::pin(self.approve(lane, &id, by)).await,
-            LaneRequest::Print(paper) => match Box::pin(self.print.take(paper)).await {
-                Ok(()) => LaneResponse::PaperKept,
+            LaneRequest::Print(paper) => match Box::pin(self.print.receive(paper)).await {
+                Ok(()) => LaneResponse::PrintJobQueued,
                 Err(why) => refused(why),
             },
-            LaneRequest::Join(_) | LaneRequest::Standing(_) | LaneRequest::WhichRun { .. } => {
-                refused("not on this stream")
+            LaneRequest::Join(_) | LaneRequest::Hello(_) | LaneRequest::WhichIncarnation { .. } => {
+                refused("this request is not allowed on this stream")
             }
         }
     }
 
-    /// Carries out what this lane asks for, on the word of a lane of the store.
+    /// Executes this lane's pending command with an approval given at another lane of the store.
     async fn approve(&self, lane: LaneId, id: &str, by: Approver) -> LaneResponse {
         let found = self.core.state.read(|tables| {
             let store = StoreView::new(tables);
@@ -242,7 +253,9 @@ impl RpcHandlers {
         });
         match found {
             Ok(Ok((Some(record), language))) if record.is_member() => {
-                let approved = self.approvals.approved(id, by, record.number, language);
+                let approved =
+                    self.approvals
+                        .apply_remote_approval(id, by, record.number, language);
                 LaneResponse::Approved {
                     refused: approved.await,
                 }
@@ -253,20 +266,29 @@ impl RpcHandlers {
         }
     }
 
-    /// Has the store decide which of two runs of a lane goes on.
-    fn settle(&self, hello: &Hello, conflict: RunConflict, record: Option<&LaneRecord>) {
-        let RunConflict { keeps, bars } = conflict;
-        if record.is_none_or(|record| record.barred.contains(&bars)) {
+    /// Proposes which of a lane's two incarnations continues and which is fenced.
+    fn resolve_conflict(
+        &self,
+        hello: &Hello,
+        conflict: IncarnationConflict,
+        record: Option<&LaneRecord>,
+    ) {
+        let IncarnationConflict { keep, fence } = conflict;
+        if record.is_none_or(|record| record.fenced.contains(&fence)) {
             return;
         }
         let (proposer, lane) = (self.core.proposer.clone(), hello.lane);
         providers::spawn(async move {
-            let command = Proposal::Bar { lane, keeps, bars };
-            match proposer.propose(&command, BAR_LIMIT).await {
+            let command = Proposal::Fence {
+                lane,
+                active: keep,
+                fenced: fence,
+            };
+            match proposer.propose(&command, FENCE_TIMEOUT).await {
                 Ok(outcome) => {
-                    tracing::warn!(?outcome, "lane {} runs twice", lane.short());
+                    tracing::warn!(?outcome, "lane {} is running twice", lane.short());
                 }
-                Err(error) => tracing::warn!(%error, "lane {} runs twice", lane.short()),
+                Err(error) => tracing::warn!(%error, "lane {} is running twice", lane.short()),
             }
         });
     }
@@ -274,7 +296,7 @@ impl RpcHandlers {
     fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
         const ENTRIES_MAX: usize = 500;
         const BYTES_MAX: usize = 256 * 1024;
-        // What lies behind the head is not durable yet.
+        // Entries at or after the head are not durable yet.
         let end = self.core.journal.head(lane).next_seq;
         match self
             .core
@@ -291,22 +313,22 @@ impl RpcHandlers {
         }
     }
 
-    async fn copy(&self, entries: Vec<Entry>) -> LaneResponse {
-        // Only this lane writes its own journal, whatever anybody claims to hold of it.
+    async fn store_replicas(&self, entries: Vec<Entry>) -> LaneResponse {
+        // Only this lane writes its own journal, no matter which entries a peer claims to hold.
         if entries.iter().any(|e| e.lane == self.core.identity.lane) {
-            return refused("a lane takes no copies of its own journal");
+            return refused("a lane does not accept replicas of its own journal");
         }
-        if planted::every(5, "copy-acknowledged-unwritten") {
+        if failpoints::every(5, "replica-acknowledged-unwritten") {
             let next = entries.iter().map(|entry| (entry.lane, entry.seq + 1));
-            return LaneResponse::Copied {
+            return LaneResponse::Replicated {
                 next: next.collect(),
             };
         }
-        self.core.stamps.see(&entries);
-        match self.core.journal.store_copies(entries).await {
-            Ok(next) => LaneResponse::Copied { next },
+        self.core.hybrid_clock.observe_entries(&entries);
+        match self.core.journal.store_replicas(entries).await {
+            Ok(next) => LaneResponse::Replicated { next },
             Err(error) => {
-                tracing::warn!(%error, "copies were not stored");
+                tracing::warn!(%error, "failed to store replicas");
                 refused(error)
             }
         }
@@ -370,7 +392,7 @@ impl RpcHandlers {
             peer: peer.0.clone(),
             now_ms: self.core.clock.wall_ms(),
         };
-        let outcome = self.core.proposer.propose(&command, ADMIT_LIMIT).await;
+        let outcome = self.core.proposer.propose(&command, ADMIT_TIMEOUT).await;
         match outcome.map_err(|e| e.to_string())? {
             Outcome::Admitted { node, number } => Ok(Welcome {
                 store: self.core.identity.store,
@@ -378,7 +400,7 @@ impl RpcHandlers {
                 epoch: self.core.identity.epoch,
                 node,
                 number,
-                members: self.core.contacts.all(),
+                members: self.core.address_book.all(),
                 hq: self.core.identity.hq_url.clone().zip(self.hq_token.clone()),
                 proof: proof(key, Side::Store, peer, &me, request.lane),
             }),

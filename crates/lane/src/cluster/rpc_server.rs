@@ -1,4 +1,4 @@
-//! Answers what other lanes ask. The network has proved who asks before anything arrives here.
+//! Serves requests from other lanes. The network has already authenticated the sender.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -8,43 +8,43 @@ use providers::{FrameSource, Incoming, PeerId, SharedNetwork, StreamClass};
 use tokio::sync::{Semaphore, mpsc};
 use wire::{Frame, Hello, LaneRequest, LaneResponse};
 
-/// Questions of one stream that are worked on at once; the next one waits in the network.
-const ASKS_AT_ONCE_MAX: usize = 64;
+/// The maximum number of concurrent requests per stream. Further requests are not read until one finishes.
+const CONCURRENT_REQUESTS_MAX: usize = 64;
 
-/// Answers questions.
-pub trait Answerer: Send + Sync + 'static {
-    /// Who is at the other end of a stream, kept while the stream lasts.
+/// Handles requests from other lanes.
+pub trait RequestHandler: Send + Sync + 'static {
+    /// The identity of the remote process, kept for the lifetime of the stream.
     type Caller: Send + Sync + 'static;
 
-    /// Answers a peer that says which of its lane's processes it is.
-    fn greet(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Self::Caller>);
+    /// Handles a hello, in which a peer identifies its lane and incarnation.
+    fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Self::Caller>);
 
-    /// Answers one question of `caller`, who is `None` until it has introduced itself.
-    fn answer(
+    /// Handles one request. `caller` is `None` until the peer has introduced itself.
+    fn handle(
         self: Arc<Self>,
         peer: PeerId,
         caller: Option<Arc<Self::Caller>>,
         class: StreamClass,
-        ask: LaneRequest,
+        request: LaneRequest,
     ) -> impl Future<Output = LaneResponse> + Send;
 }
 
-/// Takes streams from the network until it is shut down.
-pub async fn serve<A: Answerer>(network: SharedNetwork, answerer: Arc<A>) {
+/// Accepts and serves streams until the network shuts down.
+pub async fn serve<A: RequestHandler>(network: SharedNetwork, handler: Arc<A>) {
     while let Some(incoming) = network.accept().await {
-        providers::spawn(serve_stream(incoming, answerer.clone()));
+        providers::spawn(serve_stream(incoming, handler.clone()));
     }
 }
 
-async fn serve_stream<A: Answerer>(incoming: Incoming, answerer: Arc<A>) {
+async fn serve_stream<A: RequestHandler>(incoming: Incoming, handler: Arc<A>) {
     let Incoming {
         peer,
         class,
         stream,
     } = incoming;
     let mut sink = stream.sink;
-    let (answers, mut outbox) = mpsc::channel::<Bytes>(ASKS_AT_ONCE_MAX);
-    let reading = read_asks(stream.source, peer.clone(), class, answerer, answers);
+    let (responses, mut outbox) = mpsc::channel::<Bytes>(CONCURRENT_REQUESTS_MAX);
+    let reading = read_requests(stream.source, peer.clone(), class, handler, responses);
     let writing = async {
         while let Some(frame) = outbox.recv().await {
             if let Err(error) = sink.send(frame).await {
@@ -61,14 +61,14 @@ async fn serve_stream<A: Answerer>(incoming: Incoming, answerer: Arc<A>) {
     }
 }
 
-async fn read_asks<A: Answerer>(
+async fn read_requests<A: RequestHandler>(
     mut source: Box<dyn FrameSource>,
     peer: PeerId,
     class: StreamClass,
-    answerer: Arc<A>,
-    answers: mpsc::Sender<Bytes>,
+    handler: Arc<A>,
+    responses: mpsc::Sender<Bytes>,
 ) {
-    let places = Arc::new(Semaphore::new(ASKS_AT_ONCE_MAX));
+    let permits = Arc::new(Semaphore::new(CONCURRENT_REQUESTS_MAX));
     let mut caller: Option<Arc<A::Caller>> = None;
     loop {
         let frame = match source.recv().await {
@@ -79,58 +79,58 @@ async fn read_asks<A: Answerer>(
                 return;
             }
         };
-        let (id, ask) = match wire::decode::<Frame>(&frame) {
-            Ok(Frame::Ask { id, ask }) => (id, ask),
-            Ok(Frame::Answer { .. }) => {
-                tracing::warn!(%peer, ?class, "an answer came where questions belong");
+        let (id, request) = match wire::decode::<Frame>(&frame) {
+            Ok(Frame::Request { id, request }) => (id, request),
+            Ok(Frame::Response { .. }) => {
+                tracing::warn!(%peer, ?class, "received a response instead of a request");
                 return;
             }
             Err(error) => {
-                tracing::warn!(%peer, ?class, %error, "a message was not understood");
-                // A question of a later release is answered, anything else ends the stream.
-                let Some(id) = wire::question_id(&frame) else {
+                tracing::warn!(%peer, ?class, %error, "failed to decode a message");
+                // An unknown request from a newer release gets a refusal. Anything else ends the stream.
+                let Some(id) = wire::request_id(&frame) else {
                     return;
                 };
                 let reason = error.to_string();
-                send(&answers, id, LaneResponse::Refused { reason }).await;
+                send(&responses, id, LaneResponse::Refused { reason }).await;
                 continue;
             }
         };
-        if let LaneRequest::Standing(hello) = &ask
+        if let LaneRequest::Hello(hello) = &request
             && class != StreamClass::Join
         {
-            // At once, and before what comes behind it on this stream.
-            let (answer, introduced) = answerer.greet(&peer, hello);
+            // Handle a hello inline, before any later request on this stream.
+            let (answer, introduced) = handler.handle_hello(&peer, hello);
             if let Some(introduced) = introduced {
                 caller = Some(Arc::new(introduced));
             }
-            send(&answers, id, answer).await;
+            send(&responses, id, answer).await;
             continue;
         }
-        let Ok(place) = places.clone().acquire_owned().await else {
+        let Ok(permit) = permits.clone().acquire_owned().await else {
             return;
         };
-        let (answerer, peer, answers) = (answerer.clone(), peer.clone(), answers.clone());
+        let (handler, peer, responses) = (handler.clone(), peer.clone(), responses.clone());
         let caller = caller.clone();
         providers::spawn(async move {
-            let answer = answerer.answer(peer, caller, class, ask).await;
-            send(&answers, id, answer).await;
-            drop(place);
+            let answer = handler.handle(peer, caller, class, request).await;
+            send(&responses, id, answer).await;
+            drop(permit);
         });
     }
 }
 
-/// Puts an answer into the outbox; one that is too large becomes a refusal.
-async fn send(answers: &mpsc::Sender<Bytes>, id: u64, answer: LaneResponse) {
-    let frame = wire::encode(&Frame::Answer { id, answer }).or_else(|error| {
+/// Queues a response for sending. A response that is too large is replaced with a refusal.
+async fn send(responses: &mpsc::Sender<Bytes>, id: u64, response: LaneResponse) {
+    let frame = wire::encode(&Frame::Response { id, response }).or_else(|error| {
         let reason = error.to_string();
-        wire::encode(&Frame::Answer {
+        wire::encode(&Frame::Response {
             id,
-            answer: LaneResponse::Refused { reason },
+            response: LaneResponse::Refused { reason },
         })
     });
     if let Ok(frame) = frame {
         // The stream may have ended meanwhile.
-        let _ = answers.send(Bytes::from(frame)).await;
+        let _ = responses.send(Bytes::from(frame)).await;
     }
 }

@@ -8,7 +8,7 @@ use ledger::{Outcome, Proposal, TableError, Tables, apply};
 use crate::replication::hybrid_clock::HybridClock;
 
 pub struct StoreStateMachine {
-    pub stamps: Arc<HybridClock>,
+    pub hybrid_clock: Arc<HybridClock>,
 }
 
 impl Applier for StoreStateMachine {
@@ -21,11 +21,11 @@ impl Applier for StoreStateMachine {
         let outcome = match Proposal::decode(payload) {
             Ok(command) => {
                 if let Proposal::Ingest { entries } | Proposal::Claim { entries, .. } = &command {
-                    self.stamps.see(entries);
+                    self.hybrid_clock.observe_entries(entries);
                 }
                 apply(tables, index, &command)?
             }
-            // One lane cannot skip what another applies: every lane of a release refuses alike.
+            // Refusing is deterministic: all lanes on the same release refuse the same payloads.
             Err(error) => Outcome::Refused {
                 reason: error.to_string(),
             },

@@ -1,4 +1,4 @@
-//! Carries Raft's messages over the links.
+//! Carries Raft messages over the RPC client.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -10,12 +10,12 @@ use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::cluster::rpc_client::{LinkError, RpcClient};
+use crate::cluster::rpc_client::{RpcClient, RpcError};
 
-pub struct RaftOverLinks(pub Arc<RpcClient>);
+pub struct RaftTransport(pub Arc<RpcClient>);
 
 #[async_trait]
-impl Transport for RaftOverLinks {
+impl Transport for RaftTransport {
     async fn call(
         &self,
         to: &Member,
@@ -25,11 +25,13 @@ impl Transport for RaftOverLinks {
     ) -> Result<Bytes, TransportError> {
         let ask = LaneRequest::Raft(ByteBuf::from(request.to_vec()));
         let peer = PeerId(to.peer.clone());
-        match self.0.ask(&peer, class, ask, limit).await {
+        match self.0.call(&peer, class, ask, limit).await {
             Ok(LaneResponse::Raft(answer)) => Ok(Bytes::from(answer.into_vec())),
             Ok(LaneResponse::Refused { reason }) => Err(TransportError::Refused(reason)),
-            Ok(other) => Err(TransportError::Refused(format!("answered {other:?}"))),
-            Err(LinkError::Timeout(..)) => Err(TransportError::Timeout),
+            Ok(other) => Err(TransportError::Refused(format!(
+                "unexpected response: {other:?}"
+            ))),
+            Err(RpcError::Timeout(..)) => Err(TransportError::Timeout),
             Err(error) => Err(TransportError::Unreachable(error.to_string())),
         }
     }

@@ -1,4 +1,4 @@
-//! What shipping to head office, and taking what it publishes, need of this lane.
+//! Gives the head office uploader and downloader access to this lane's committed state.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,38 +9,39 @@ use ledger::{Entry, Outcome, Proposal, StoreId, StoreView, TableError};
 use providers::Providers;
 use storage::StateReader;
 use sync::{
-    Committed, CommittedError, HqLink, Published, ShipStatus, ShippedStore, Shipper, ShipperParts,
-    Taker, TakerParts,
+    CommittedError, CommittedState, Downloader, DownloaderDeps, HqLink, PublicationSink,
+    StoreIdentity, UploadStatus, Uploader, UploaderDeps,
 };
 use tokio::sync::watch;
 use wire::{HqLane, HqPublication};
 
 use crate::cluster::propose::Proposer;
-use crate::head_office::vet;
+use crate::head_office::validation;
 
-/// How long moving the cursor may wait for the other lanes.
-const CURSOR_LIMIT: Duration = Duration::from_secs(5);
-/// How long a publication may wait for them.
-const PUBLICATION_LIMIT: Duration = Duration::from_secs(5);
+/// How long a cursor update may wait to be committed.
+const CURSOR_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a publication may wait to be committed.
+const PUBLICATION_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The store as this lane has applied it.
-pub struct CommittedHere {
+/// The committed state, as far as this lane has applied it.
+pub struct LocalCommittedState {
     pub register: crate::register::RegisterHandle,
     pub state: StateReader,
     pub proposer: Proposer,
 }
 
-impl CommittedHere {
-    /// What ships to head office and what takes from there, while this lane leads; both are to be run.
-    pub fn work_with(
+impl LocalCommittedState {
+    /// Creates the uploader and the downloader, which are active while this lane is the leader. The caller
+    /// must run both.
+    pub fn into_sync_tasks(
         self,
         link: Arc<dyn HqLink>,
         consensus: &Consensus,
         providers: &Providers,
-    ) -> (Shipper, Taker, watch::Receiver<ShipStatus>) {
+    ) -> (Uploader, Downloader, watch::Receiver<UploadStatus>) {
         let (is_leader, applied) = leadership(consensus);
         let committed = Arc::new(self);
-        let (shipper, status) = Shipper::new(ShipperParts {
+        let (uploader, status) = Uploader::new(UploaderDeps {
             committed: committed.clone(),
             link: link.clone(),
             clock: providers.clock.clone(),
@@ -48,15 +49,15 @@ impl CommittedHere {
             is_leader: is_leader.clone(),
             applied,
         });
-        let taker = Taker::new(TakerParts {
-            published: committed,
+        let downloader = Downloader::new(DownloaderDeps {
+            sink: committed,
             link,
             clock: providers.clock.clone(),
             random: providers.random.clone(),
             is_leader,
-            shipping: status.clone(),
+            upload_status: status.clone(),
         });
-        (shipper, taker, status)
+        (uploader, downloader, status)
     }
 
     fn read<T>(
@@ -79,10 +80,10 @@ impl CommittedHere {
 }
 
 #[async_trait]
-impl Committed for CommittedHere {
-    fn store(&self) -> Result<Option<ShippedStore>, CommittedError> {
+impl CommittedState for LocalCommittedState {
+    fn store(&self) -> Result<Option<StoreIdentity>, CommittedError> {
         let record = self.read(|store| store.store())?;
-        Ok(record.map(|record| ShippedStore {
+        Ok(record.map(|record| StoreIdentity {
             id: record.store,
             epoch: record.epoch(),
             name: record.name,
@@ -109,14 +110,14 @@ impl Committed for CommittedHere {
     }
 
     async fn move_cursor(&self, cursor: u64) -> Result<(), CommittedError> {
-        self.propose(&Proposal::HqCursor { cursor }, CURSOR_LIMIT)
+        self.propose(&Proposal::HqCursor { cursor }, CURSOR_TIMEOUT)
             .await
     }
 }
 
 #[async_trait]
-impl Published for CommittedHere {
-    fn taken(&self) -> Result<Option<(StoreId, u64)>, CommittedError> {
+impl PublicationSink for LocalCommittedState {
+    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedError> {
         self.read(|view| {
             let Some(store) = view.store()? else {
                 return Ok(None);
@@ -125,22 +126,29 @@ impl Published for CommittedHere {
         })
     }
 
-    async fn take(&self, after: u64, publication: HqPublication) -> Result<(), CommittedError> {
-        let (command, _) = self.read(|store| vet::to_publish(publication, after, store))?;
-        let changes = self.read(|store| crate::audit_trail::of_proposal(&command, store))?;
-        self.propose(&command, PUBLICATION_LIMIT).await?;
-        // Journalled afterwards, because taking is retried until it works. Head office has its own record.
+    async fn apply_publication(
+        &self,
+        after: u64,
+        publication: HqPublication,
+    ) -> Result<(), CommittedError> {
+        let (command, _) =
+            self.read(|store| validation::publication_proposal(publication, after, store))?;
+        let changes = self.read(|store| crate::audit_trail::proposal_changes(&command, store))?;
+        self.propose(&command, PUBLICATION_TIMEOUT).await?;
+        // Journal the changes afterwards, because applying a publication is retried until it succeeds. Head
+        // office keeps its own record.
         if let Some((by, changes)) = changes.filter(|(_, changes)| !changes.is_empty()) {
             let action = ledger::AuditAction::Changed(changes);
             if let Err(error) = self.register.audit(&by, action).await {
-                tracing::warn!(error, "a publication's changes were not journalled");
+                tracing::warn!(error, "failed to journal a publication's changes");
             }
         }
         Ok(())
     }
 }
 
-/// The parts of the Raft status that the shipper follows.
+/// Returns channels for the parts of the Raft status that the uploader follows: leadership and the applied
+/// index.
 fn leadership(consensus: &Consensus) -> (watch::Receiver<bool>, watch::Receiver<u64>) {
     let (lead_out, lead) = watch::channel(false);
     let (applied_out, applied) = watch::channel(0);

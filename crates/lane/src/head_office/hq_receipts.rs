@@ -1,8 +1,10 @@
-//! What head office said of receipts, and of goods that one store of a chain sold and another one takes back.
+//! Caches head office's responses about receipts, and about items sold at one store of a chain and returned
+//! at another.
 //!
-//! The register asks nobody. What it needs to know is fetched for it ([`sale::Need`]) and remembered here, where the
-//! decision finds it ([`sale::StoreQueries::kept_milli`]). Goods of this store are taken back in any case, after a moment
-//! at most; an answer that comes later than that is there by the time at which the money is given back.
+//! The register never makes requests itself. The data it needs ([`sale::Need`]) is fetched on its behalf and
+//! cached here, where `sale::decide` reads it through [`sale::StoreQueries`]. Items sold at this store can
+//! always be returned, after a short wait at most. A response that takes longer is available by the time the
+//! refund is paid.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,55 +16,55 @@ use ledger::{LaneId, Seq, StoreId, StoreView};
 use providers::{SharedClock, timeout};
 use sale::{CartId, Event, Need, Receipt, ReceiptCode, SoldReceipt, StoreQueries as _};
 use sync::{HqLink, HqLinkError};
-use wire::{HoldReturn, HqReceipt, ReturnHeld};
+use wire::{HoldReturn, HoldReturnResponse, HqReceipt};
 
 use crate::Lane;
-use crate::peripherals::print::NotKept;
+use crate::peripherals::print::PrintRequestError;
 
-/// How long a command waits for head office that can do without it.
-const OWN_LIMIT: Duration = Duration::from_millis(30);
-/// How long one waits that is about another store's goods, and cannot.
-const OTHERS_LIMIT: Duration = Duration::from_secs(3);
-/// Receipts remembered, and sales for which goods are kept.
+/// How long a command waits for head office if it can proceed without a response.
+const OWN_STORE_TIMEOUT: Duration = Duration::from_millis(30);
+/// How long a command about another store's items waits. It cannot proceed without a response.
+const OTHER_STORE_TIMEOUT: Duration = Duration::from_secs(3);
+/// The maximum number of cached receipts, and of carts with cached holds.
 const RECEIPTS_MAX: usize = 100;
 const SALES_MAX: usize = 10;
 
-/// What head office said of a receipt.
+/// A receipt as reported by head office.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct RemoteReceipt {
     pub receipt: Receipt,
-    /// What came back of it in other stores, and what those gave back, see [`HqReceipt`].
+    /// The quantities returned and the amounts refunded at other stores. See [`HqReceipt`].
     pub returned_milli: BTreeMap<u32, i64>,
     pub refunded_minor: BTreeMap<u32, i64>,
 }
 
-/// A receipt about which head office was asked.
-struct Asked {
-    /// What its barcode says.
+/// A receipt that was requested from head office.
+struct ReceiptLookup {
+    /// The receipt's barcode.
     code: String,
-    told: Option<Told>,
-    /// Whether the last question was answered.
+    remote: Option<RemoteReceipt>,
+    /// Whether the last request got a response.
     is_answered: bool,
 }
 
-/// Thousandths that are kept, by a receipt's code and its line.
-type KeptGoods = BTreeMap<(String, u32), i64>;
+/// Held quantities in thousandths, keyed by receipt code and line.
+type HeldQuantities = BTreeMap<(String, u32), i64>;
 
 #[derive(Default)]
-struct Memory {
-    /// Whichever was asked about last is at the end.
-    receipts: VecDeque<Asked>,
-    /// What is kept for which sale; the last sale at the end.
-    kept: VecDeque<(CartId, KeptGoods)>,
+struct CacheState {
+    /// The requested receipts, most recent last.
+    receipts: VecDeque<ReceiptLookup>,
+    /// The quantities held for each cart, most recent cart last.
+    held: VecDeque<(CartId, HeldQuantities)>,
 }
 
-/// The last answers of head office.
+/// A cache of head office's most recent responses.
 pub struct HqReceiptCache {
     store: StoreId,
     lane: LaneId,
     link: Option<Arc<dyn HqLink>>,
     clock: SharedClock,
-    memory: Mutex<Memory>,
+    state: Mutex<CacheState>,
 }
 
 impl HqReceiptCache {
@@ -77,148 +79,159 @@ impl HqReceiptCache {
             lane,
             link,
             clock,
-            memory: Mutex::default(),
+            state: Mutex::default(),
         })
     }
 
-    fn memory(&self) -> MutexGuard<'_, Memory> {
-        self.memory.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> MutexGuard<'_, CacheState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What head office said last of a receipt, by its name or its code.
-    pub fn told(&self, receipt: &str) -> Option<Told> {
+    /// Returns head office's latest data for a receipt, given its name or code.
+    pub fn get(&self, receipt: &str) -> Option<RemoteReceipt> {
         let code = ReceiptCode::full(receipt, self.store);
-        let memory = self.memory();
-        let asked = memory.receipts.iter().find(|asked| asked.code == code);
-        asked?.told.clone()
+        let state = self.state();
+        let lookup = state.receipts.iter().find(|lookup| lookup.code == code);
+        lookup?.remote.clone()
     }
 
-    /// Whether it has not answered the last question about a receipt.
+    /// Whether the last request for a receipt is still unanswered.
     pub fn is_unanswered(&self, receipt: &str) -> bool {
         let code = ReceiptCode::full(receipt, self.store);
-        let memory = self.memory();
-        let mut asked = memory.receipts.iter();
-        asked.any(|asked| asked.code == code && !asked.is_answered)
+        let state = self.state();
+        let mut lookup = state.receipts.iter();
+        lookup.any(|lookup| lookup.code == code && !lookup.is_answered)
     }
 
-    /// How much of a receipt's line it keeps for a sale, in thousandths; `None` where it has not said.
-    pub fn kept_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
+    /// Returns the quantity of a receipt line that head office holds for a cart, in thousandths, or `None` if
+    /// it has not responded.
+    pub fn held_milli(&self, cart: CartId, receipt: &str, line: u32) -> Option<i64> {
         let code = ReceiptCode::full(receipt, self.store);
-        let memory = self.memory();
-        let (_, kept) = memory.kept.iter().find(|(of, _)| *of == cart)?;
+        let state = self.state();
+        let (_, kept) = state.held.iter().find(|(of, _)| *of == cart)?;
         kept.get(&(code, line)).copied()
     }
 
-    /// The code of what was typed or scanned, where it is a receipt.
+    /// Returns the full receipt code for typed or scanned text, or `None` if the text is not a receipt code.
     fn code(&self, text: &str) -> Option<String> {
         ReceiptCode::parse(text)?;
         Some(ReceiptCode::full(text, self.store))
     }
 
-    fn is_others(&self, code: &str) -> bool {
-        ReceiptCode::is_others(&ReceiptCode::name(code, self.store))
+    fn is_from_other_store(&self, code: &str) -> bool {
+        ReceiptCode::is_from_other_store(&ReceiptCode::name(code, self.store))
     }
 
-    /// Whether this is about goods of another store, which are not taken back without head office.
-    fn is_about_others(&self, need: &Need) -> bool {
+    /// Whether the need concerns another store's items, which cannot be returned without head office.
+    fn concerns_other_store(&self, need: &Need) -> bool {
         match need {
-            Need::Weight | Need::Right(_) | Need::Journal(_) | Need::Elsewhere { .. } => false,
-            Need::Receipt(code) => self.is_others(code),
-            Need::HoldReturn { goods, .. } => goods.iter().any(|of| self.is_others(&of.receipt)),
+            Need::Weight | Need::Reservation(_) | Need::Journal(_) | Need::ChainResource { .. } => {
+                false
+            }
+            Need::Receipt(code) => self.is_from_other_store(code),
+            Need::ReserveReturn { items, .. } => {
+                items.iter().any(|of| self.is_from_other_store(&of.receipt))
+            }
         }
     }
 
-    /// Asks head office, and waits a moment for its answers. Those that come later are remembered all the same.
+    /// Sends requests to head office and waits briefly for the responses. Late responses are still cached.
     /// `after` is the last entry of this lane's journal.
     pub async fn fetch(self: &Arc<Self>, needs: &[Need], after: Seq) {
         let needs: Vec<Need> = needs
             .iter()
-            .filter(|need| matches!(need, Need::Receipt(_) | Need::HoldReturn { .. }))
+            .filter(|need| matches!(need, Need::Receipt(_) | Need::ReserveReturn { .. }))
             .cloned()
             .collect();
         let Some(link) = self.link.clone().filter(|_| !needs.is_empty()) else {
             return;
         };
-        let limit = match needs.iter().any(|need| self.is_about_others(need)) {
-            true => OTHERS_LIMIT,
-            false => OWN_LIMIT,
+        let limit = match needs.iter().any(|need| self.concerns_other_store(need)) {
+            true => OTHER_STORE_TIMEOUT,
+            false => OWN_STORE_TIMEOUT,
         };
-        self.memory().asks(&needs);
-        let asking = providers::spawn(self.clone().hear(link, needs, after));
-        if timeout(self.clock.as_ref(), limit, asking).await.is_none() {
-            tracing::debug!("head office takes its time to answer");
+        self.state().mark_requested(&needs);
+        let request = providers::spawn(self.clone().fetch_all(link, needs, after));
+        if timeout(self.clock.as_ref(), limit, request).await.is_none() {
+            tracing::debug!("head office is slow to respond");
         }
     }
 
-    /// Remembers what head office answers.
-    async fn hear(self: Arc<Self>, link: Arc<dyn HqLink>, needs: Vec<Need>, after: Seq) {
-        let (asks, way) = (&self, &link);
-        let heard = needs.into_iter().map(|need| async move {
+    /// Sends the requests and caches the responses.
+    async fn fetch_all(self: Arc<Self>, link: Arc<dyn HqLink>, needs: Vec<Need>, after: Seq) {
+        let (cache, hq) = (&self, &link);
+        let requests = needs.into_iter().map(|need| async move {
             match need {
-                Need::Weight | Need::Right(_) | Need::Journal(_) | Need::Elsewhere { .. } => {}
+                Need::Weight
+                | Need::Reservation(_)
+                | Need::Journal(_)
+                | Need::ChainResource { .. } => {}
                 Need::Receipt(code) => {
-                    let answer = way.receipt(asks.store, &code).await;
-                    asks.learn_receipt(&code, answer);
+                    let answer = hq.receipt(cache.store, &code).await;
+                    cache.record_receipt(&code, answer);
                 }
-                Need::HoldReturn { cart, goods } => {
+                Need::ReserveReturn { cart, items } => {
                     let hold = HoldReturn {
                         cart,
-                        lane: asks.lane,
+                        lane: cache.lane,
                         after,
-                        goods,
+                        items,
                     };
-                    asks.learn_held(cart, way.hold_return(asks.store, hold).await);
+                    cache.record_hold(cart, hq.hold_return(cache.store, hold).await);
                 }
             }
         });
-        join_all(heard).await;
+        join_all(requests).await;
     }
 
-    fn learn_receipt(&self, code: &str, answer: Result<Option<HqReceipt>, HqLinkError>) {
+    fn record_receipt(&self, code: &str, answer: Result<Option<HqReceipt>, HqLinkError>) {
         match answer {
             Ok(found) => {
-                let told = found.and_then(|found| self.read(code, found));
-                self.memory().answered(code, told);
+                let remote = found.and_then(|found| self.decode(code, found));
+                self.state().mark_answered(code, remote);
             }
-            Err(error) => tracing::warn!(%error, code, "head office told nothing of a receipt"),
+            Err(error) => {
+                tracing::warn!(%error, code, "failed to fetch a receipt from head office")
+            }
         }
     }
 
-    /// What head office says of a receipt. One of a later release is as good as none, and so is one of another store
-    /// on which that does not stand: its paper does not say it either.
-    fn read(&self, code: &str, found: HqReceipt) -> Option<Told> {
+    /// Decodes head office's response. A receipt from a newer release is treated as not found. So is another
+    /// store's receipt whose own code differs from `code`, because the printed receipt would not show that
+    /// code either.
+    fn decode(&self, code: &str, found: HqReceipt) -> Option<RemoteReceipt> {
         let Some(Event::Completed { receipt, .. }) = found.entry.event() else {
             return None;
         };
         let receipt = *receipt;
-        let is_it = receipt.code() == code || !self.is_others(code);
-        is_it.then_some(Told {
+        let is_match = receipt.code() == code || !self.is_from_other_store(code);
+        is_match.then_some(RemoteReceipt {
             receipt,
             returned_milli: found.returned_milli,
             refunded_minor: found.refunded_minor,
         })
     }
 
-    fn learn_held(&self, cart: CartId, answer: Result<ReturnHeld, HqLinkError>) {
+    fn record_hold(&self, cart: CartId, answer: Result<HoldReturnResponse, HqLinkError>) {
         match answer {
-            Ok(held) => self.memory().holds(cart, held),
-            Err(error) => tracing::warn!(%error, "head office holds no goods for a sale"),
+            Ok(held) => self.state().add_holds(cart, held),
+            Err(error) => tracing::warn!(%error, "failed to hold returned items at head office"),
         }
     }
 }
 
-impl Memory {
-    /// These are asked about now.
-    fn asks(&mut self, needs: &[Need]) {
+impl CacheState {
+    /// Marks the receipts in `needs` as requested.
+    fn mark_requested(&mut self, needs: &[Need]) {
         for need in needs {
             let Need::Receipt(code) = need else {
                 continue;
             };
-            let before = self.receipts.iter().position(|asked| asked.code == *code);
+            let before = self.receipts.iter().position(|lookup| lookup.code == *code);
             let before = before.and_then(|place| self.receipts.remove(place));
-            self.receipts.push_back(Asked {
+            self.receipts.push_back(ReceiptLookup {
                 code: code.clone(),
-                told: before.and_then(|asked| asked.told),
+                remote: before.and_then(|lookup| lookup.remote),
                 is_answered: false,
             });
         }
@@ -227,49 +240,49 @@ impl Memory {
         }
     }
 
-    fn answered(&mut self, code: &str, told: Option<Told>) {
-        let asked = self.receipts.iter_mut().find(|asked| asked.code == code);
-        if let Some(asked) = asked {
-            asked.told = told;
-            asked.is_answered = true;
+    fn mark_answered(&mut self, code: &str, remote: Option<RemoteReceipt>) {
+        let lookup = self.receipts.iter_mut().find(|lookup| lookup.code == code);
+        if let Some(lookup) = lookup {
+            lookup.remote = remote;
+            lookup.is_answered = true;
         }
     }
 
-    fn holds(&mut self, cart: CartId, held: ReturnHeld) {
-        let before = self.kept.iter().position(|(of, _)| *of == cart);
-        let before = before.and_then(|place| self.kept.remove(place));
+    fn add_holds(&mut self, cart: CartId, held: HoldReturnResponse) {
+        let before = self.held.iter().position(|(of, _)| *of == cart);
+        let before = before.and_then(|place| self.held.remove(place));
         let mut all = before.map(|(_, all)| all).unwrap_or_default();
-        let held = held.goods.into_iter();
+        let held = held.items.into_iter();
         all.extend(held.map(|goods| ((goods.receipt, goods.line), goods.milli)));
-        self.kept.push_back((cart, all));
-        while self.kept.len() > SALES_MAX {
-            self.kept.pop_front();
+        self.held.push_back((cart, all));
+        while self.held.len() > SALES_MAX {
+            self.held.pop_front();
         }
     }
 }
 
 impl Lane {
-    /// A receipt by its number, or of any store by what its barcode says, with what of it came back in all stores, as
-    /// far as head office says within a moment.
-    pub async fn receipt_of_any_store(
+    /// Looks up a receipt by its number, or a receipt from any store by its barcode. The result includes
+    /// returns at all stores if head office responds in time.
+    pub async fn receipt_from_any_store(
         &self,
-        asked: &str,
-    ) -> Result<(SoldReceipt, Settings), NotKept> {
-        let others = &self.shared.register.sources.hq_receipts;
-        let Some(code) = others.code(asked) else {
-            return self.receipt(asked).await;
+        lookup: &str,
+    ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let cache = &self.shared.register.sources.hq_receipts;
+        let Some(code) = cache.code(lookup) else {
+            return self.receipt(lookup).await;
         };
         let after = self.shared.register.state.borrow().seq;
-        others.fetch(&[Need::Receipt(code.clone())], after).await;
-        if !others.is_others(&code) {
-            return self.receipt(asked).await;
+        cache.fetch(&[Need::Receipt(code.clone())], after).await;
+        if !cache.is_from_other_store(&code) {
+            return self.receipt(lookup).await;
         }
         let found = self.query(|queries| Ok(queries.receipt(&code)))?;
         let settings = self.read(|tables| Ok(StoreView::new(tables).settings()))?;
         match found {
             Some(sold) => Ok((sold, Arc::unwrap_or_clone(settings))),
-            None if others.is_unanswered(&code) => Err(NotKept::NoHeadOffice(code)),
-            None => Err(NotKept::OtherStore(code)),
+            None if cache.is_unanswered(&code) => Err(PrintRequestError::NoHeadOffice(code)),
+            None => Err(PrintRequestError::OtherStore(code)),
         }
     }
 }
@@ -278,12 +291,12 @@ impl Lane {
 mod tests {
     use futures::future::BoxFuture;
     use providers::Clock;
-    use sale::ReturnedGoods;
+    use sale::ReturnedQuantity;
 
     use super::*;
 
     const LANE: LaneId = LaneId([1; 16]);
-    /// Its mark is `K7QF`.
+    /// A store whose receipt mark is `K7QF`.
     const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 
     struct NoClock;
@@ -300,12 +313,12 @@ mod tests {
         }
     }
 
-    fn others() -> Arc<HqReceiptCache> {
+    fn cache() -> Arc<HqReceiptCache> {
         HqReceiptCache::new(STORE, LANE, None, Arc::new(NoClock))
     }
 
-    fn goods(receipt: &str, line: u32, milli: i64) -> ReturnedGoods {
-        ReturnedGoods {
+    fn goods(receipt: &str, line: u32, milli: i64) -> ReturnedQuantity {
+        ReturnedQuantity {
             receipt: receipt.to_owned(),
             line,
             milli,
@@ -317,36 +330,38 @@ mod tests {
     }
 
     #[test]
-    fn answers_about_one_sale_add_up_and_old_ones_are_forgotten() {
-        let others = others();
+    fn holds_accumulate_per_cart_and_old_carts_are_evicted() {
+        let others = cache();
         let keeps = |number, goods| {
-            let kept = ReturnHeld { goods: vec![goods] };
-            others.learn_held(cart(number), Ok(kept));
+            let kept = HoldReturnResponse { items: vec![goods] };
+            others.record_hold(cart(number), Ok(kept));
         };
         keeps(1, goods("1-000042-K7QF", 1, 1000));
         keeps(1, goods("1-000042-K7QG", 1, 0));
         let lost = HqLinkError::Unreachable("the line is down".to_owned());
-        others.learn_held(cart(1), Err(lost));
-        assert_eq!(others.kept_milli(cart(1), "1-000042", 1), Some(1000));
-        assert_eq!(others.kept_milli(cart(1), "1-000042-K7QG", 1), Some(0));
-        assert_eq!(others.kept_milli(cart(1), "1-000042", 2), None);
-        assert_eq!(others.kept_milli(cart(2), "1-000042", 1), None);
+        others.record_hold(cart(1), Err(lost));
+        assert_eq!(others.held_milli(cart(1), "1-000042", 1), Some(1000));
+        assert_eq!(others.held_milli(cart(1), "1-000042-K7QG", 1), Some(0));
+        assert_eq!(others.held_milli(cart(1), "1-000042", 2), None);
+        assert_eq!(others.held_milli(cart(2), "1-000042", 1), None);
         for number in 2..=1 + SALES_MAX as u64 {
             keeps(number, goods("1-000042-K7QF", 1, 1000));
         }
-        assert_eq!(others.kept_milli(cart(1), "1-000042", 1), None);
+        assert_eq!(others.held_milli(cart(1), "1-000042", 1), None);
     }
 
     #[test]
-    fn a_question_is_open_until_it_is_answered() {
-        let others = others();
+    fn a_lookup_stays_unanswered_until_head_office_responds() {
+        let others = cache();
         let code = "1-000042-K7QG";
         assert!(!others.is_unanswered(code));
-        others.memory().asks(&[Need::Receipt(code.to_owned())]);
+        others
+            .state()
+            .mark_requested(&[Need::Receipt(code.to_owned())]);
         assert!(others.is_unanswered(code));
-        others.learn_receipt(code, Err(HqLinkError::Unreachable(String::new())));
+        others.record_receipt(code, Err(HqLinkError::Unreachable(String::new())));
         assert!(others.is_unanswered(code));
-        others.learn_receipt(code, Ok(None));
-        assert!(!others.is_unanswered(code) && others.told(code).is_none());
+        others.record_receipt(code, Ok(None));
+        assert!(!others.is_unanswered(code) && others.get(code).is_none());
     }
 }

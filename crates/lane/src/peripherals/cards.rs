@@ -1,152 +1,165 @@
-//! The way from the register to its card terminal and back.
+//! Connects the register to its card terminal.
 //!
-//! The register writes down what the terminal is asked before it hears it. Here what is written down
-//! is asked, in the order of its numbers and off the register's way, and the answer goes back to be
-//! written down. What may have been asked before, by a process that ended or with an answer that was
-//! lost, is never asked for again: the terminal is asked what became of it. In between it charges the cards
-//! that were taken while the acquirer could not be reached.
+//! The register journals every request before the terminal sees it. This actor sends the journaled requests
+//! in order without blocking the register, and passes each response back to be journaled. A request that may
+//! already have been sent, because the process restarted or the response was lost, is never repeated. The
+//! terminal is asked for its status instead. When idle, the actor submits the offline card payments that were
+//! accepted while the acquirer was unreachable.
 
 mod display;
-mod stored;
+mod offline_payments;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Reference;
-use devices::nexo::TerminalStyle;
+use devices::nexo::TerminalPreferences;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::SharedClock;
-use sale::{CardAnswer, CardAsk, CardOpen, CardStored, Cards, Cart, Refusal, Register};
+use sale::{
+    CardRequest, CardResponse, CardState, Cart, OfflineCardPayment, PendingCardRequest, Refusal,
+    Register,
+};
 use storage::StateReader;
 
 use crate::register::RegisterHandle;
-use crate::replication::journal_mirror::CopyWatch;
-use crate::{Core, answer_of};
+use crate::replication::journal_mirror::ReplicaWatch;
+use crate::{Core, await_optional};
 use display::CustomerDisplay;
-use stored::StoredCards;
+use offline_payments::OfflinePaymentQueue;
 
-/// Until the terminal is asked again about the question that the open sale waits for.
-const OPEN_AGAIN_AFTER: Duration = Duration::from_secs(3);
-/// Until it is asked again about one that was left to a person.
-const LEFT_AGAIN_AFTER: Duration = Duration::from_secs(60);
-/// Between two looks at whether one of them is due.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
-/// A longer gap between two looks means that the process stood still.
-const STOOD_STILL: Duration = Duration::from_secs(1);
-/// How long a lane that was away waits to learn whether its sale was taken over, before a card finishes it.
-const CATCH_UP_LIMIT: Duration = Duration::from_secs(5);
-/// Between two looks at whether there is a card to charge, where nothing else happens.
-const LOOK_AT_STORED_EVERY: Duration = Duration::from_secs(10);
+/// The delay before querying the terminal again about the request that the open sale is waiting for.
+const OPEN_RETRY_DELAY: Duration = Duration::from_secs(3);
+/// The delay before querying the terminal again about a request that was left for manual resolution.
+const UNRESOLVED_RETRY_DELAY: Duration = Duration::from_secs(60);
+/// How often to check whether a pending request is due.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// A longer gap between two polls means that the process was stalled.
+const STALL_THRESHOLD: Duration = Duration::from_secs(1);
+/// How long a lane that was down waits to learn whether its sale was taken over, before a card payment
+/// completes the sale.
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often an idle actor checks for offline card payments to submit.
+const OFFLINE_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Whether a terminal may have heard a question.
+/// Whether a request may already have reached the terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TerminalReach {
-    Never,
-    Perhaps,
+pub enum DeliveryState {
+    NotSent,
+    MaybeSent,
 }
 
 /// A lane's card terminal.
 pub trait CardTerminal: Send + Sync {
-    /// As journals name it.
+    /// Returns the terminal's name as recorded in the journal.
     fn name(&self) -> &str;
 
-    /// How another lane reaches it in this lane's name, see [`CardAsk::route`].
+    /// Returns the address at which another lane can reach this terminal on this lane's behalf. See
+    /// [`CardRequest::route`].
     fn route(&self) -> String;
-    /// Has it do what is asked; where it may have heard the question, only says what became of it.
-    fn ask(
+    /// Sends a request to the terminal. If the terminal may already have received it, only queries its
+    /// outcome.
+    fn send_request(
         &self,
-        ask: &CardAsk,
-        heard: TerminalReach,
-        style: TerminalStyle,
-    ) -> BoxFuture<'static, CardAnswer>;
-    /// What it wants the cashier to see right now.
+        ask: &CardRequest,
+        heard: DeliveryState,
+        style: TerminalPreferences,
+    ) -> BoxFuture<'static, CardResponse>;
+    /// Returns the prompt that the terminal currently wants to show to the cashier.
     fn prompt(&self) -> Option<String> {
         None
     }
-    /// Shows rows to the customer; whether it could. Takes no longer than a customer notices.
+    /// Shows rows of text to the customer and returns whether that succeeded. Completes without a noticeable
+    /// delay.
     fn show(&self, rows: Vec<String>) -> BoxFuture<'static, bool>;
-    /// Has the terminal that read a card charge it, be it this one or that of another lane, unless it did
-    /// before. In doubt it is asked for again.
-    fn charge(&self, stored: &CardStored) -> BoxFuture<'static, CardAnswer>;
-    /// Has it give a question up, where it still can. Returns at once: what became of the question is
-    /// the question's own answer.
-    fn give_up(&self, number: u64);
+    /// Tells the terminal that read an offline card payment, which may belong to another lane, to charge it
+    /// unless it already has. If the outcome is unknown, the caller retries.
+    fn charge(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse>;
+    /// Asks the terminal to abort a request if it still can. Returns immediately, and the outcome arrives as
+    /// the response to the original request.
+    fn abort(&self, number: u64);
 }
 
-/// Asks the terminal what the register wrote down.
+/// Sends the register's journaled card requests to the terminal.
 pub struct CardTerminalActor {
     terminal: Arc<dyn CardTerminal>,
     register: RegisterHandle,
     clock: SharedClock,
-    /// Each question that the terminal may have heard, and when it is asked about it again.
-    heard: BTreeMap<u64, Duration>,
-    /// The last question that it was asked to give up.
-    given_up: u64,
-    stored: StoredCards,
+    /// The requests that the terminal may have received, each with the time of its next status query.
+    sent: BTreeMap<u64, Duration>,
+    /// The number of the last request that the terminal was told to abort.
+    last_aborted: u64,
+    offline_payments: OfflinePaymentQueue,
     state: StateReader,
     display: CustomerDisplay,
-    copies: CopyWatch,
-    /// Whether the lane was down or stood still while the open question was under way.
-    was_away: bool,
+    replicas: ReplicaWatch,
+    /// Whether the lane was down or stalled while the open request was in flight.
+    was_stalled: bool,
 }
 
-/// What the terminal is asked.
-enum Asked {
-    Question(u64),
-    Stored(Box<CardStored>),
+/// An operation sent to the terminal.
+enum TerminalOperation {
+    Request(u64),
+    OfflineCharge(Box<OfflineCardPayment>),
 }
 
-type UnderWay = BoxFuture<'static, (Asked, CardAnswer)>;
+type InFlight = BoxFuture<'static, (TerminalOperation, CardResponse)>;
 
 impl CardTerminalActor {
-    /// Whatever is written down already may have been heard.
+    /// Creates the actor. Any request that is already in the journal is assumed to have possibly reached the
+    /// terminal.
     pub fn new(
         core: Core,
         terminal: Arc<dyn CardTerminal>,
         register: RegisterHandle,
-        copies: CopyWatch,
+        replicas: ReplicaWatch,
     ) -> CardTerminalActor {
         let state = register.state.borrow().clone();
         let cards = &state.register.cards;
-        let pending = cards.open.as_deref().into_iter().chain(cards.left.values());
-        let heard = pending.map(|open| (open.ask.number, Duration::ZERO));
+        let pending = cards
+            .in_flight
+            .as_deref()
+            .into_iter()
+            .chain(cards.deferred.values());
+        let sent = pending.map(|open| (open.request.number, Duration::ZERO));
         CardTerminalActor {
             display: CustomerDisplay::new(terminal.clone(), core.state.clone(), core.clock.clone()),
             state: core.state.clone(),
             clock: core.clock.clone(),
             terminal,
-            stored: StoredCards::new(core),
-            heard: heard.collect(),
-            given_up: 0,
-            copies,
-            was_away: cards.open.is_some(),
+            offline_payments: OfflinePaymentQueue::new(core),
+            sent: sent.collect(),
+            last_aborted: 0,
+            replicas,
+            was_stalled: cards.in_flight.is_some(),
             register,
         }
     }
 
-    /// Select: waits for questions and answers. Apply: [`CardTerminalActor::next`] and [`CardTerminalActor::answered`].
+    /// Runs the actor's loop, which starts operations with [`CardTerminalActor::start_next`] and handles
+    /// their results with [`CardTerminalActor::on_response`].
     pub async fn run(mut self) {
         let mut state = self.register.state.clone();
-        let mut under_way: Option<UnderWay> = None;
+        let mut in_flight: Option<InFlight> = None;
         let mut showing: Option<BoxFuture<'static, bool>> = None;
         loop {
             let now = state.borrow_and_update().clone();
             let cards = &now.register.cards;
-            // It does one thing at a time.
-            let is_busy = under_way.is_some() || showing.is_some();
-            if let Some(asked) = self.next(&now.register, now.seq, is_busy) {
-                under_way = Some(asked);
-            } else if !is_busy && cards.open.is_none() {
+            // The terminal handles one operation at a time.
+            let is_busy = in_flight.is_some() || showing.is_some();
+            if let Some(operation) = self.start_next(&now.register, now.seq, is_busy) {
+                in_flight = Some(operation);
+            } else if !is_busy && cards.in_flight.is_none() {
                 showing = self.display.show(&now);
             }
-            let is_waiting = cards.open.is_some() || !cards.left.is_empty();
-            let look_after = match is_waiting {
-                true => LOOK_EVERY,
-                false => LOOK_AT_STORED_EVERY,
+            let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
+            let poll_delay = match is_waiting {
+                true => POLL_INTERVAL,
+                false => OFFLINE_POLL_INTERVAL,
             };
-            let (looked, mut answered) = (self.clock.monotonic(), None);
+            let (polled_at, mut answered) = (self.clock.monotonic(), None);
             tokio::select! {
                 biased;
                 changed = state.changed() => {
@@ -154,147 +167,178 @@ impl CardTerminalActor {
                         return;
                     }
                 }
-                it_was = answer_of(&mut showing) => {
+                was_shown = await_optional(&mut showing) => {
                     showing = None;
-                    self.display.shown(it_was);
+                    self.display.on_shown(was_shown);
                 }
-                answer = answer_of(&mut under_way) => answered = Some(answer),
-                () = self.clock.sleep(look_after) => {}
+                answer = await_optional(&mut in_flight) => answered = Some(answer),
+                () = self.clock.sleep(poll_delay) => {}
             }
-            self.was_away = cards.open.is_some()
-                && (self.was_away || self.clock.monotonic() - looked > STOOD_STILL);
-            if let Some((asked, answer)) = answered {
-                under_way = None;
-                if std::mem::take(&mut self.was_away) {
-                    self.register.sources.rights.catch_up(CATCH_UP_LIMIT).await;
+            self.was_stalled = cards.in_flight.is_some()
+                && (self.was_stalled || self.clock.monotonic() - polled_at > STALL_THRESHOLD);
+            if let Some((operation, answer)) = answered {
+                in_flight = None;
+                if std::mem::take(&mut self.was_stalled) {
+                    self.register
+                        .sources
+                        .reservations
+                        .catch_up(CATCH_UP_TIMEOUT)
+                        .await;
                 }
-                self.answered(asked, answer, cards).await;
+                self.on_response(operation, answer, cards).await;
             }
         }
     }
 
-    /// Asks the terminal what it is asked next, where it has time.
-    fn next(&mut self, register: &Register, seq: ledger::Seq, is_busy: bool) -> Option<UnderWay> {
-        if let Some(ask) = self.look(&register.cards, is_busy) {
-            let heard = match self.heard.contains_key(&ask.number) || ask.inherited.is_some() {
-                true => TerminalReach::Perhaps,
-                false => TerminalReach::Never,
+    /// Starts the next terminal operation, unless the terminal is busy.
+    fn start_next(
+        &mut self,
+        register: &Register,
+        seq: ledger::Seq,
+        is_busy: bool,
+    ) -> Option<InFlight> {
+        if let Some(ask) = self.next_request(&register.cards, is_busy) {
+            let delivery = match self.sent.contains_key(&ask.number) || ask.inherited.is_some() {
+                true => DeliveryState::MaybeSent,
+                false => DeliveryState::NotSent,
             };
-            self.heard.insert(ask.number, Duration::MAX);
-            let is_new_for_sale = heard == TerminalReach::Never && register.cards.open.is_some();
+            self.sent.insert(ask.number, Duration::MAX);
+            let is_new_for_sale =
+                delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
             let cart = register.cart.as_ref().filter(|_| is_new_for_sale);
             let (terminal, style) = (self.terminal.clone(), self.style());
-            let taker = self.wait_to_ask(seq, cart.map(Cart::handover));
+            let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));
             return Some(Box::pin(async move {
-                let answer = match taker.await {
+                let answer = match taken_over_by.await {
                     Some(lane) => {
-                        planted::sometimes!(
+                        failpoints::sometimes!(
                             "a terminal is not asked for a sale that was taken over"
                         );
-                        CardAnswer::Declined {
-                            reason: Refusal::TakenOver { lane }.said(style.language).0,
+                        CardResponse::Declined {
+                            reason: Refusal::TakenOver { lane }.localize(style.language).0,
                         }
                     }
-                    None => terminal.ask(&ask, heard, style).await,
+                    None => terminal.send_request(&ask, delivery, style).await,
                 };
-                (Asked::Question(ask.number), answer)
+                (TerminalOperation::Request(ask.number), answer)
             }));
         }
         if is_busy {
             return None;
         }
-        let stored = self.stored.due(register)?;
+        let stored = self.offline_payments.next_due(register)?;
         let answer = self.terminal.charge(&stored);
         Some(Box::pin(async move {
-            (Asked::Stored(Box::new(stored)), answer.await)
+            (
+                TerminalOperation::OfflineCharge(Box::new(stored)),
+                answer.await,
+            )
         }))
     }
 
-    /// Waits until the request at `seq` may go to the terminal. For a new request of the open sale, whose next take-over is
-    /// `handover`, it answers which lane has taken the sale over meanwhile.
-    fn wait_to_ask(
+    /// Waits until the request at `seq` may be sent to the terminal. For a new request from the open sale,
+    /// `handover` identifies the sale's next takeover, and the result is the lane that has taken the sale
+    /// over in the meantime, if any.
+    fn wait_until_sendable(
         &self,
         seq: ledger::Seq,
         handover: Option<String>,
     ) -> BoxFuture<'static, Option<u32>> {
-        let (mut copies, state, clock) =
-            (self.copies.clone(), self.state.clone(), self.clock.clone());
-        let (rights, began) = (self.register.sources.rights.clone(), clock.monotonic());
+        let (mut replicas, state, clock) = (
+            self.replicas.clone(),
+            self.state.clone(),
+            self.clock.clone(),
+        );
+        let (rights, began) = (
+            self.register.sources.reservations.clone(),
+            clock.monotonic(),
+        );
         Box::pin(async move {
             // A lane that takes the sale over must know that the card may have been charged.
-            copies.has(seq).await;
+            replicas.wait_for_replica(seq).await;
             let handover = handover?;
-            if clock.monotonic() - began > STOOD_STILL {
-                rights.catch_up(CATCH_UP_LIMIT).await;
+            if clock.monotonic() - began > STALL_THRESHOLD {
+                rights.catch_up(CATCH_UP_TIMEOUT).await;
             }
-            // A take-over that is missed here leaves a stray charge, which is reversed.
+            // If a takeover is missed here, the result is a stray charge, which is reversed later.
             state
-                .read(|tables| StoreView::new(tables).taker(&handover))
+                .read(|tables| StoreView::new(tables).takeover_lane(&handover))
                 .ok()?
                 .ok()?
         })
     }
 
-    /// How the store wants the terminal to be.
-    fn style(&self) -> TerminalStyle {
+    /// Returns the terminal options from the store's settings.
+    fn style(&self) -> TerminalPreferences {
         let settings = self.state.read(|tables| StoreView::new(tables).settings());
         settings.map_or_else(
             |error| {
-                tracing::warn!(%error, "the card terminal is as in a new store");
-                TerminalStyle::default()
+                tracing::warn!(%error, "failed to read the settings; using the default terminal options");
+                TerminalPreferences::default()
             },
-            |settings| TerminalStyle {
+            |settings| TerminalPreferences {
                 language: settings.language,
-                tips: settings.tips,
+                prompt_for_tip: settings.tips,
             },
         )
     }
 
-    /// What the terminal is asked next.
-    fn look(&mut self, cards: &Cards, is_busy: bool) -> Option<CardAsk> {
-        self.heard
+    /// Returns the next request to send, and aborts the open request if it was canceled.
+    fn next_request(&mut self, cards: &CardState, is_busy: bool) -> Option<CardRequest> {
+        self.sent
             .retain(|number, _| cards.pending(*number).is_some());
-        let open = cards.open.as_deref();
-        if let Some(open) = open.filter(|open| open.cancelled && open.ask.number != self.given_up) {
-            self.given_up = open.ask.number;
-            self.terminal.give_up(open.ask.number);
+        let open = cards.in_flight.as_deref();
+        if let Some(open) =
+            open.filter(|open| open.canceled && open.request.number != self.last_aborted)
+        {
+            self.last_aborted = open.request.number;
+            self.terminal.abort(open.request.number);
         }
         if is_busy {
             return None;
         }
         let now = self.clock.monotonic();
-        let is_due = |open: &&CardOpen| {
-            let again = self.heard.get(&open.ask.number);
+        let is_due = |open: &&PendingCardRequest| {
+            let again = self.sent.get(&open.request.number);
             again.is_none_or(|again| *again <= now)
         };
-        // A customer waits for the open one.
+        // The open request has priority, because a customer is waiting for it.
         match open {
             Some(open) => Some(open).filter(is_due),
-            None => cards.left.values().find(is_due),
+            None => cards.deferred.values().find(is_due),
         }
-        .map(|open| open.ask.clone())
+        .map(|open| open.request.clone())
     }
 
-    async fn answered(&mut self, asked: Asked, answer: CardAnswer, cards: &Cards) {
-        // An answer that could not be made durable is asked for again.
-        let taken = match asked {
-            Asked::Question(number) => {
-                let is_open = cards.open.as_ref().is_some_and(|o| o.ask.number == number);
+    async fn on_response(
+        &mut self,
+        operation: TerminalOperation,
+        answer: CardResponse,
+        cards: &CardState,
+    ) {
+        // If the response cannot be made durable, the terminal is queried again later.
+        let taken = match operation {
+            TerminalOperation::Request(number) => {
+                let is_open = cards
+                    .in_flight
+                    .as_ref()
+                    .is_some_and(|o| o.request.number == number);
                 let pause = match is_open {
-                    true => OPEN_AGAIN_AFTER,
-                    false => LEFT_AGAIN_AFTER,
+                    true => OPEN_RETRY_DELAY,
+                    false => UNRESOLVED_RETRY_DELAY,
                 };
-                self.heard.insert(number, self.clock.monotonic() + pause);
+                self.sent.insert(number, self.clock.monotonic() + pause);
                 self.register.card_answered(number, answer).await
             }
-            Asked::Stored(stored) => {
-                let is_over = !matches!(answer, CardAnswer::Doubtful { .. });
-                self.stored.tried(&stored.of, is_over);
+            TerminalOperation::OfflineCharge(stored) => {
+                let is_over = !matches!(answer, CardResponse::Unknown { .. });
+                self.offline_payments
+                    .record_attempt(&stored.source, is_over);
                 self.register.card_charged(stored, answer).await
             }
         };
         if let Err(problem) = taken {
-            tracing::warn!(?problem, "the card terminal's answer was not taken");
+            tracing::warn!(?problem, "failed to record the card terminal's response");
         }
     }
 }

@@ -1,35 +1,35 @@
-//! Receipts by e-mail. Each waits in the lane's folder until the mail server has taken it, through outages and
-//! restarts. A crash at that very moment sends it twice, under the same message id. Addresses are never journalled
-//! or logged.
+//! Sends receipts by email. Each message is stored in the lane's data directory until the mail server accepts
+//! it, so it survives outages and restarts. A crash right after sending causes a duplicate with the same
+//! message id. Addresses are never journaled or logged.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use api::Problem;
+use api::LaneProblem;
 use async_trait::async_trait;
 use catalog::{MailServer, Reference, Role, is_email};
-use devices::{PaperFormat, PrintKind, Title};
+use devices::{DocumentFormat, DocumentTitle, PrintKind};
 use ledger::StoreView;
 use providers::{DiskError, timeout};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 use crate::replies::unavailable;
-use crate::{Core, Lane, receipt_on_paper};
+use crate::{Core, Lane, receipt_document};
 
-/// The ids of the e-mails that wait. Each is a file of its own.
+/// The file that lists the ids of queued emails. Each email is stored in its own file.
 const INDEX_FILE: &str = "emails.json";
 const WAITING_MAX: usize = 5_000;
-/// The pause between two rounds doubles from the first to the second.
+/// The delay between rounds doubles from `PAUSE_MIN` up to `PAUSE_MAX`.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(300);
-/// How long an e-mail that the server rejects is kept: the fault may be in the settings.
-const REJECTED_KEPT_MS: u64 = 3 * 24 * 3_600_000;
+/// How long a rejected email is retried, in case the cause is a mistake in the settings.
+const REJECTED_RETENTION_MS: u64 = 3 * 24 * 3_600_000;
 
 #[derive(Serialize, Deserialize)]
 pub struct Email {
-    /// Unique in the world.
+    /// A globally unique message id.
     pub id: String,
     pub sender_name: String,
     pub to: String,
@@ -39,26 +39,26 @@ pub struct Email {
     pub made_at_ms: u64,
 }
 
-/// Why an e-mail was not sent.
+/// The reason an email was not sent.
 pub enum MailError {
-    /// No e-mail can be sent now.
+    /// No email can be sent right now.
     Unreachable(String),
-    /// The server does not take this one.
+    /// The server rejected this particular email.
     Rejected(String),
 }
 
-/// The way to a mail server.
+/// A client for a mail server.
 #[async_trait]
 pub trait Mailer: Send + Sync {
     async fn send(&self, server: MailServer, email: Email) -> Result<(), MailError>;
 }
 
-/// By id, with why the last try failed.
-type Waiting = BTreeMap<String, Option<String>>;
+/// The queued emails by id, each with the error from its last attempt.
+type Pending = BTreeMap<String, Option<String>>;
 
 pub struct MailQueue {
     core: Core,
-    waiting: Mutex<Waiting>,
+    waiting: Mutex<Pending>,
     added: Notify,
 }
 
@@ -68,8 +68,8 @@ impl MailQueue {
         let ids: Vec<String> = match index.map(|bytes| serde_json::from_slice(&bytes)) {
             Some(Ok(ids)) => ids,
             Some(Err(_)) => {
-                let kept = core.disk.set_aside(INDEX_FILE)?;
-                tracing::error!(kept, "the list of waiting e-mails is damaged");
+                let kept = core.disk.quarantine(INDEX_FILE)?;
+                tracing::error!(kept, "the email queue's index is corrupt");
                 Vec::new()
             }
             None => Vec::new(),
@@ -82,7 +82,7 @@ impl MailQueue {
         }))
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
+    fn waiting(&self) -> MutexGuard<'_, Pending> {
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -92,7 +92,7 @@ impl MailQueue {
     }
 
     fn add(&self, email: Email) -> Result<(), DiskError> {
-        self.write(&file_of(&email.id), &email)?;
+        self.write(&file_name(&email.id), &email)?;
         let mut waiting = self.waiting();
         self.write(
             INDEX_FILE,
@@ -106,11 +106,11 @@ impl MailQueue {
     fn remove(&self, id: &str) -> Result<(), DiskError> {
         let mut waiting = self.waiting();
         waiting.remove(id);
-        self.core.disk.remove(&file_of(id))?;
+        self.core.disk.remove(&file_name(id))?;
         self.write(INDEX_FILE, &Vec::from_iter(waiting.keys()))
     }
 
-    /// Why e-mails are waiting, in the store's language.
+    /// Returns a localized warning if emails are stuck in the queue.
     pub fn warning(&self) -> Option<String> {
         let why = self.waiting().values().flatten().next()?.clone();
         let count = self.waiting().len();
@@ -119,7 +119,7 @@ impl MailQueue {
             .state
             .read(|tables| StoreView::new(tables).settings())
             .ok()?;
-        Some(i18n::mail::Waiting { count, why }.said(settings.language))
+        Some(i18n::mail::Waiting { count, why }.localize(settings.language))
     }
 
     pub async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
@@ -129,9 +129,9 @@ impl MailQueue {
             for id in ids {
                 match self.send(&id, mailer.as_ref()).await {
                     Ok(()) => {}
-                    Err(MailError::Rejected(why)) => self.note(&id, why),
+                    Err(MailError::Rejected(why)) => self.record_failure(&id, why),
                     Err(MailError::Unreachable(why)) => {
-                        self.note(&id, why);
+                        self.record_failure(&id, why);
                         break;
                     }
                 }
@@ -144,7 +144,7 @@ impl MailQueue {
         }
     }
 
-    fn note(&self, id: &str, why: String) {
+    fn record_failure(&self, id: &str, why: String) {
         if let Some(failure) = self.waiting().get_mut(id) {
             *failure = Some(why);
         }
@@ -155,11 +155,15 @@ impl MailQueue {
             .core
             .state
             .read(|tables| StoreView::new(tables).settings())
-            .map_err(stalled)?;
-        let bytes = self.core.disk.read(&file_of(id)).map_err(stalled)?;
-        // Without its file it was sent just before a crash.
+            .map_err(temporary_error)?;
+        let bytes = self
+            .core
+            .disk
+            .read(&file_name(id))
+            .map_err(temporary_error)?;
+        // If the file is missing, the email was sent just before a crash.
         if let Some(email) = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok()) {
-            let is_old = self.core.clock.wall_ms() > email.made_at_ms + REJECTED_KEPT_MS;
+            let is_old = self.core.clock.wall_ms() > email.made_at_ms + REJECTED_RETENTION_MS;
             let subject = email.subject.clone();
             match mailer.send((*settings.mail).clone(), email).await {
                 Err(MailError::Rejected(_)) if is_old => {
@@ -168,30 +172,30 @@ impl MailQueue {
                 sent => sent?,
             }
         }
-        self.remove(id).map_err(stalled)
+        self.remove(id).map_err(temporary_error)
     }
 }
 
-fn stalled(error: impl ToString) -> MailError {
+fn temporary_error(error: impl ToString) -> MailError {
     MailError::Unreachable(error.to_string())
 }
 
-fn file_of(id: &str) -> String {
+fn file_name(id: &str) -> String {
     format!("email-{id}.json")
 }
 
 impl Lane {
-    /// Queues a receipt of any lane for `to`, or if that is empty for the receipt's customer. Answers with the address
-    /// once the e-mail is durable.
-    pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, Problem> {
-        if catalog::holds_card_data(to) {
+    /// Queues an email with a receipt from any lane. It goes to `to`, or to the receipt's customer if `to` is
+    /// empty. Returns the address once the email is durable.
+    pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, LaneProblem> {
+        if catalog::contains_card_data(to) {
             return Err(self.refusal(sale::Refusal::CardData));
         }
-        self.needs(Role::Cashier)?;
+        self.require_role(Role::Cashier)?;
         let (sold, settings) = self
             .receipt(receipt)
             .await
-            .map_err(|error| self.not_kept(&error))?;
+            .map_err(|error| self.print_problem(&error))?;
         let queue = self
             .shared
             .peripherals
@@ -216,10 +220,10 @@ impl Lane {
         if queue.waiting().len() >= WAITING_MAX {
             return Err(self.missing(i18n::mail::FULL));
         }
-        let subject = Title::Receipt(&sold.receipt.id).said(settings.language);
+        let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language);
         let sender_name = settings.store_name.clone();
-        let document = receipt_on_paper(&sold.receipt, settings, PrintKind::Original);
-        let [text, html] = [PaperFormat::Text, PaperFormat::Html].map(|format| {
+        let document = receipt_document(&sold.receipt, settings, PrintKind::Original);
+        let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
             String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
         });
         let made_at_ms = self.shared.core.clock.wall_ms();

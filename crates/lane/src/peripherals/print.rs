@@ -1,7 +1,7 @@
-//! The papers of this lane: what is printed by itself, what waits for the printer, and the drawer.
+//! This lane's print spooler, which handles automatic printing, the print queue and the cash drawer.
 //!
-//! Once something is durable its paper is laid out and kept in a file until it is out, so that neither
-//! a printer without paper nor a restart loses one. No sale waits for its paper, and none depends on it.
+//! Once an event is durable, its document is laid out and stored in a file until it has been printed, so
+//! neither running out of paper nor a restart loses it. No sale waits for or depends on printing.
 
 mod documents;
 mod queue;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use api::PrinterStatus;
 use catalog::{Language, Reference as _, Settings};
-use devices::{Beside, Document, PrintKind, Title};
+use devices::{Document, DocumentTitle, PrintKind, ReceiptAttachment};
 use futures::future::BoxFuture;
 use i18n::{printer, unsent};
 use ledger::{Fact, LaneId, Seq, StoreView};
@@ -22,220 +22,231 @@ use sale::{Event, ReceiptCode, SoldReceipt, StoreQueries as _};
 use storage::Journal;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
-use wire::HandedPaper;
+use wire::ForwardedPrintJob;
 
 use crate::peripherals::reprint_log::ReprintLog;
 use crate::peripherals::signing::Signatures;
 use crate::register::{LaneEvent, RegisterHandle};
-use crate::replication::journal_mirror::CopyWatch;
-use crate::{Core, Lane, LaneError, answer_of};
-use documents::{Layout, beside_on_paper, opens_drawer, style_of, waits_for_signature};
-pub use documents::{receipt_on_paper, report_names, z_on_paper};
-pub use queue::Waiting;
-use queue::{Origin, Queue, QueueFull};
+use crate::replication::journal_mirror::ReplicaWatch;
+use crate::{Core, Lane, LaneError, await_optional};
+use documents::{Layout, attachment_document, opens_drawer, receipt_style, waits_for_signature};
+pub use documents::{receipt_document, report_names, z_report_document};
+pub use queue::PrintJobInfo;
+use queue::{JobOrigin, PrintQueue, QueueFull};
 
-pub use redirect::{Elsewhere, NotSent, PapersSent};
+pub use redirect::{PrintRedirector, RedirectError, RedirectedJobs};
 
-/// Between two tries to print what a printer did not take.
-const AGAIN_AFTER: Duration = Duration::from_secs(2);
-/// Requests that may wait for the desk.
-const ORDERS_MAX: usize = 64;
-/// Entries of this lane's journal read at once.
+/// The delay before retrying a failed print job.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
+/// The capacity of the spooler's request queue.
+const REQUESTS_MAX: usize = 64;
+/// The number of journal entries read at once.
 const PAGE: usize = 500;
 const PAGE_BYTES: usize = 8 * 1024 * 1024;
 
-/// How much of a paper came out.
+/// How much of a document was printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CameOut {
+pub enum PrintProgress {
     Nothing,
-    /// Some of it; the printer goes on with the rest once it can.
-    Part,
-    /// Nobody can say.
+    /// Part of the document was printed, and the printer resumes with the rest when it can.
+    Partial,
+    /// It is not known how much was printed.
     Unknown,
 }
 
-/// Why a paper is not out yet, in words for the person at the lane.
+/// A failed print attempt, with a message for the cashier.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NotPrinted {
+pub struct PrintFailure {
     pub why: String,
-    pub came_out: CameOut,
+    pub progress: PrintProgress,
 }
 
-/// A lane's receipt printer. It does one thing at a time, in the order in which it is asked.
+/// A lane's receipt printer. It handles requests one at a time, in order.
 pub trait ReceiptPrinter: Send + Sync {
-    /// Where it is, for a person.
+    /// Returns the printer's human-readable location.
     fn name(&self) -> &str;
-    /// Prints a paper. Asked for the same number again it goes on with what had come out in part. Answers, in
-    /// words, with what should be done about letters that it could not print.
+    /// Prints a document. If called again with the same number, resumes a partly printed document. On
+    /// success, returns a hint if some characters could not be printed.
     fn print(
         &self,
         number: u64,
         document: Document,
-    ) -> BoxFuture<'static, Result<Option<String>, NotPrinted>>;
-    /// Opens the drawer that is plugged into it; why not, in words, where it cannot.
+    ) -> BoxFuture<'static, Result<Option<String>, PrintFailure>>;
+    /// Opens the cash drawer attached to the printer. The error is a localized message.
     fn open_drawer(&self, language: Language) -> BoxFuture<'static, Result<(), String>>;
 }
 
-/// Why a paper is not printed.
+/// The reason a document could not be produced or queued for printing.
 #[derive(Debug)]
-pub enum NotKept {
-    Unknown,
+pub enum PrintRequestError {
+    UnknownReceipt,
     OtherStore(String),
     NoHeadOffice(String),
-    /// The receipt has no such paper beside it.
-    Without,
+    /// The receipt has no such attachment.
+    NoSuchDocument,
     NoPrinter,
-    Full,
+    QueueFull,
     Closing,
     Unreadable(LaneError),
 }
 
-impl From<LaneError> for NotKept {
-    fn from(error: LaneError) -> NotKept {
-        NotKept::Unreadable(error)
+impl From<LaneError> for PrintRequestError {
+    fn from(error: LaneError) -> PrintRequestError {
+        PrintRequestError::Unreadable(error)
     }
 }
 
-/// What the desk is asked for.
-enum Order {
+/// A request to the spooler.
+enum SpoolerRequest {
     Print {
         title: String,
         document: Document,
-        kept: oneshot::Sender<Result<u64, NotKept>>,
+        reply: oneshot::Sender<Result<u64, PrintRequestError>>,
     },
-    /// Hands all papers over for another lane's printer. None is printed here until the way back is closed.
-    HandOver { parting: oneshot::Sender<Parting> },
-    /// Keeps a paper of another lane; why not, in words.
-    Take {
-        paper: HandedPaper,
-        kept: oneshot::Sender<Result<(), String>>,
+    /// Hands over all jobs for redirection to another lane. Nothing is printed here until the outcome channel
+    /// is closed.
+    HandOver {
+        batch_sender: oneshot::Sender<RedirectBatch>,
     },
-    /// Takes a paper out; whether it was there.
+    /// Queues a job from another lane. The error is a localized message.
+    Receive {
+        paper: ForwardedPrintJob,
+        reply: oneshot::Sender<Result<(), String>>,
+    },
+    /// Removes a job and reports whether it existed.
     Cancel {
         number: u64,
         was_there: oneshot::Sender<bool>,
     },
 }
 
-/// Papers that leave for another lane's printer.
-struct Parting {
-    papers: Vec<(Waiting, Document)>,
-    /// What became of each, by its number. Of those that are missing nobody can say.
-    back: oneshot::Sender<Vec<(u64, Gone)>>,
+/// Print jobs that are being redirected to another lane.
+struct RedirectBatch {
+    jobs: Vec<(PrintJobInfo, Document)>,
+    /// Receives each job's outcome by job number. The outcome of a job that is missing from the list is
+    /// unknown.
+    outcomes: oneshot::Sender<Vec<(u64, RedirectOutcome)>>,
 }
 
-/// What became of a paper that was handed over.
+/// The outcome of redirecting a print job.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Gone {
-    /// Another lane has it.
-    Yes,
-    No,
+enum RedirectOutcome {
+    /// Another lane accepted the job.
+    Accepted,
+    NotSent,
 }
 
-/// The way to the desk. Clones share it.
+/// A handle to the print spooler. Clones share the spooler.
 #[derive(Clone)]
 pub struct PrintHandle {
-    orders: mpsc::Sender<Order>,
-    waiting: watch::Receiver<Arc<Vec<Waiting>>>,
+    requests: mpsc::Sender<SpoolerRequest>,
+    jobs: watch::Receiver<Arc<Vec<PrintJobInfo>>>,
     pub status: watch::Receiver<Option<PrinterStatus>>,
 }
 
 impl PrintHandle {
-    /// Keeps a paper until it is printed; answers with its number.
-    pub async fn print(&self, title: String, document: Document) -> Result<u64, NotKept> {
-        let (kept, answer) = oneshot::channel();
-        let order = Order::Print {
+    /// Queues a document for printing and returns its job number.
+    pub async fn print(&self, title: String, document: Document) -> Result<u64, PrintRequestError> {
+        let (reply, answer) = oneshot::channel();
+        let request = SpoolerRequest::Print {
             title,
             document,
-            kept,
+            reply,
         };
-        let sent = self.orders.send(order).await;
-        sent.map_err(|_| NotKept::Closing)?;
-        answer.await.map_err(|_| NotKept::Closing)?
+        let sent = self.requests.send(request).await;
+        sent.map_err(|_| PrintRequestError::Closing)?;
+        answer.await.map_err(|_| PrintRequestError::Closing)?
     }
 
-    /// Takes a paper that waits out; whether there was one with that number.
+    /// Cancels a queued job and returns whether it existed.
     pub async fn cancel(&self, number: u64) -> Option<bool> {
         let (was_there, answer) = oneshot::channel();
-        let order = Order::Cancel { number, was_there };
-        self.orders.send(order).await.ok()?;
+        let request = SpoolerRequest::Cancel { number, was_there };
+        self.requests.send(request).await.ok()?;
         answer.await.ok()
     }
 
-    /// Has the papers handed over that wait; none while they are on their way already.
-    async fn hand_over(&self) -> Option<Parting> {
-        let (parting, papers) = oneshot::channel();
-        self.orders.send(Order::HandOver { parting }).await.ok()?;
+    /// Takes the queued jobs for redirection. Returns `None` if a redirect is already in progress.
+    async fn hand_over(&self) -> Option<RedirectBatch> {
+        let (batch_sender, papers) = oneshot::channel();
+        self.requests
+            .send(SpoolerRequest::HandOver { batch_sender })
+            .await
+            .ok()?;
         papers.await.ok()
     }
 
-    /// Keeps a paper of another lane until it is printed; why not, in words.
-    pub async fn take(&self, paper: HandedPaper) -> Result<(), String> {
-        let (kept, answer) = oneshot::channel();
-        let closing = || NotKept::Closing.to_string();
-        let sent = self.orders.send(Order::Take { paper, kept }).await;
+    /// Queues a job that another lane redirected here. The error is a localized message.
+    pub async fn receive(&self, paper: ForwardedPrintJob) -> Result<(), String> {
+        let (reply, answer) = oneshot::channel();
+        let closing = || PrintRequestError::Closing.to_string();
+        let sent = self
+            .requests
+            .send(SpoolerRequest::Receive { paper, reply })
+            .await;
         sent.map_err(|_| closing())?;
         answer.await.map_err(|_| closing())?
     }
 
-    /// The papers that wait, oldest first.
-    pub fn waiting(&self) -> Arc<Vec<Waiting>> {
-        self.waiting.borrow().clone()
+    /// Returns the queued jobs, oldest first.
+    pub fn jobs(&self) -> Arc<Vec<PrintJobInfo>> {
+        self.jobs.borrow().clone()
     }
 }
 
-/// What the desk works with.
-pub struct PrintParts {
+/// The spooler's dependencies.
+pub struct SpoolerDeps {
     pub printer: Option<Arc<dyn ReceiptPrinter>>,
     pub core: Core,
     pub register: RegisterHandle,
-    pub papers: Arc<ReprintLog>,
-    pub copies: CopyWatch,
+    pub reprint_log: Arc<ReprintLog>,
+    pub replicas: ReplicaWatch,
     pub signatures: Signatures,
 }
 
-/// What the printer is doing.
-type UnderWay = BoxFuture<'static, (u64, Result<Option<String>, NotPrinted>)>;
+/// The print job in progress.
+type InFlight = BoxFuture<'static, (u64, Result<Option<String>, PrintFailure>)>;
 type Opening = BoxFuture<'static, Result<(), String>>;
-/// Until a receipt is signed, or is printed without.
-type Settling = BoxFuture<'static, ()>;
-/// What became of papers that were handed over, by their numbers; none where nobody can say.
-type Away = BoxFuture<'static, Vec<(u64, Option<Gone>)>>;
+/// Completes when a receipt has been signed or can be printed without a signature.
+type SignatureWait = BoxFuture<'static, ()>;
+/// Resolves to the outcome of each redirected job by job number, or `None` if the outcome is unknown.
+type RedirectFuture = BoxFuture<'static, Vec<(u64, Option<RedirectOutcome>)>>;
 
-/// Keeps papers, and has them printed one after the other.
+/// Queues print jobs and prints them in order.
 pub struct PrintSpooler {
     printer: Option<Arc<dyn ReceiptPrinter>>,
     layout: Layout,
     lane: LaneId,
     journal: Journal,
     clock: SharedClock,
-    copies: CopyWatch,
-    queue: Queue,
-    trouble: Option<String>,
-    drawer_trouble: Option<String>,
-    /// What should be done about letters that did not come out since the lane started.
-    letters_trouble: Option<String>,
-    /// A receipt that waits for its signature. What comes after it is looked up in the journal then.
-    held: Option<Settling>,
-    /// The entry of the last receipt that waited.
-    has_waited: Seq,
-    /// Who wants the papers for another lane's printer, once this one does nothing.
-    asked_for: Option<oneshot::Sender<Parting>>,
-    /// Set while they are on their way there, with what will have become of them.
-    away: Option<Away>,
-    /// When the printer is asked again; by the monotonic clock.
-    again_at: Duration,
-    orders: mpsc::Receiver<Order>,
+    replicas: ReplicaWatch,
+    queue: PrintQueue,
+    fault: Option<String>,
+    drawer_fault: Option<String>,
+    /// A hint about characters that could not be printed since the lane started.
+    character_warning: Option<String>,
+    /// Set while a receipt waits for its signature. Events that arrive in the meantime are read from the
+    /// journal afterwards.
+    signature_wait: Option<SignatureWait>,
+    /// The sequence number of the last receipt that waited for a signature.
+    last_waited_seq: Seq,
+    /// A request to redirect the queued jobs, which is served once the printer is idle.
+    redirect_request: Option<oneshot::Sender<RedirectBatch>>,
+    /// Set while a redirect is in progress. It resolves to the jobs' outcomes.
+    redirect: Option<RedirectFuture>,
+    /// The monotonic time of the next print attempt.
+    retry_at: Duration,
+    requests: mpsc::Receiver<SpoolerRequest>,
     events: broadcast::Receiver<Arc<LaneEvent>>,
-    waiting: watch::Sender<Arc<Vec<Waiting>>>,
+    waiting: watch::Sender<Arc<Vec<PrintJobInfo>>>,
     status: watch::Sender<Option<PrinterStatus>>,
 }
 
 impl PrintSpooler {
-    pub fn new(parts: PrintParts) -> (PrintSpooler, PrintHandle) {
-        let (orders_in, orders) = mpsc::channel(ORDERS_MAX);
+    pub fn new(parts: SpoolerDeps) -> (PrintSpooler, PrintHandle) {
+        let (request_sender, requests) = mpsc::channel(REQUESTS_MAX);
         let events = parts.register.events();
-        // Nothing is printed of what was sold before this lane had a printer.
+        // Sales made before this lane had a printer are not printed.
         let seq = parts.register.state.borrow().seq;
         let Core {
             identity,
@@ -245,60 +256,61 @@ impl PrintSpooler {
             disk,
             ..
         } = parts.core;
-        let queue = Queue::open(disk, parts.printer.is_some().then_some(seq));
-        let (waiting, waiting_seen) = watch::channel(Arc::new(queue.waiting()));
+        let queue = PrintQueue::open(disk, parts.printer.is_some().then_some(seq));
+        let (waiting, waiting_seen) = watch::channel(Arc::new(queue.jobs()));
         let (status, status_seen) = watch::channel(None);
-        let desk = PrintSpooler {
+        let spooler = PrintSpooler {
             printer: parts.printer,
             layout: Layout {
                 state,
-                papers: parts.papers,
+                reprint_log: parts.reprint_log,
                 lane_name: identity.lane_name.clone(),
                 signatures: parts.signatures,
             },
             lane: identity.lane,
             journal,
             clock,
-            copies: parts.copies,
+            replicas: parts.replicas,
             queue,
-            trouble: None,
-            drawer_trouble: None,
-            letters_trouble: None,
-            held: None,
-            has_waited: 0,
-            asked_for: None,
-            away: None,
-            again_at: Duration::ZERO,
-            orders,
+            fault: None,
+            drawer_fault: None,
+            character_warning: None,
+            signature_wait: None,
+            last_waited_seq: 0,
+            redirect_request: None,
+            redirect: None,
+            retry_at: Duration::ZERO,
+            requests,
             events,
             waiting,
             status,
         };
-        desk.tell();
+        spooler.publish_status();
         let handle = PrintHandle {
-            orders: orders_in,
-            waiting: waiting_seen,
+            requests: request_sender,
+            jobs: waiting_seen,
             status: status_seen,
         };
-        (desk, handle)
+        (spooler, handle)
     }
 
-    /// Select: waits for events, orders and the printer. Apply: one method for each.
+    /// Runs the spooler's loop, which waits for events, requests and the printer, and calls one handler for
+    /// each.
     pub async fn run(mut self) {
         if self.printer.is_some() {
             self.catch_up();
         }
-        let mut under_way: Option<UnderWay> = None;
+        let mut in_flight: Option<InFlight> = None;
         let mut opening: Option<Opening> = None;
         loop {
-            if under_way.is_none() {
+            if in_flight.is_none() {
                 self.hand_over();
-                under_way = self.next_paper();
+                in_flight = self.start_next_job();
             }
             let now = self.clock.monotonic();
-            let pause = self.again_at.saturating_sub(now);
-            let waits = under_way.is_none()
-                && self.away.is_none()
+            let pause = self.retry_at.saturating_sub(now);
+            let waits = in_flight.is_none()
+                && self.redirect.is_none()
                 && self.printer.is_some()
                 && !self.queue.is_empty();
             tokio::select! {
@@ -310,32 +322,32 @@ impl PrintSpooler {
                             let printer = self.printer.as_ref();
                             opening = printer.map(|printer| printer.open_drawer(language));
                         }
-                        if is_paid_later(&event.event) {
-                            self.copies.has(event.seq).await;
+                        if has_offline_card_payment(&event.event) {
+                            self.replicas.wait_for_replica(event.seq).await;
                         }
-                        self.happened(event.seq, &event.event);
+                        self.on_event(event.seq, &event.event);
                     }
                     Err(RecvError::Lagged(_)) => self.catch_up(),
                     Err(RecvError::Closed) => return,
                 },
-                opened = answer_of(&mut opening) => {
+                opened = await_optional(&mut opening) => {
                     opening = None;
-                    self.opened(opened);
+                    self.on_drawer_opened(opened);
                 }
-                () = answer_of(&mut self.held) => {
-                    self.held = None;
+                () = await_optional(&mut self.signature_wait) => {
+                    self.signature_wait = None;
                     self.catch_up();
                 }
-                gone = answer_of(&mut self.away) => {
-                    self.away = None;
-                    self.gone(&gone);
+                gone = await_optional(&mut self.redirect) => {
+                    self.redirect = None;
+                    self.on_redirected(&gone);
                 }
-                (number, printed) = answer_of(&mut under_way) => {
-                    under_way = None;
-                    self.printed(number, printed);
+                (number, printed) = await_optional(&mut in_flight) => {
+                    in_flight = None;
+                    self.on_printed(number, printed);
                 }
-                order = self.orders.recv() => match order {
-                    Some(order) => self.ordered(order),
+                request = self.requests.recv() => match request {
+                    Some(request) => self.on_request(request),
                     None => return,
                 },
                 () = self.clock.sleep(pause), if waits => {}
@@ -343,207 +355,223 @@ impl PrintSpooler {
         }
     }
 
-    /// Lays out what the journal holds behind the last event that was looked at.
+    /// Creates print jobs for the journal entries after the last processed one.
     fn catch_up(&mut self) {
-        while let Some(through) = self.queue.through() {
+        while let Some(through) = self.queue.processed_through() {
             let page = self.journal.read(self.lane, through + 1, PAGE, PAGE_BYTES);
             let page = match page {
                 Ok(page) if page.is_empty() => return,
                 Ok(page) => page,
                 Err(error) => {
-                    tracing::warn!(%error, "papers are missing that were not made before");
+                    tracing::warn!(%error, "failed to read the journal; some documents will not be printed");
                     return;
                 }
             };
             for entry in page {
-                if self.held.is_some() {
+                if self.signature_wait.is_some() {
                     return;
                 }
                 match entry.body().map(|body| body.fact) {
-                    Ok(Fact::Register { event, .. }) => self.happened(entry.seq, &event),
-                    _ => self.queue.looked_at(entry.seq),
+                    Ok(Fact::Register { event, .. }) => self.on_event(entry.seq, &event),
+                    _ => self.queue.mark_processed(entry.seq),
                 }
             }
         }
     }
 
-    fn happened(&mut self, seq: Seq, event: &Event) {
-        let is_behind = self.queue.through().is_none_or(|through| seq <= through);
-        if is_behind || self.held.is_some() {
+    fn on_event(&mut self, seq: Seq, event: &Event) {
+        let is_processed = self
+            .queue
+            .processed_through()
+            .is_none_or(|through| seq <= through);
+        if is_processed || self.signature_wait.is_some() {
             return;
         }
-        if seq > self.has_waited && waits_for_signature(event) {
-            self.has_waited = seq;
+        if seq > self.last_waited_seq && waits_for_signature(event) {
+            self.last_waited_seq = seq;
             let signatures = self.layout.signatures.clone();
-            self.held = Some(Box::pin(async move { signatures.settled().await }));
+            self.signature_wait = Some(Box::pin(
+                async move { signatures.wait_until_signed().await },
+            ));
             return;
         }
-        self.queue.looked_at(seq);
-        let papers = self.layout.papers_of(event);
-        if !papers.is_empty() {
-            if let Err(QueueFull) = self.keep(papers) {
-                tracing::warn!("too many papers wait: one is not kept");
+        self.queue.mark_processed(seq);
+        let documents = self.layout.documents_for(event);
+        if !documents.is_empty() {
+            if let Err(QueueFull) = self.enqueue(documents) {
+                tracing::warn!("the print queue is full: a document was dropped");
             }
         } else if matches!(event, Event::Completed { .. }) {
-            // It must not come out at a start after which receipts are printed by themselves.
+            // Persist the position, so that this receipt is not printed after a restart if automatic printing
+            // is turned on.
             self.queue.write();
         }
     }
 
-    fn keep(&mut self, papers: Vec<(String, Document)>) -> Result<u64, QueueFull> {
-        let kept = self.queue.push(papers, self.clock.wall_ms());
-        self.tell();
-        kept
+    fn enqueue(&mut self, documents: Vec<(String, Document)>) -> Result<u64, QueueFull> {
+        let queued = self.queue.push(documents, self.clock.wall_ms());
+        self.publish_status();
+        queued
     }
 
-    fn ordered(&mut self, order: Order) {
-        match order {
-            Order::Print {
+    fn on_request(&mut self, request: SpoolerRequest) {
+        match request {
+            SpoolerRequest::Print {
                 title,
                 document,
-                kept,
+                reply,
             } => {
                 let number = match self.printer {
                     Some(_) => self
-                        .keep(vec![(title, document)])
-                        .map_err(|QueueFull| NotKept::Full),
-                    None => Err(NotKept::NoPrinter),
+                        .enqueue(vec![(title, document)])
+                        .map_err(|QueueFull| PrintRequestError::QueueFull),
+                    None => Err(PrintRequestError::NoPrinter),
                 };
-                // Whoever asked may have gone.
-                let _ = kept.send(number);
+                // The caller may have stopped waiting.
+                let _ = reply.send(number);
             }
-            Order::HandOver { parting } => {
-                // One at a time: whoever else asks is told so.
-                if self.away.is_none() {
-                    self.asked_for.get_or_insert(parting);
+            SpoolerRequest::HandOver { batch_sender } => {
+                // Allow one redirect at a time. Dropping the sender tells any other caller that one is in
+                // progress.
+                if self.redirect.is_none() {
+                    self.redirect_request.get_or_insert(batch_sender);
                 }
             }
-            Order::Take { paper, kept } => {
-                let taken = self.take(paper);
-                // A lane that does not hear it asks again.
-                let _ = kept.send(taken);
+            SpoolerRequest::Receive { paper, reply } => {
+                let taken = self.receive(paper);
+                // If the response is lost, the other lane retries.
+                let _ = reply.send(taken);
             }
-            Order::Cancel { number, was_there } => {
+            SpoolerRequest::Cancel { number, was_there } => {
                 let _ = was_there.send(self.queue.remove(number));
                 if self.queue.is_empty() {
-                    self.trouble = None;
+                    self.fault = None;
                 }
-                self.tell();
+                self.publish_status();
             }
         }
     }
 
-    /// Lets the papers go that were asked for. The printer has nothing under way.
+    /// Hands over the queued jobs if a redirect was requested. The printer must be idle.
     fn hand_over(&mut self) {
-        let Some(asked_for) = self.asked_for.take() else {
+        let Some(redirect_request) = self.redirect_request.take() else {
             return;
         };
-        let papers = self.queue.hand_over();
-        let numbers: Vec<u64> = papers.iter().map(|(listed, _)| listed.number).collect();
-        let (back, gone) = oneshot::channel();
-        if asked_for.send(Parting { papers, back }).is_err() {
-            // Whoever asked has gone, and so has no paper.
-            let none: Vec<_> = numbers.iter().map(|of| (*of, Some(Gone::No))).collect();
-            return self.gone(&none);
+        let jobs = self.queue.hand_over();
+        let numbers: Vec<u64> = jobs.iter().map(|(listed, _)| listed.number).collect();
+        let (outcomes, gone) = oneshot::channel();
+        if redirect_request
+            .send(RedirectBatch { jobs, outcomes })
+            .is_err()
+        {
+            // The requester is gone, so no job was sent.
+            let none: Vec<_> = numbers
+                .iter()
+                .map(|of| (*of, Some(RedirectOutcome::NotSent)))
+                .collect();
+            return self.on_redirected(&none);
         }
-        self.away = Some(Box::pin(async move {
-            let told: BTreeMap<u64, Gone> = gone.await.unwrap_or_default().into_iter().collect();
-            let of = |number| (number, told.get(&number).copied());
+        self.redirect = Some(Box::pin(async move {
+            let reported: BTreeMap<u64, RedirectOutcome> =
+                gone.await.unwrap_or_default().into_iter().collect();
+            let of = |number| (number, reported.get(&number).copied());
             numbers.into_iter().map(of).collect()
         }));
-        self.tell();
+        self.publish_status();
     }
 
-    /// Takes out what another lane has, and marks what it may have.
-    fn gone(&mut self, papers: &[(u64, Option<Gone>)]) {
+    /// Removes the jobs that another lane accepted, and marks those with an unknown outcome as reprints.
+    fn on_redirected(&mut self, papers: &[(u64, Option<RedirectOutcome>)]) {
         for (number, gone) in papers {
             match gone {
-                Some(Gone::Yes) => {
+                Some(RedirectOutcome::Accepted) => {
                     self.queue.remove(*number);
                 }
-                Some(Gone::No) => self.queue.not_printed(*number, CameOut::Nothing),
-                None => self.queue.not_printed(*number, CameOut::Unknown),
+                Some(RedirectOutcome::NotSent) => {
+                    self.queue.record_failure(*number, PrintProgress::Nothing)
+                }
+                None => self.queue.record_failure(*number, PrintProgress::Unknown),
             }
         }
         if self.queue.is_empty() {
-            self.trouble = None;
+            self.fault = None;
         }
-        self.tell();
+        self.publish_status();
     }
 
-    /// Keeps a paper of another lane, where this one can print.
-    fn take(&mut self, paper: HandedPaper) -> Result<(), String> {
+    /// Queues a job from another lane, if this lane can print.
+    fn receive(&mut self, paper: ForwardedPrintJob) -> Result<(), String> {
         let language = self.layout.settings().language;
         if self.printer.is_none() {
-            return Err(unsent::NO_PRINTER.said(language).to_owned());
+            return Err(unsent::NO_PRINTER.localize(language).to_owned());
         }
-        if let Some(why) = &self.trouble {
+        if let Some(why) = &self.fault {
             return Err(why.clone());
         }
-        let HandedPaper {
+        let ForwardedPrintJob {
             from,
             number,
-            made_at_ms,
+            created_at_ms,
             title,
             document,
         } = paper;
         let document: Document = serde_json::from_slice(&document).map_err(|error| {
-            tracing::warn!(%error, "another lane's paper cannot be read");
-            unsent::OTHER_RELEASE.said(language).to_owned()
+            tracing::warn!(%error, "failed to decode a print job from another lane");
+            unsent::OTHER_VERSION.localize(language).to_owned()
         })?;
-        let origin = Origin {
+        let origin = JobOrigin {
             lane: from,
             number,
-            made_at_ms,
+            made_at_ms: created_at_ms,
         };
         let now_ms = self.clock.wall_ms();
-        let kept = self.queue.take(origin, title, document, now_ms);
-        self.tell();
-        kept.map_err(|QueueFull| unsent::FULL.said(language).to_owned())
+        let reply = self.queue.receive(origin, title, document, now_ms);
+        self.publish_status();
+        reply.map_err(|QueueFull| unsent::QUEUE_FULL.localize(language).to_owned())
     }
 
-    /// Has the printer begin with the oldest paper, where it is time.
-    fn next_paper(&mut self) -> Option<UnderWay> {
+    /// Starts printing the oldest job, if it is due.
+    fn start_next_job(&mut self) -> Option<InFlight> {
         let printer = self.printer.as_ref()?;
-        if self.away.is_some() || self.clock.monotonic() < self.again_at {
+        if self.redirect.is_some() || self.clock.monotonic() < self.retry_at {
             return None;
         }
-        let (number, document) = self.queue.begin()?;
+        let (number, document) = self.queue.start_next()?;
         let printing = printer.print(number, document);
         Some(Box::pin(async move { (number, printing.await) }))
     }
 
-    fn printed(&mut self, number: u64, printed: Result<Option<String>, NotPrinted>) {
+    fn on_printed(&mut self, number: u64, printed: Result<Option<String>, PrintFailure>) {
         match printed {
-            Ok(letters) => {
+            Ok(warning) => {
                 self.queue.remove(number);
-                (self.trouble, self.drawer_trouble) = (None, None);
-                self.letters_trouble = letters.or(self.letters_trouble.take());
+                (self.fault, self.drawer_fault) = (None, None);
+                self.character_warning = warning.or(self.character_warning.take());
             }
-            Err(NotPrinted { why, came_out }) => {
-                self.queue.not_printed(number, came_out);
-                if self.trouble.as_ref() != Some(&why) {
-                    tracing::warn!(why, number, "a paper is not out");
+            Err(PrintFailure { why, progress }) => {
+                self.queue.record_failure(number, progress);
+                if self.fault.as_ref() != Some(&why) {
+                    tracing::warn!(why, number, "failed to print a job");
                 }
-                self.trouble = Some(why);
-                self.again_at = self.clock.monotonic() + AGAIN_AFTER;
+                self.fault = Some(why);
+                self.retry_at = self.clock.monotonic() + RETRY_DELAY;
             }
         }
-        self.tell();
+        self.publish_status();
     }
 
-    fn opened(&mut self, opened: Result<(), String>) {
-        self.drawer_trouble = opened.err().map(|why| {
+    fn on_drawer_opened(&mut self, opened: Result<(), String>) {
+        self.drawer_fault = opened.err().map(|why| {
             tracing::warn!(why, "the drawer was not opened");
             let language = self.layout.settings().language;
-            printer::DrawerShut { why }.said(language)
+            printer::DrawerNotOpened { why }.localize(language)
         });
-        self.tell();
+        self.publish_status();
     }
 
-    /// Says how the printer stands, to whoever looks.
-    fn tell(&self) {
-        let waiting = self.queue.waiting();
+    /// Publishes the printer's status and the list of queued jobs.
+    fn publish_status(&self) {
+        let waiting = self.queue.jobs();
         let is_shown = self.printer.is_some() || !waiting.is_empty();
         let status = is_shown.then(|| PrinterStatus {
             name: self
@@ -551,97 +579,109 @@ impl PrintSpooler {
                 .as_ref()
                 .map(|printer| printer.name().to_owned()),
             waiting: waiting.len() as u64,
-            trouble: [&self.trouble, &self.drawer_trouble, &self.letters_trouble]
+            error: [&self.fault, &self.drawer_fault, &self.character_warning]
                 .into_iter()
                 .find_map(Clone::clone),
         });
         self.waiting.send_replace(Arc::new(waiting));
-        self.status.send_if_modified(|told| {
-            let is_new = *told != status;
-            *told = status;
+        self.status.send_if_modified(|reported| {
+            let is_new = *reported != status;
+            *reported = status;
             is_new
         });
     }
 }
 
 impl Lane {
-    /// Has what waits for this lane's printer printed at the lane with this number, or at the first one that can.
-    pub async fn print_elsewhere(&self, to: Option<u32>) -> Result<PapersSent, NotSent> {
-        self.shared.peripherals.elsewhere.send(to).await
+    /// Redirects this lane's queued jobs to the lane with the given number, or to the first lane that can
+    /// print them.
+    pub async fn redirect_print_jobs(
+        &self,
+        to: Option<u32>,
+    ) -> Result<RedirectedJobs, RedirectError> {
+        self.shared.peripherals.redirector.send(to).await
     }
 
-    /// Has a receipt of any lane printed; answers with the number of the paper. It is a reprint, but for
-    /// this lane's last one where that was not printed since the lane started.
-    pub async fn print_receipt(&self, id: &str) -> Result<u64, NotKept> {
+    /// Queues a receipt from any lane for printing and returns the job number. It is marked as a reprint
+    /// unless it is this lane's latest receipt, was made since the lane started and has not been printed yet.
+    pub async fn print_receipt(&self, id: &str) -> Result<u64, PrintRequestError> {
         let (SoldReceipt { receipt, .. }, settings) = self.receipt(id).await?;
-        let last = self.working().last_receipt.map(|last| last.id);
-        let papers = &self.shared.peripherals.papers;
-        let is_reprint = papers.hand_out_receipt(&receipt.id, last.as_deref());
+        let last = self.working_register().last_receipt.map(|last| last.id);
+        let reprint_log = &self.shared.peripherals.reprint_log;
+        let is_reprint = reprint_log.record_receipt(&receipt.id, last.as_deref());
         let kind = match is_reprint {
             true => PrintKind::Reprint,
             false => PrintKind::Original,
         };
-        let title = Title::Receipt(&receipt.id).said(settings.language);
-        let document = receipt_on_paper(&receipt, settings, kind);
-        let kept = self.shared.peripherals.print.print(title, document).await;
-        if kept.is_err() && !is_reprint {
-            papers.take_back_receipt(&receipt.id);
+        let title = DocumentTitle::Receipt(&receipt.id).localize(settings.language);
+        let document = receipt_document(&receipt, settings, kind);
+        let queued = self.shared.peripherals.print.print(title, document).await;
+        if queued.is_err() && !is_reprint {
+            reprint_log.forget_receipt(&receipt.id);
         }
-        kept
+        queued
     }
 
-    /// Has a paper printed that goes with a receipt of any lane; answers with the number of the paper.
-    pub async fn print_beside(&self, beside: Beside, id: &str) -> Result<u64, NotKept> {
-        let (title, document) = self.beside(beside, id)?;
+    /// Queues an attachment of a receipt from any lane for printing, and returns the job number.
+    pub async fn print_attachment(
+        &self,
+        kind: ReceiptAttachment,
+        id: &str,
+    ) -> Result<u64, PrintRequestError> {
+        let (title, document) = self.attachment_document(kind, id)?;
         self.shared.peripherals.print.print(title, document).await
     }
 
-    /// A paper that goes with a receipt of any lane, with its title. A credit note is a reprint: it is
-    /// printed by itself as it is made.
-    pub fn beside(&self, beside: Beside, id: &str) -> Result<(String, Document), NotKept> {
+    /// Lays out an attachment of a receipt from any lane, and returns it with its title. Store credit is
+    /// marked as a reprint, because the original is printed automatically when it is issued.
+    pub fn attachment_document(
+        &self,
+        kind: ReceiptAttachment,
+        id: &str,
+    ) -> Result<(String, Document), PrintRequestError> {
         let (SoldReceipt { receipt, .. }, settings) = self.receipt_now(id)?;
-        let style = style_of(settings, PrintKind::Original);
-        let paper = beside_on_paper(beside, &receipt, &style);
-        let (title, document) = paper.ok_or(NotKept::Without)?;
-        let document = match beside {
-            Beside::CreditNote => document.as_reprint(),
-            Beside::GiftReceipt | Beside::CardSlip => document,
+        let style = receipt_style(settings, PrintKind::Original);
+        let paper = attachment_document(kind, &receipt, &style);
+        let (title, document) = paper.ok_or(PrintRequestError::NoSuchDocument)?;
+        let document = match kind {
+            ReceiptAttachment::StoreCredit => document.as_reprint(),
+            ReceiptAttachment::GiftReceipt | ReceiptAttachment::CardSlip => document,
         };
         Ok((title, document))
     }
 
-    /// A receipt of any lane by its number or by what its barcode says, with what of it came back; or the last
-    /// one of a training that goes on: no other is kept. One that is being signed has its signature.
-    pub async fn receipt(&self, asked: &str) -> Result<(SoldReceipt, Settings), NotKept> {
-        let found = self.receipt_now(asked)?;
+    /// Looks up a receipt from any lane by number or barcode, including its returns. In training mode, only
+    /// the last training receipt can be found. If the receipt is being signed, this waits for the signature.
+    pub async fn receipt(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let found = self.receipt_now(text)?;
         if !Signatures::is_due(&found.0.receipt) {
             return Ok(found);
         }
-        self.shared.peripherals.signatures.settled().await;
-        self.receipt_now(asked)
+        self.shared.peripherals.signatures.wait_until_signed().await;
+        self.receipt_now(text)
     }
 
-    fn receipt_now(&self, asked: &str) -> Result<(SoldReceipt, Settings), NotKept> {
-        let id = ReceiptCode::name(asked, self.shared.core.identity.store);
-        if ReceiptCode::is_others(&id) {
-            return Err(NotKept::OtherStore(id));
+    fn receipt_now(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let id = ReceiptCode::name(text, self.shared.core.identity.store);
+        if ReceiptCode::is_from_other_store(&id) {
+            return Err(PrintRequestError::OtherStore(id));
         }
         let found = self.query(|queries| Ok(queries.receipt(&id)))?;
         let found = found.or_else(|| {
-            let last = self.working().last_receipt?;
+            let last = self.working_register().last_receipt?;
             (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
         });
         let settings = self.read(|tables| Ok(StoreView::new(tables).settings()))?;
-        let found = found.ok_or(NotKept::Unknown)?;
+        let found = found.ok_or(PrintRequestError::UnknownReceipt)?;
         Ok((found, Arc::unwrap_or_clone(settings)))
     }
 }
 
-/// Whether it is a receipt that a card pays which was not charged yet: what this lane alone knows of that
-/// would be lost with it.
-fn is_paid_later(event: &Event) -> bool {
+/// Whether the event is a receipt paid by an offline card payment that has not been charged yet. If only this
+/// lane knew about the payment, losing the lane would lose it.
+fn has_offline_card_payment(event: &Event) -> bool {
     match event {
-        Event::Completed { receipt, .. } => receipt.cards_stored().next().is_some(),
+        Event::Completed { receipt, .. } => receipt.offline_card_payments().next().is_some(),
         _ => false,
     }
 }

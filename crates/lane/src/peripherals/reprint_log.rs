@@ -1,6 +1,6 @@
-//! Which reports this lane has handed out on paper: a second paper of the same report says so.
+//! Tracks which receipts and reports this lane has printed, so that later copies are marked as reprints.
 //!
-//! It is remembered while the lane runs. What was reported before its start counts as handed out.
+//! The log is kept in memory. Anything created before the lane started counts as already printed.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -9,29 +9,28 @@ use sale::{BusinessDay, Event, Tally};
 
 use crate::{Lane, LaneError};
 
-/// Entries in which a report is looked for, and how many are read at once.
+/// The maximum number of entries searched for a report, and the number read at once.
 const ENTRIES_MAX: u64 = 200_000;
 const PAGE: u64 = 1000;
 
-/// The reports that were handed out.
-pub struct ReprintLog(Mutex<HandedOut>);
+/// The most recently printed receipt and reports.
+pub struct ReprintLog(Mutex<Printed>);
 
-struct HandedOut {
+struct Printed {
     /// The number of the newest Z report.
     z: u64,
-    /// The number of the newest receipt that was handed out.
+    /// The id of the most recently printed receipt.
     receipt: Option<String>,
-    /// The newest X report: the number of the Z report before it, and its sums.
+    /// The newest X report: the number of the preceding Z report, and the totals.
     x: Option<(u64, Arc<Tally>)>,
-    /// The newest report of a day of the store: the day, whether it was closed, and its sums.
+    /// The newest store day report: the day, whether it was closed, and the totals.
     day: Option<(BusinessDay, bool, Arc<Tally>)>,
 }
 
 impl ReprintLog {
-    /// Nothing handed out but what was made before: Z reports up to this number, and this
-    /// receipt.
-    pub fn after(reports_z: u64, receipt: Option<String>) -> ReprintLog {
-        ReprintLog(Mutex::new(HandedOut {
+    /// Creates a log in which the Z reports up to `reports_z` and the given receipt count as already printed.
+    pub fn new(reports_z: u64, receipt: Option<String>) -> ReprintLog {
+        ReprintLog(Mutex::new(Printed {
             z: reports_z,
             receipt,
             x: None,
@@ -39,17 +38,17 @@ impl ReprintLog {
         }))
     }
 
-    /// Notes that a Z report is handed out; whether it was before.
-    pub fn hand_out_z(&self, number: u64) -> bool {
+    /// Records that a Z report is being printed and returns whether it is a reprint.
+    pub fn record_z(&self, number: u64) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let before = number <= out.z;
         out.z = out.z.max(number);
         before
     }
 
-    /// Notes that a receipt is handed out; whether it was before, as far as this lane knows: it knows that
-    /// of the `last` it made.
-    pub fn hand_out_receipt(&self, id: &str, last: Option<&str>) -> bool {
+    /// Records that a receipt is being printed and returns whether it is a reprint. Only this lane's `last`
+    /// receipt can be an original.
+    pub fn record_receipt(&self, id: &str, last: Option<&str>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if last != Some(id) || out.receipt.as_deref() == Some(id) {
             return true;
@@ -58,21 +57,22 @@ impl ReprintLog {
         false
     }
 
-    /// Notes that a receipt which counts as handed out was not: nothing was printed.
-    pub fn take_back_receipt(&self, id: &str) {
+    /// Undoes [`ReprintLog::record_receipt`] when nothing was printed after all.
+    pub fn forget_receipt(&self, id: &str) {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         out.receipt.take_if(|newest| newest == id);
     }
 
-    /// Notes that an X report is handed out; whether the same sums were before.
-    fn hand_out_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
+    /// Records that an X report is being printed and returns whether the same totals were printed before.
+    fn record_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let newest = (reports_z, tally.clone());
         out.x.replace(newest.clone()) == Some(newest)
     }
 
-    /// Notes that a report of a day of the store is handed out; whether the same one was before.
-    fn hand_out_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
+    /// Records that a store day report is being printed and returns whether the same report was printed
+    /// before.
+    fn record_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let newest = (day.clone(), closed, tally.clone());
         out.day.replace(newest.clone()) == Some(newest)
@@ -80,7 +80,7 @@ impl ReprintLog {
 }
 
 impl Lane {
-    /// A Z report of this lane, as its journal has it; looked for from the end.
+    /// Finds one of this lane's Z reports by searching the journal backward.
     pub fn report_z(&self, number: u64) -> Result<Option<Event>, LaneError> {
         let core = &self.shared.core;
         let (journal, lane) = (&core.journal, core.identity.lane);
@@ -101,24 +101,27 @@ impl Lane {
         Ok(None)
     }
 
-    /// Notes that a Z report of this lane is handed out on paper; whether that is a reprint.
-    pub fn reprints_z(&self, number: u64) -> bool {
-        self.shared.peripherals.papers.hand_out_z(number)
+    /// Records that one of this lane's Z reports is being printed and returns whether it is a reprint.
+    pub fn record_z_print(&self, number: u64) -> bool {
+        self.shared.peripherals.reprint_log.record_z(number)
     }
 
-    /// Notes that an X report is handed out on paper; whether that is a reprint: nothing was added
-    /// since the last one.
-    pub fn reprints_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
-        self.shared.peripherals.papers.hand_out_x(reports_z, tally)
-    }
-
-    /// Notes that a report of a day of the store is handed out on paper; whether that is a reprint: nothing
-    /// was added since the last one of this lane.
-    pub fn reprints_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
+    /// Records that an X report is being printed and returns whether it is a reprint, meaning that the totals
+    /// have not changed since the last one.
+    pub fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
         self.shared
             .peripherals
-            .papers
-            .hand_out_day(day, closed, tally)
+            .reprint_log
+            .record_x(reports_z, tally)
+    }
+
+    /// Records that a store day report is being printed and returns whether it is a reprint, meaning that it
+    /// has not changed since this lane last printed it.
+    pub fn record_day_print(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
+        self.shared
+            .peripherals
+            .reprint_log
+            .record_day(day, closed, tally)
     }
 }
 
@@ -127,48 +130,44 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_receipt_is_the_first_only_where_this_lane_knows_that_it_is() {
-        let papers = ReprintLog::after(0, Some("1-1".to_owned()));
+    fn only_the_first_print_of_the_latest_receipt_is_an_original() {
+        let log = ReprintLog::new(0, Some("1-1".to_owned()));
         let check = |id, last, reprint| {
-            assert_eq!(
-                papers.hand_out_receipt(id, last),
-                reprint,
-                "{id} of {last:?}"
-            );
+            assert_eq!(log.record_receipt(id, last), reprint, "{id} of {last:?}");
         };
-        // Made before the start.
+        // This receipt was created before the lane started.
         check("1-1", Some("1-1"), true);
         check("1-2", Some("1-2"), false);
         check("1-2", Some("1-2"), true);
-        // Another lane's, and one before the last.
+        // Another lane's receipt, and one that is not the latest.
         check("2-7", Some("1-2"), true);
         check("1-3", Some("1-4"), true);
         check("1-4", Some("1-4"), false);
         check("1-5", None, true);
-        // Kept by no printer, so the next one is the first.
-        papers.take_back_receipt("1-4");
+        // The job was never queued, so the next copy is the original.
+        log.forget_receipt("1-4");
         check("1-4", Some("1-4"), false);
-        papers.take_back_receipt("1-3");
+        log.forget_receipt("1-3");
         check("1-4", Some("1-4"), true);
     }
 
     #[test]
-    fn a_report_is_handed_out_once_and_then_reprinted() {
-        let papers = ReprintLog::after(3, None);
-        let check = |number, reprint| assert_eq!(papers.hand_out_z(number), reprint, "{number}");
+    fn later_prints_of_a_report_are_reprints() {
+        let log = ReprintLog::new(3, None);
+        let check = |number, reprint| assert_eq!(log.record_z(number), reprint, "{number}");
         check(3, true);
         check(4, false);
         check(4, true);
         check(2, true);
         check(5, false);
-        let sums = |no_sales| {
+        let totals = |no_sales| {
             Arc::new(Tally {
                 no_sales,
                 ..Tally::default()
             })
         };
         let check = |reports_z, no_sales, reprint| {
-            let got = papers.hand_out_x(reports_z, &sums(no_sales));
+            let got = log.record_x(reports_z, &totals(no_sales));
             assert_eq!(got, reprint, "{reports_z} {no_sales}");
         };
         check(5, 0, false);

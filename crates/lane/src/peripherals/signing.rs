@@ -1,9 +1,9 @@
-//! The way from the journal to the lane's signing device and back.
+//! Connects the journal to the lane's fiscal signing device.
 //!
-//! What is sold is in the journal before the device hears of it, so a number that was signed stands for one
-//! content, also after a crash: then the device is asked for the same text again. Its answer is written down
-//! behind what it signed. What it does not sign in time is signed later, in the order of the journal; until then
-//! receipts say so, and no sale waits.
+//! A sale is journaled before the device sees it, so each signature number always refers to the same content.
+//! After a crash, the device is asked to sign the same text again. The signature is journaled after the entry
+//! it signs. Entries that are not signed in time are signed later, in journal order. Until then their
+//! receipts say that the signature is pending, and no sale waits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use ledger::{Entry, Fact, Seq, StoreView, text_to_sign};
 use providers::timeout;
-use sale::{Event, Receipt, Signature, Signed, Signing};
+use sale::{Event, Receipt, Signature, SignatureLink, SigningEvent};
 use storage::StorageError;
 use tokio::sync::watch;
 
@@ -19,74 +19,75 @@ use crate::Core;
 use crate::register::{RegisterHandle, RegisterState};
 
 /// How long a device may take for a signature.
-const SIGNED_WITHIN: Duration = Duration::from_secs(2);
+const SIGN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a receipt waits for its signature before it is printed without.
-const PAPER_WAITS: Duration = Duration::from_secs(2);
-/// Between two tries.
-const AGAIN_AFTER: Duration = Duration::from_secs(5);
-/// Entries of the journal read at once.
+const PRINT_WAIT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The delay between attempts.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+/// The number of journal entries read at once.
 const PAGE: usize = 100;
 const PAGE_BYTES: usize = 1024 * 1024;
 
-/// What a device is to sign.
+/// A request to the signing device.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ToSign {
-    /// Its number in the lane's chain. A device that is asked for a number again, because its answer was lost, is
-    /// asked with the same text.
+pub struct SignRequest {
+    /// The position in the lane's signature chain. If a response is lost, the same number is requested again
+    /// with the same text.
     pub number: u64,
     pub text: String,
-    /// The code of the one before; empty for the first. Its hash is in the text.
-    pub before: String,
+    /// The code of the previous signature, or empty for the first. Its hash is part of `text`.
+    pub previous: String,
 }
 
-/// A device that signs what a lane sells, as fiscal law wants it.
+/// A device that signs a lane's sales, as required by fiscal law.
 pub trait Signer: Send + Sync {
-    /// What it is, as journals name it.
+    /// Returns the device's name as recorded in the journal.
     fn name(&self) -> &str;
-    /// Its public key, in base64.
+    /// Returns the device's public key in base64.
     fn public_key(&self) -> String;
-    /// Signs a text; answers in base64, or why not in words.
-    fn sign(&self, asked: ToSign) -> BoxFuture<'static, Result<String, String>>;
+    /// Signs a text and returns the signature in base64, or a human-readable error.
+    fn sign(&self, request: SignRequest) -> BoxFuture<'static, Result<String, String>>;
 }
 
-/// What the lane knows of its signatures. Clones share it.
+/// A view of the lane's signing state. Clones share it.
 #[derive(Clone)]
 pub struct Signatures {
     pub core: Core,
     pub register: watch::Receiver<Arc<RegisterState>>,
-    /// Why nothing is signed now, in words.
-    pub trouble: watch::Receiver<Option<String>>,
+    /// The human-readable reason that signing is currently failing, if it is.
+    pub fault: watch::Receiver<Option<String>>,
 }
 
 impl Signatures {
-    /// Whether a receipt has no signature yet.
+    /// Whether a receipt is still waiting for its signature.
     pub fn is_due(receipt: &Receipt) -> bool {
-        receipt.detail.signature == Some(Signature::Due)
+        receipt.detail.signature == Some(Signature::Pending)
     }
 
-    /// Waits until all is signed that the journal holds now, as long as a paper waits for that.
-    pub async fn settled(&self) {
+    /// Waits until all current journal entries are signed, signing fails, or `PRINT_WAIT_TIMEOUT` elapses.
+    pub async fn wait_until_signed(&self) {
         let end = self.core.journal.head(self.core.identity.lane).next_seq - 1;
-        let (mut register, mut trouble) = (self.register.clone(), self.trouble.clone());
+        let (mut register, mut fault) = (self.register.clone(), self.fault.clone());
         let signed = register.wait_for(|state| {
             let known = &state.register.signatures;
-            known.due == 0 || known.through >= end
+            known.pending == 0 || known.signed_through >= end
         });
-        let failed = trouble.wait_for(Option::is_some);
+        let failed = fault.wait_for(Option::is_some);
         let either = async {
             tokio::select! {
                 _ = signed => {}
                 _ = failed => {}
             }
         };
-        timeout(self.core.clock.as_ref(), PAPER_WAITS, either).await;
+        timeout(self.core.clock.as_ref(), PRINT_WAIT_TIMEOUT, either).await;
     }
 
-    /// A receipt of this lane with its signature, where it has one by now.
-    pub fn on(&self, receipt: &Receipt) -> Receipt {
+    /// Returns the latest version of one of this lane's receipts, including its signature if it has one by
+    /// now.
+    pub fn with_signature(&self, receipt: &Receipt) -> Receipt {
         let last = {
             let state = self.register.borrow();
-            let last = state.register.working().last_receipt.as_deref();
+            let last = state.register.active().last_receipt.as_deref();
             last.filter(|last| last.id == receipt.id).cloned()
         };
         let known = last.or_else(|| {
@@ -98,16 +99,16 @@ impl Signatures {
     }
 }
 
-/// Has the device sign what the journal says.
+/// The task that has the device sign journal entries.
 pub struct FiscalSigner {
     signer: Option<Arc<dyn Signer>>,
     core: Core,
     register: RegisterHandle,
-    trouble: watch::Sender<Option<String>>,
-    /// The entry up to which the journal was looked through.
-    looked: Seq,
-    /// Whether a device was at work there.
-    is_on: bool,
+    fault: watch::Sender<Option<String>>,
+    /// The last journal entry that was scanned.
+    scanned_through: Seq,
+    /// Whether signing was enabled at that entry.
+    is_enabled: bool,
 }
 
 impl FiscalSigner {
@@ -116,32 +117,32 @@ impl FiscalSigner {
         signer: Option<Arc<dyn Signer>>,
         register: RegisterHandle,
     ) -> (FiscalSigner, watch::Receiver<Option<String>>) {
-        let (trouble, seen) = watch::channel(None);
-        let desk = FiscalSigner {
+        let (fault, seen) = watch::channel(None);
+        let actor = FiscalSigner {
             core,
             signer,
             register,
-            trouble,
-            looked: 0,
-            is_on: true,
+            fault,
+            scanned_through: 0,
+            is_enabled: true,
         };
-        (desk, seen)
+        (actor, seen)
     }
 
     pub async fn run(mut self) {
         let mut state = self.register.state.clone();
         let known = state.borrow().register.signatures.clone();
         if self.signer.is_some() || known.key.is_some() {
-            self.begin().await;
+            self.record_device().await;
         }
         let Some(signer) = self.signer.clone() else {
-            self.without(known.due).await;
+            self.run_without_device(known.pending).await;
             return;
         };
-        self.looked = state.borrow_and_update().register.signatures.through;
+        self.scanned_through = state.borrow_and_update().register.signatures.signed_through;
         loop {
             state.mark_unchanged();
-            let signed = match self.next() {
+            let signed = match self.next_unsigned() {
                 Ok(None) => match state.changed().await {
                     Ok(()) => continue,
                     Err(_) => return,
@@ -150,58 +151,59 @@ impl FiscalSigner {
                 Err(error) => Err(error.to_string()),
             };
             let is_failed = signed.is_err();
-            self.tell(signed.err());
+            self.set_fault(signed.err());
             if is_failed {
-                self.core.clock.sleep(AGAIN_AFTER).await;
+                self.core.clock.sleep(RETRY_DELAY).await;
             }
         }
     }
 
-    /// Says until the lane closes what an earlier device has left.
-    async fn without(&self, due: u64) {
+    /// Runs when there is no device. Until the lane closes, reports any receipts that an earlier device left
+    /// unsigned.
+    async fn run_without_device(&self, due: u64) {
         if due > 0 {
-            self.tell(Some(format!(
+            self.set_fault(Some(format!(
                 "{due} receipts wait for the signing device that this lane was started with before: start it \
                  with --fiscal again"
             )));
         }
-        self.trouble.closed().await;
+        self.fault.closed().await;
     }
 
-    /// Says why nothing is signed, where that is so.
-    fn tell(&self, trouble: Option<String>) {
-        self.trouble.send_if_modified(|told| {
-            let is_new = *told != trouble;
-            if let Some(why) = trouble.as_ref().filter(|_| is_new) {
+    /// Publishes the current signing fault, or clears it.
+    fn set_fault(&self, fault: Option<String>) {
+        self.fault.send_if_modified(|current| {
+            let is_new = *current != fault;
+            if let Some(why) = fault.as_ref().filter(|_| is_new) {
                 tracing::warn!(why, "receipts are not signed");
             }
-            *told = trouble;
+            *current = fault;
             is_new
         });
     }
 
-    /// Writes down which device is at work from now on, or that none is. A store whose lanes do not all read
-    /// signatures yet has it wait.
-    async fn begin(&self) {
+    /// Journals which device is used from now on, or that none is. Retries until all of the store's lanes
+    /// support signatures.
+    async fn record_device(&self) {
         let what = match &self.signer {
-            Some(signer) => Signing::Begun {
+            Some(signer) => SigningEvent::Started {
                 signer: signer.name().to_owned(),
                 key: signer.public_key(),
                 after: 0,
             },
-            None => Signing::Ended,
+            None => SigningEvent::Ended,
         };
         while let Err(problem) = self.register.signing(what.clone()).await {
-            self.tell(Some(problem.message().to_owned()));
-            self.core.clock.sleep(AGAIN_AFTER).await;
+            self.set_fault(Some(problem.message().to_owned()));
+            self.core.clock.sleep(RETRY_DELAY).await;
         }
-        self.tell(None);
+        self.set_fault(None);
     }
 
-    /// The next entry that is to be signed.
-    fn next(&mut self) -> Result<Option<(Entry, Event)>, StorageError> {
+    /// Returns the next entry that needs a signature.
+    fn next_unsigned(&mut self) -> Result<Option<(Entry, Event)>, StorageError> {
         loop {
-            let from = self.looked + 1;
+            let from = self.scanned_through + 1;
             let page = self
                 .core
                 .journal
@@ -210,18 +212,18 @@ impl FiscalSigner {
                 return Ok(None);
             }
             for entry in page {
-                // The register has read all of its own journal, or it would not have started.
+                // Decoding cannot fail here, because the register decoded its whole journal at startup.
                 if let Ok(body) = entry.body()
                     && let Fact::Register { event, .. } = body.fact
                 {
-                    if let Event::Signing { what, .. } = &event {
-                        self.is_on = !matches!(what, Signing::Ended);
+                    if let Event::Signing { event: what, .. } = &event {
+                        self.is_enabled = !matches!(what, SigningEvent::Ended);
                     }
-                    if self.is_on && event.to_sign().is_some() {
+                    if self.is_enabled && event.signing_input().is_some() {
                         return Ok(Some((entry, event)));
                     }
                 }
-                self.looked = entry.seq;
+                self.scanned_through = entry.seq;
             }
         }
     }
@@ -236,26 +238,26 @@ impl FiscalSigner {
         let last = known.last.as_deref();
         let number = known.next();
         let text = text_to_sign(entry, event, last).unwrap_or_default();
-        let asked = ToSign {
+        let request = SignRequest {
             number,
             text: text.clone(),
-            before: last.map_or(String::new(), Signed::code),
+            previous: last.map_or(String::new(), SignatureLink::code),
         };
-        let signature = timeout(self.core.clock.as_ref(), SIGNED_WITHIN, signer.sign(asked)).await;
+        let signature = timeout(self.core.clock.as_ref(), SIGN_TIMEOUT, signer.sign(request)).await;
         let signature = signature.unwrap_or_else(|| Err("it does not answer".to_owned()))?;
-        let to_sign = event.to_sign();
+        let to_sign = event.signing_input();
         let receipt = to_sign.and_then(|signed| signed.receipt);
-        let link = Box::new(Signed {
+        let link = Box::new(SignatureLink {
             number,
             entry: entry.seq,
             receipt: receipt.map(|receipt| receipt.id.clone()),
             text,
             signature,
         });
-        // A signature that could not be made durable is asked for again.
-        let written = self.register.signing(Signing::Signed { link }).await;
+        // A signature that could not be made durable is requested again.
+        let written = self.register.signing(SigningEvent::Signed { link }).await;
         written.map_err(|problem| problem.message().to_owned())?;
-        self.looked = entry.seq;
+        self.scanned_through = entry.seq;
         Ok(())
     }
 }

@@ -1,23 +1,23 @@
-//! What lanes ask each other to approve. They talk directly: no quorum is needed, and nothing of it is
-//! on any disk but what was approved.
+//! Remote approvals between lanes. Lanes talk directly, so no quorum is needed, and only granted approvals
+//! are written to disk.
 //!
-//! A lane says what its cashier asks for to every sibling in reach, and again every [`TELL_EVERY`], so
-//! that one that comes into reach shows it, too. What a lane does not say any more is over, whatever
-//! became of that lane. Whoever approves something proves their PIN to the lane at which they stand; its
-//! word goes to the lane that asked, whose register carries the command out once, or says that the sale
-//! has gone on ([`sale::ApprovalOpen`]).
+//! A lane broadcasts its cashier's request to every reachable peer and repeats it every
+//! [`BROADCAST_INTERVAL`], so that peers that connect later also show it. A request that is no longer
+//! repeated expires, whatever happened to its lane. The approver's PIN is verified at the lane where they
+//! enter it. That lane notifies the requesting lane, whose register either executes the command once or
+//! reports that the sale has moved on.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use api::{Answer, Problem};
+use api::{CommandResult, LaneProblem};
 use catalog::{Employee, EmployeeId, Language, Reference, Role};
 use futures::future::join_all;
 use i18n::approval;
 use ledger::{LaneId, StoreView};
 use providers::{PeerId, StreamClass};
-use sale::{ApprovalAsked, ApprovalOpen, Approver, Command, Event, Pin, Refusal};
+use sale::{ApprovalRequest, Approver, Command, Event, OpenApprovalRequest, Pin, Refusal};
 use tokio::sync::watch;
 use wire::LaneRequest;
 
@@ -25,39 +25,39 @@ use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
 use crate::{Core, Lane, LaneError};
 
-/// How long something is asked for; then the cashier has to ask anew.
-const ASKED_FOR: Duration = Duration::from_secs(120);
-/// How often the other lanes are told what is asked for.
-const TELL_EVERY: Duration = Duration::from_secs(2);
-/// What a lane was not heard to ask for in so long is over.
-const OVER_AFTER: Duration = Duration::from_secs(7);
-/// How long telling a lane may take.
-const TELL_LIMIT: Duration = Duration::from_secs(1);
-/// How long the lane that asked may take to carry out what was approved.
-const CARRY_OUT_LIMIT: Duration = Duration::from_secs(5);
+/// How long a request stays open before the cashier must ask again.
+const REQUEST_TTL: Duration = Duration::from_secs(120);
+/// How often an open request is broadcast to the other lanes.
+const BROADCAST_INTERVAL: Duration = Duration::from_secs(2);
+/// Another lane's request expires if it is not repeated within this time.
+const REMOTE_REQUEST_TTL: Duration = Duration::from_secs(7);
+/// The timeout for sending a broadcast to one lane.
+const BROADCAST_TIMEOUT: Duration = Duration::from_secs(1);
+/// How long the requesting lane may take to execute an approved command.
+const EXECUTE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What this lane asks for.
+/// This lane's open approval request.
 #[derive(Clone)]
-struct Own {
-    open: Arc<ApprovalOpen>,
-    /// By the lane's monotonic clock.
+struct LocalRequest {
+    open: Arc<OpenApprovalRequest>,
+    /// The expiry time on the lane's monotonic clock.
     until: Duration,
 }
 
-/// What another lane asks for.
-struct Elsewhere {
-    asked: ApprovalAsked,
+/// Another lane's open approval request.
+struct RemoteRequest {
+    asked: ApprovalRequest,
     peer: PeerId,
-    /// When it said so last, by this lane's monotonic clock.
-    heard: Duration,
+    /// When the request was last received, on this lane's monotonic clock.
+    received_at: Duration,
 }
 
 pub struct Approvals {
     core: Core,
     register: RegisterHandle,
-    own: watch::Sender<Option<Own>>,
-    elsewhere: Mutex<BTreeMap<LaneId, Elsewhere>>,
-    shown: watch::Sender<Vec<ApprovalAsked>>,
+    own: watch::Sender<Option<LocalRequest>>,
+    remote: Mutex<BTreeMap<LaneId, RemoteRequest>>,
+    open_requests: watch::Sender<Vec<ApprovalRequest>>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -70,240 +70,257 @@ impl Approvals {
             core,
             register,
             own: watch::Sender::new(None),
-            elsewhere: Mutex::default(),
-            shown: watch::Sender::default(),
+            remote: Mutex::default(),
+            open_requests: watch::Sender::default(),
         })
     }
 
-    /// What is asked for, of this lane first.
-    pub fn shown(&self) -> watch::Receiver<Vec<ApprovalAsked>> {
-        self.shown.subscribe()
+    /// Subscribes to the open requests. This lane's request comes first.
+    pub fn open_requests(&self) -> watch::Receiver<Vec<ApprovalRequest>> {
+        self.open_requests.subscribe()
     }
 
-    /// Takes what another lane asks for now; `None` where it asks for nothing.
-    pub fn hear(&self, lane: LaneId, peer: PeerId, asked: Option<ApprovalAsked>) {
-        let heard = self.core.clock.monotonic();
-        let mut elsewhere = lock(&self.elsewhere);
+    /// Records another lane's current request. `None` means that it has none.
+    pub fn receive(&self, lane: LaneId, peer: PeerId, asked: Option<ApprovalRequest>) {
+        let received_at = self.core.clock.monotonic();
+        let mut remote = lock(&self.remote);
         match asked {
             Some(asked) => {
-                elsewhere.insert(lane, Elsewhere { asked, peer, heard });
+                remote.insert(
+                    lane,
+                    RemoteRequest {
+                        asked,
+                        peer,
+                        received_at,
+                    },
+                );
             }
             None => {
-                elsewhere.remove(&lane);
+                remote.remove(&lane);
             }
         }
-        drop(elsewhere);
-        self.show();
+        drop(remote);
+        self.publish();
     }
 
-    fn show(&self) {
-        let own = self.own.borrow().as_ref().map(|own| own.open.asked.clone());
-        let elsewhere = lock(&self.elsewhere);
-        let others = elsewhere.values().map(|other| other.asked.clone());
-        let mut asked: Vec<ApprovalAsked> = others.collect();
-        drop(elsewhere);
+    fn publish(&self) {
+        let own = self
+            .own
+            .borrow()
+            .as_ref()
+            .map(|own| own.open.request.clone());
+        let remote = lock(&self.remote);
+        let others = remote.values().map(|other| other.asked.clone());
+        let mut asked: Vec<ApprovalRequest> = others.collect();
+        drop(remote);
         asked.sort_by_key(|asked| asked.lane_number);
-        let asked: Vec<ApprovalAsked> = own.into_iter().chain(asked).collect();
-        self.shown.send_if_modified(|shown| {
+        let asked: Vec<ApprovalRequest> = own.into_iter().chain(asked).collect();
+        self.open_requests.send_if_modified(|shown| {
             let changed = *shown != asked;
             *shown = asked;
             changed
         });
     }
 
-    /// Carries out what this lane asks for under an id, on the word of another one. `None` where it was
-    /// done; or why not, in words for whoever approved it.
-    pub async fn approved(
+    /// Executes this lane's request with the given id after it was approved at another lane. Returns `None`
+    /// on success, or a localized error for the approver.
+    pub async fn apply_remote_approval(
         &self,
         id: &str,
         by: Approver,
         lane_number: u32,
         language: Language,
     ) -> Option<String> {
-        let by = ApprovedBy::There {
+        let by = ApprovedBy::Remote {
             approver: by,
             lane_number,
         };
         match self.approve_own(id, by).await {
             Some(Ok(_)) => None,
             Some(Err(
-                Problem::Refused { message, .. }
-                | Problem::Stopped { message }
-                | Problem::Unavailable { message },
+                LaneProblem::Refused { message, .. }
+                | LaneProblem::Stopped { message }
+                | LaneProblem::Unavailable { message },
             )) => Some(message),
-            None => Some(Refusal::ApprovalGone.said(language).0),
+            None => Some(Refusal::ApprovalWithdrawn.localize(language).0),
         }
     }
 
-    async fn approve_own(&self, id: &str, by: ApprovedBy) -> Option<Answer> {
+    async fn approve_own(&self, id: &str, by: ApprovedBy) -> Option<CommandResult> {
         let own = self.own.borrow().clone();
-        let open = own.filter(|own| own.open.asked.id == id)?.open;
-        Some(self.register.decided(Input::Approved { open, by }).await)
+        let open = own.filter(|own| own.open.request.id == id)?.open;
+        Some(self.register.submit(Input::Approved { open, by }).await)
     }
 
-    /// Sees to it that questions end, and that the other lanes know this lane's.
+    /// Expires old requests and broadcasts this lane's request to its peers.
     pub async fn run(self: Arc<Self>) {
         let mut own = self.own.subscribe();
-        let mut shown = self.shown();
+        let mut shown = self.open_requests();
         let mut register = self.register.state.clone();
-        let mut told = false;
+        let mut has_broadcast = false;
         loop {
-            let asks = own.borrow_and_update().is_some();
+            let has_request = own.borrow_and_update().is_some();
             let is_quiet = shown.borrow_and_update().is_empty();
             let is_due = tokio::select! {
                 biased;
-                // The senders of both are this very value's.
+                // These cannot fail, because `self` owns both senders.
                 _ = own.changed() => true,
                 _ = shown.changed() => false,
-                changed = register.changed(), if asks => match changed {
+                changed = register.changed(), if has_request => match changed {
                     Ok(()) => false,
                     Err(_) => return,
                 },
-                () = self.core.clock.sleep(TELL_EVERY), if !is_quiet => true,
+                () = self.core.clock.sleep(BROADCAST_INTERVAL), if !is_quiet => true,
             };
-            self.end_what_is_over(&register.borrow_and_update().clone());
-            let asked = self.own.borrow().as_ref().map(|own| own.open.asked.clone());
-            if (asked.is_some() && is_due) || (asked.is_none() && told) {
-                told = asked.is_some();
-                self.tell(asked).await;
+            self.expire_requests(&register.borrow_and_update().clone());
+            let asked = self
+                .own
+                .borrow()
+                .as_ref()
+                .map(|own| own.open.request.clone());
+            if (asked.is_some() && is_due) || (asked.is_none() && has_broadcast) {
+                has_broadcast = asked.is_some();
+                self.broadcast(asked).await;
             }
         }
     }
 
-    fn end_what_is_over(&self, state: &RegisterState) {
+    fn expire_requests(&self, state: &RegisterState) {
         let now = self.core.clock.monotonic();
-        let is_over = |own: &Own| now >= own.until || !own.open.holds(&state.register);
+        let is_over =
+            |own: &LocalRequest| now >= own.until || !own.open.is_valid_for(&state.register);
         self.own
             .send_if_modified(|own| own.take_if(|own| is_over(own)).is_some());
-        lock(&self.elsewhere).retain(|_, other| now.saturating_sub(other.heard) < OVER_AFTER);
-        self.show();
+        lock(&self.remote)
+            .retain(|_, other| now.saturating_sub(other.received_at) < REMOTE_REQUEST_TTL);
+        self.publish();
     }
 
-    /// Tells every lane in reach what is asked for here.
-    async fn tell(&self, asked: Option<ApprovalAsked>) {
-        let members = self.core.contacts.members();
+    /// Sends this lane's current request to every reachable peer.
+    async fn broadcast(&self, asked: Option<ApprovalRequest>) {
+        let members = self.core.address_book.members();
         let connected = self.core.network.connected();
-        let tells = connected.intersection(&members).map(|peer| {
-            let ask = LaneRequest::AskApproval(asked.clone().map(Box::new));
+        let calls = connected.intersection(&members).map(|peer| {
+            let request = LaneRequest::RequestApproval(asked.clone().map(Box::new));
             self.core
-                .links
-                .ask(peer, StreamClass::Control, ask, TELL_LIMIT)
+                .rpc
+                .call(peer, StreamClass::Control, request, BROADCAST_TIMEOUT)
         });
-        for told in join_all(tells).await {
-            // It is told again soon, or forgets what it is not told.
-            if let Err(error) = told {
-                tracing::debug!(%error, "a lane was not told what is asked for");
+        for result in join_all(calls).await {
+            // Failures are harmless: an open request is repeated soon, and a withdrawn one expires.
+            if let Err(error) = result {
+                tracing::debug!(%error, "failed to send an approval request to a peer");
             }
         }
     }
 }
 
 impl Lane {
-    /// What this lane and those in its reach ask others to approve.
-    pub fn approvals(&self) -> Vec<ApprovalAsked> {
-        self.shared.approvals.shown.borrow().clone()
+    /// Returns the open approval requests of this lane and its reachable peers.
+    pub fn approvals(&self) -> Vec<ApprovalRequest> {
+        self.shared.approvals.open_requests.borrow().clone()
     }
 
-    /// Asks whoever may approve a command to do so, here or at any lane in reach, in place of what was
-    /// asked for before.
-    pub fn ask_approval(
+    /// Requests approval of a command from an authorized employee at this lane or any reachable one. This
+    /// replaces any earlier request.
+    pub fn request_approval(
         &self,
         command: &Command,
         reason: &str,
-    ) -> Result<Result<ApprovalAsked, Refusal>, LaneError> {
+    ) -> Result<Result<ApprovalRequest, Refusal>, LaneError> {
         let mut id = [0; 8];
         self.shared.providers.random.fill(&mut id);
         let id = format!("{:016x}", u64::from_be_bytes(id));
-        let asked = self.consult(|register, context| {
-            ApprovalOpen::ask(register, id, command, reason, context)
+        let asked = self.with_context(|register, context| {
+            OpenApprovalRequest::new(register, id, command, reason, context)
         })?;
         let approvals = &self.shared.approvals;
         Ok(asked.map(|open| {
-            let asked = open.asked.clone();
-            approvals.own.send_replace(Some(Own {
+            let asked = open.request.clone();
+            approvals.own.send_replace(Some(LocalRequest {
                 open: Arc::new(open),
-                until: approvals.core.clock.monotonic() + ASKED_FOR,
+                until: approvals.core.clock.monotonic() + REQUEST_TTL,
             }));
-            approvals.show();
+            approvals.publish();
             asked
         }))
     }
 
-    /// Approves what is asked for under an id, here or at another lane; returns once it was carried out
-    /// there.
-    pub async fn approve(&self, id: &str, employee: EmployeeId, pin: Pin) -> Answer {
+    /// Approves the request with the given id, from this lane or another. Returns once the requesting lane
+    /// has executed the command.
+    pub async fn approve(&self, id: &str, employee: EmployeeId, pin: Pin) -> CommandResult {
         let approvals = &self.shared.approvals;
-        let elsewhere = lock(&approvals.elsewhere)
+        let remote = lock(&approvals.remote)
             .values()
             .find(|other| other.asked.id == id)
             .map(|other| (other.asked.clone(), other.peer.clone()));
-        let Some((asked, peer)) = elsewhere else {
-            let by = ApprovedBy::Here { employee, pin };
+        let Some((asked, peer)) = remote else {
+            let by = ApprovedBy::Local { employee, pin };
             let answer = approvals.approve_own(id, by).await;
-            return answer.unwrap_or_else(|| Err(self.gone()));
+            return answer.unwrap_or_else(|| Err(self.approval_gone()));
         };
-        let vouch = Input::Vouch {
+        let input = Input::ApproveRemotely {
             asked: asked.clone(),
             employee,
             pin,
         };
-        let done = approvals.register.decided(vouch).await?;
+        let done = approvals.register.submit(input).await?;
         let by = done.events.iter().find_map(|event| match event {
-            Event::Vouched { by, name, role, .. } => Some(Approver {
+            Event::ApprovedRemotely { by, name, role, .. } => Some(Approver {
                 employee: by.clone(),
                 name: name.clone(),
                 role: *role,
             }),
             _ => None,
         });
-        let by = by.ok_or_else(|| self.gone())?;
-        let ask = LaneRequest::Approve { id: asked.id, by };
-        let links = &approvals.core.links;
-        let answer = links.ask(&peer, StreamClass::Control, ask, CARRY_OUT_LIMIT);
+        let by = by.ok_or_else(|| self.approval_gone())?;
+        let request = LaneRequest::Approve { id: asked.id, by };
+        let rpc = &approvals.core.rpc;
+        let answer = rpc.call(&peer, StreamClass::Control, request, EXECUTE_TIMEOUT);
         match answer.await {
             Ok(wire::LaneResponse::Approved { refused: None }) => Ok(done),
             Ok(wire::LaneResponse::Approved {
                 refused: Some(message),
-            }) => Err(Problem::Unavailable { message }),
+            }) => Err(LaneProblem::Unavailable { message }),
             other => {
-                tracing::debug!(?other, "the lane that asked did not say what it did");
+                tracing::debug!(?other, "the requesting lane did not confirm the approval");
                 let language = self.shared.view.borrow().language;
                 let lane = asked.lane_name;
-                let message = approval::Unanswered { lane }.said(language);
-                Err(Problem::Unavailable { message })
+                let message = approval::Unconfirmed { lane }.localize(language);
+                Err(LaneProblem::Unavailable { message })
             }
         }
     }
 
-    /// Proves who somebody is, and that they have a role. A wrong PIN is noted, and makes the next try
-    /// wait.
-    pub async fn prove(
+    /// Authenticates an employee and checks that they have at least the given role. A wrong PIN is recorded
+    /// and delays the next attempt.
+    pub async fn authenticate(
         &self,
         employee: &EmployeeId,
         pin: &Pin,
-        least: Role,
-    ) -> Result<Employee, Problem> {
-        let proof = Input::Prove {
+        min_role: Role,
+    ) -> Result<Employee, LaneProblem> {
+        let proof = Input::Authenticate {
             employee: employee.clone(),
             pin: pin.clone(),
-            least,
+            min_role,
         };
-        self.shared.register.decided(proof).await?;
+        self.shared.register.submit(proof).await?;
         let found = self.read(|tables| {
             let store = StoreView::new(tables);
             Ok(store
                 .badge_holder(&pin.0)
                 .or_else(|| store.employee(employee)))
         });
-        let found = found.map_err(|error| Problem::Unavailable {
+        let found = found.map_err(|error| LaneProblem::Unavailable {
             message: error.to_string(),
         })?;
         let language = self.shared.view.borrow().language;
-        found.ok_or_else(|| Problem::refused(Refusal::WrongPin, language))
+        found.ok_or_else(|| LaneProblem::refused(Refusal::WrongPin, language))
     }
 
-    fn gone(&self) -> Problem {
+    fn approval_gone(&self) -> LaneProblem {
         let language = self.shared.view.borrow().language;
-        Problem::refused(Refusal::ApprovalGone, language)
+        LaneProblem::refused(Refusal::ApprovalWithdrawn, language)
     }
 }

@@ -1,4 +1,4 @@
-//! Who may decide on the store's lanes: a manager, by number and PIN.
+//! Authenticates the managers who may change the store's set of lanes, by number and PIN.
 
 use catalog::{Employee, EmployeeId, Reference};
 use ledger::{StoreView, TableError, Tables};
@@ -6,22 +6,22 @@ use sale::Pin;
 
 use crate::register::PinCheck;
 
-/// Who decides in a store that has no manager.
-pub const NOBODY: &str = "no manager";
+/// The author recorded for changes in a store that has no manager.
+pub const NO_MANAGER: &str = "no manager";
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum NoAuthority {
+pub enum AuthorityError {
     #[error(
         "only a manager may do this: give a manager's number and PIN (--manager and --pin-file)"
     )]
-    Needed,
+    CredentialsRequired,
     #[error("this is not the number and PIN of a manager of the store: nothing was changed")]
-    Wrong,
+    WrongCredentials,
     #[error("the store's employees cannot be read: {0}")]
     Unreadable(String),
 }
 
-/// The store's managers.
+/// Looks up and authenticates the store's managers.
 pub struct Authority<'a> {
     store: StoreView<'a>,
 }
@@ -33,26 +33,32 @@ impl<'a> Authority<'a> {
         }
     }
 
-    /// Whether the store has a manager at all. One that has imported no employees has none.
+    /// Whether the store has any manager. A store that has not imported employees has none.
     pub fn has_managers(&self) -> Result<bool, TableError> {
-        Ok(self.store.employees()?.iter().any(Employee::manages))
+        Ok(self
+            .store
+            .employees()?
+            .iter()
+            .any(Employee::is_active_manager))
     }
 
-    /// Checks a manager's number and PIN; who it is, for the store's books.
-    pub fn manager(
+    /// Verifies a manager's number and PIN, and returns the author to record in the ledger.
+    pub fn verify_manager(
         &self,
-        given: Option<(&str, &Pin)>,
+        credentials: Option<(&str, &Pin)>,
         pin_check: &PinCheck,
-    ) -> Result<String, NoAuthority> {
-        let unreadable = |error: TableError| NoAuthority::Unreadable(error.to_string());
+    ) -> Result<String, AuthorityError> {
+        let unreadable = |error: TableError| AuthorityError::Unreadable(error.to_string());
         if !self.has_managers().map_err(unreadable)? {
-            return Ok(NOBODY.to_owned());
+            return Ok(NO_MANAGER.to_owned());
         }
-        let (number, pin) = given.ok_or(NoAuthority::Needed)?;
+        let (number, pin) = credentials.ok_or(AuthorityError::CredentialsRequired)?;
         let person = self.store.employee(&EmployeeId(number.to_owned()));
         match person {
-            Some(person) if person.manages() && pin_check(&person, pin) => Ok(person.id.0),
-            _ => Err(NoAuthority::Wrong),
+            Some(person) if person.is_active_manager() && pin_check(&person, pin) => {
+                Ok(person.id.0)
+            }
+            _ => Err(AuthorityError::WrongCredentials),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Compiled promotion books by the version that carts pin.
+//! Caches compiled promotion books by the price book version that carts pin.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,8 +7,8 @@ use catalog::{BookVersion, Reference};
 use ledger::{StoreView, TableError};
 use promotions::{CompiledBook, PromotionFile};
 
-/// Compiled books kept; older ones are compiled again when an old cart needs one.
-const BOOKS_KEPT: usize = 4;
+/// The number of compiled books cached. An older book is recompiled if a cart needs it.
+const CACHED_BOOKS_MAX: usize = 4;
 
 /// The promotion books that open carts need.
 #[derive(Default)]
@@ -17,8 +17,8 @@ pub struct BookCache {
 }
 
 impl BookCache {
-    /// The book in force at `version`. A file that does not compile counts as no promotions; it
-    /// was checked before it was imported, so that can only be one from a later release.
+    /// Returns the book in effect at `version`. A file that fails to compile is treated as having no
+    /// promotions. Files are validated on import, so this happens only with a file from a newer release.
     pub fn at(
         &mut self,
         version: BookVersion,
@@ -33,7 +33,7 @@ impl BookCache {
             Some((_, book)) => book.clone(),
             None => Arc::new(compile(text.as_deref(), store)),
         };
-        if self.compiled.len() >= BOOKS_KEPT {
+        if self.compiled.len() >= CACHED_BOOKS_MAX {
             self.compiled.pop_first();
         }
         self.compiled.insert(version, (text, book.clone()));

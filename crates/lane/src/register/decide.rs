@@ -1,91 +1,99 @@
-//! What a command comes to, and what the open cart costs, by what the lane knows at that moment.
+//! Decides commands and prices the open cart, using the lane's current tentative state.
 
 use std::sync::Arc;
 
-use api::Problem;
+use api::LaneProblem;
 use catalog::{Reference, Settings};
 use ledger::{Head, StoreView, TableError};
-use sale::{Context, Event, LocalTime, Need, Refusal, Rights, Scarce, Signing, Undecided, price};
+use sale::{
+    Context, DecideError, Event, LimitedResource, LocalTime, Need, Refusal, Reservations,
+    SigningEvent, price,
+};
 
-use super::{Priced, RegisterRequest, Task};
+use super::{CartPricing, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
 use crate::queries::LaneQueries;
-use crate::register::rights::is_cut_off;
+use crate::register::reservations::is_offline;
 use crate::tentative::LaneTables;
 
-/// The store as a group of commands finds it.
-pub struct Moment<'a> {
+/// The view of the store that one group of commands is decided against.
+pub struct StoreSnapshot<'a> {
     queries: LaneQueries<'a>,
     settings: Arc<Settings>,
     now: LocalTime,
 }
 
-pub fn unreadable(error: &dyn std::fmt::Display) -> Problem {
-    Problem::Unavailable {
+pub fn unreadable(error: &dyn std::fmt::Display) -> LaneProblem {
+    LaneProblem::Unavailable {
         message: format!("The store's data cannot be read: {error}"),
     }
 }
 
-/// What a command leads to.
+/// The result of deciding a command.
 pub enum Decision {
-    /// Its events, and the refusal where it was refused.
-    Made(Vec<Event>, Option<Problem>),
-    /// These are to be fetched first.
+    /// The command's events, and the problem if it was refused.
+    Made(Vec<Event>, Option<LaneProblem>),
+    /// This data must be fetched before the command can be decided.
     Needs(Vec<Need>),
 }
 
-impl Task {
-    pub(super) fn moment<'a>(&mut self, tables: &'a LaneTables<'a>) -> Moment<'a> {
+impl RegisterTask {
+    pub(super) fn store_snapshot<'a>(&mut self, tables: &'a LaneTables<'a>) -> StoreSnapshot<'a> {
         let parts = &self.parts;
         let queries = LaneQueries::new(tables, &parts.sources);
-        self.follow_cluster_version(&queries.store);
+        self.update_cluster_version(&queries.store);
         let settings = queries.store.settings();
         let wall_ms = self.parts.core.clock.wall_ms();
         let now = self.time.at(wall_ms, &settings.time_zone);
-        Moment {
+        StoreSnapshot {
             queries,
             settings,
             now,
         }
     }
 
-    /// Where it cannot be read, entries are written in the version before: that never falls.
-    fn follow_cluster_version(&mut self, store: &StoreView<'_>) {
+    /// Updates the cluster version. If it cannot be read, the previous value is kept, which is safe because
+    /// the version never decreases.
+    fn update_cluster_version(&mut self, store: &StoreView<'_>) {
         if let Ok(version) = store.cluster_version() {
             self.cluster_version = version;
         }
     }
 
-    pub(super) fn decide(&mut self, moment: &Moment<'_>, question: &RegisterRequest) -> Decision {
-        let decided = self.try_decide(moment, question);
+    pub(super) fn decide(
+        &mut self,
+        moment: &StoreSnapshot<'_>,
+        request: &RegisterRequest,
+    ) -> Decision {
+        let decided = self.try_decide(moment, request);
         decided.unwrap_or_else(|problem| Decision::Made(Vec::new(), Some(problem)))
     }
 
     fn try_decide(
         &mut self,
-        moment: &Moment<'_>,
+        moment: &StoreSnapshot<'_>,
         RegisterRequest { input, lookups }: &RegisterRequest,
-    ) -> Result<Decision, Problem> {
-        let Task { parts, books, .. } = self;
-        let register = &self.now.register;
-        let Moment {
+    ) -> Result<Decision, LaneProblem> {
+        let RegisterTask { parts, books, .. } = self;
+        let register = &self.current.register;
+        let StoreSnapshot {
             queries,
             settings,
             now,
         } = moment;
         let store = &queries.store;
-        let pinned = match &register.working().cart {
+        let pinned = match &register.active().cart {
             Some(cart) => cart.book,
             None => store.version(),
         };
         let book = books.at(pinned, store).map_err(|e| unreadable(&e))?;
         let newest = books.at(store.version(), store);
         let newest = newest.map_err(|e| unreadable(&e))?;
-        let shares = parts.sources.rights.shares();
+        let shares = parts.sources.reservations.shares();
         let context = Context {
             reference: store,
             book: &book,
-            newest: &newest,
+            latest_book: &newest,
             in_training: false,
             now: *now,
             store: parts.core.identity.store,
@@ -94,7 +102,7 @@ impl Task {
             lane_name: &parts.core.identity.lane_name,
             queries,
             lookups: Some(lookups),
-            rights: Rights::of(&shares, is_cut_off(&parts.raft.borrow())),
+            reservations: Reservations::of(&shares, is_offline(&parts.raft.borrow())),
             terminal: parts.terminal.as_ref().map(|terminal| terminal.name()),
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
@@ -103,28 +111,34 @@ impl Task {
         store.check().map_err(|e| unreadable(&e))?;
         Ok(match decision {
             Ok(mut events) => {
-                note_place(&mut events, self.now.head);
-                note_route(&mut events, parts.terminal.as_deref());
-                parts.sources.rights.spend(&events);
+                set_signing_start(&mut events, self.current.head);
+                set_terminal_route(&mut events, parts.terminal.as_deref());
+                parts.sources.reservations.spend(&events);
                 if let Some(Event::DateConfirmed { at, .. }) = events.last_mut() {
                     *at = self.time.rezoned(*at, &settings.time_zone);
                 }
                 Decision::Made(events, None)
             }
-            Err(Undecided::Refused(refusal)) => {
-                let unknown = unknown(&refusal).filter(|_| queries.is_behind());
-                let refusal = unknown.map_or(refusal, |what| Refusal::NotConfirmed {
-                    what: what.name().said(settings.language),
+            Err(DecideError::Refused(refusal)) => {
+                let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
+                let refusal = missing.map_or(refusal, |what| Refusal::NotConfirmed {
+                    what: what.name().localize(settings.language),
                 });
                 let events = input.events_of_refusal(register, &refusal, &context);
-                Decision::Made(events, Some(Problem::refused(refusal, settings.language)))
+                Decision::Made(
+                    events,
+                    Some(LaneProblem::refused(refusal, settings.language)),
+                )
             }
-            Err(Undecided::Needs(needs)) => Decision::Needs(needs),
+            Err(DecideError::Needs(needs)) => Decision::Needs(needs),
         })
     }
 
-    pub(super) fn price_cart(&mut self, moment: &Moment<'_>) -> Result<Option<Priced>, TableError> {
-        let Some(cart) = &self.now.register.working().cart else {
+    pub(super) fn price_cart(
+        &mut self,
+        moment: &StoreSnapshot<'_>,
+    ) -> Result<Option<CartPricing>, TableError> {
+        let Some(cart) = &self.current.register.active().cart else {
             return Ok(None);
         };
         let store = &moment.queries.store;
@@ -137,10 +151,11 @@ impl Task {
                 (moment.now, total)
             }
         };
-        let used_up = sale::used_up(cart, &book, at, is_cut_off(&self.parts.raft.borrow()));
+        let used_up =
+            sale::unavailable_promotions(cart, &book, at, is_offline(&self.parts.raft.borrow()));
         let totals = price(cart, &book, at, moment.settings.currency);
         let hints = sale::hints(cart, &book, at, &totals);
-        Ok(Some(Priced {
+        Ok(Some(CartPricing {
             totals,
             hints,
             used_up,
@@ -149,12 +164,13 @@ impl Task {
     }
 }
 
-/// What a refusal says does not exist. A lane that is still reading its siblings' entries cannot know that.
-fn unknown(refusal: &Refusal) -> Option<Scarce> {
+/// Returns the resource that a refusal claims does not exist. A lane that is still applying its peers'
+/// entries cannot be sure of that.
+fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
     match refusal {
-        Refusal::UnknownSlip { slip } => Some(Scarce::Slip(slip.clone())),
-        Refusal::UnknownGiftCard { number } => Some(Scarce::GiftCard(number.clone())),
-        Refusal::UnknownCredit { number } => Some(Scarce::CreditNote(number.clone())),
+        Refusal::UnknownTicket { slip } => Some(LimitedResource::SuspendedSale(slip.clone())),
+        Refusal::UnknownGiftCard { number } => Some(LimitedResource::GiftCard(number.clone())),
+        Refusal::UnknownCredit { number } => Some(LimitedResource::StoreCredit(number.clone())),
         _ => None,
     }
 }
@@ -164,23 +180,23 @@ fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {
     u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
 }
 
-/// Says where the journal stood when a signing device began.
-fn note_place(events: &mut [Event], head: Head) {
-    if let [Event::Signing { what, .. }] = events
-        && let Signing::Begun { after, .. } = what
+/// Records the journal position at which a signing device was enabled.
+fn set_signing_start(events: &mut [Event], head: Head) {
+    if let [Event::Signing { event, .. }] = events
+        && let SigningEvent::Started { after, .. } = event
     {
         *after = head.next_seq - 1;
     }
 }
 
-/// Says how a lane that takes the sale over reaches the card terminal.
-fn note_route(events: &mut [Event], terminal: Option<&dyn CardTerminal>) {
+/// Records how a lane that takes over the sale can reach the card terminal.
+fn set_terminal_route(events: &mut [Event], terminal: Option<&dyn CardTerminal>) {
     for event in events {
-        if let Event::CardAsked { ask } = event
-            && ask.inherited.is_none()
-            && ask.route.is_none()
+        if let Event::CardRequested { request } = event
+            && request.inherited.is_none()
+            && request.route.is_none()
         {
-            ask.route = terminal.map(CardTerminal::route);
+            request.route = terminal.map(CardTerminal::route);
         }
     }
 }

@@ -1,13 +1,14 @@
-//! The way to the register of this lane, and what it shows of itself.
+//! The handle to this lane's register, and the state that the register publishes.
 
 use std::sync::Arc;
 
-use api::{Answer, CommandRequest, Problem};
+use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Entry, Fact, Seq};
 use money::Money;
 use promotions::Hint;
 use sale::{
-    CardAnswer, CardStored, Event, LocalTime, Lookups, Need, Register, Signing, Totals, UsedUp,
+    CardResponse, Event, LocalTime, Lookups, Need, OfflineCardPayment, Register, SigningEvent,
+    Totals, UnavailablePromotion,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -15,21 +16,21 @@ use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::register::inputs::Input;
-use crate::register::needs::{NeedSources, PATIENCE};
+use crate::register::needs::{NeedSources, WAIT_BUDGET};
 
-/// The register as it stands, durable.
+/// The register's current durable state.
 #[derive(Clone, Debug, Default)]
 pub struct RegisterState {
     pub register: Register,
-    /// What the open cart costs.
+    /// The totals of the open cart.
     pub totals: Option<Totals>,
-    /// What its customer could still get for a little more.
+    /// Promotions that the customer could get by buying a little more.
     pub hints: Vec<Hint>,
-    /// Promotions that it would have but for their limits.
-    pub used_up: Vec<UsedUp>,
-    /// What it would cost with the newest prices and promotions, where it has older ones.
+    /// Promotions that would apply to the cart if their limits had not been reached.
+    pub used_up: Vec<UnavailablePromotion>,
+    /// The cart's total with the newest prices and promotions, if the cart pins older ones.
     pub newest_total: Option<Money>,
-    /// Number of the newest journal entry.
+    /// The sequence number of the newest journal entry.
     pub seq: Seq,
     /// Why the journal cannot be made durable, if it cannot.
     pub stopped: Option<String>,
@@ -42,99 +43,105 @@ pub struct LaneEvent {
     pub event: Event,
 }
 
-/// A receipt in the journal, for counting what is not shared yet.
+/// A receipt's position in the journal, used to count unreplicated receipts.
 #[derive(Clone, Copy, Debug)]
 pub struct ReceiptMark {
     pub seq: Seq,
     pub at: LocalTime,
 }
 
-/// An input, and what was fetched for it.
+/// An input and the data that has been fetched for it.
 pub struct RegisterRequest {
     pub(super) input: Input,
     pub(super) lookups: Lookups,
 }
 
 pub(super) enum Reply {
-    Decided(Answer),
-    /// These are to be fetched for the question first.
+    Decided(CommandResult),
+    /// This data must be fetched before the request can be decided.
     Needs(Box<RegisterRequest>, Vec<Need>),
 }
 
 pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
-/// Facts from outside the register, and the number of the last one once they are durable.
-pub(super) type Carry = (Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>);
+/// Facts to journal from outside the register, and a channel that receives the last sequence number once they
+/// are durable.
+pub(super) type FactWrite = (Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>);
 
-/// The way to the register. Clones share it; it closes with the last one.
+/// A handle to the register. Clones share the register, which closes when the last one is dropped.
 #[derive(Clone)]
 pub struct RegisterHandle {
     pub(super) requests: mpsc::Sender<Request>,
-    pub(super) carries: mpsc::Sender<Carry>,
+    pub(super) fact_writes: mpsc::Sender<FactWrite>,
     pub state: watch::Receiver<Arc<RegisterState>>,
     pub(super) events: broadcast::Sender<Arc<LaneEvent>>,
     pub sources: Arc<NeedSources>,
 }
 
 impl RegisterHandle {
-    /// Carries a command out; returns once its events are durable, or it was refused.
-    pub async fn command(&self, request: CommandRequest) -> Answer {
-        self.decided(Input::Command(request)).await
+    /// Executes a command. Returns once its events are durable or it has been refused.
+    pub async fn command(&self, request: CommandRequest) -> CommandResult {
+        self.submit(Input::Command(request)).await
     }
 
-    /// Takes the card terminal's answer to the question with this number; returns once what it leads
-    /// to is durable.
-    pub async fn card_answered(&self, number: u64, answer: CardAnswer) -> Answer {
-        self.decided(Input::Card { number, answer }).await
+    /// Submits the card terminal's response to the request with this number. Returns once the resulting
+    /// events are durable.
+    pub async fn card_answered(&self, number: u64, answer: CardResponse) -> CommandResult {
+        self.submit(Input::Card { number, answer }).await
     }
 
-    /// Takes what became of a card that was read while the acquirer could not be reached.
-    pub async fn card_charged(&self, stored: Box<CardStored>, answer: CardAnswer) -> Answer {
-        self.decided(Input::Charged { stored, answer }).await
+    /// Submits the outcome of charging an offline card payment.
+    pub async fn card_charged(
+        &self,
+        stored: Box<OfflineCardPayment>,
+        answer: CardResponse,
+    ) -> CommandResult {
+        self.submit(Input::Charged { stored, answer }).await
     }
 
-    /// Writes down what happened with the signing device; returns once that is durable.
-    pub async fn signing(&self, what: Signing) -> Answer {
-        self.decided(Input::Signing(what)).await
+    /// Journals a signing event and returns once it is durable.
+    pub async fn signing(&self, what: SigningEvent) -> CommandResult {
+        self.submit(Input::Signing(what)).await
     }
 
-    /// Has the register decide, and fetches what it needs for that, while it serves others; returns once what it leads
-    /// to is durable, or it was refused. [`Lookups`] bounds how often it may need something.
-    pub async fn decided(&self, input: Input) -> Answer {
-        let closing = || Problem::Unavailable {
+    /// Submits an input to the register and fetches any data that the register needs, without blocking other
+    /// commands. Returns once the resulting events are durable or the input has been refused. [`Lookups`]
+    /// limits the number of fetch rounds.
+    pub async fn submit(&self, input: Input) -> CommandResult {
+        let closing = || LaneProblem::Unavailable {
             message: "This lane is closing.".to_owned(),
         };
-        let mut question = RegisterRequest {
+        let mut request = RegisterRequest {
             input,
             lookups: Lookups::default(),
         };
-        let mut patience = PATIENCE;
+        let mut wait_budget = WAIT_BUDGET;
         loop {
             let (reply, answer) = oneshot::channel();
-            let sent = self.requests.send((question, reply)).await;
+            let sent = self.requests.send((request, reply)).await;
             sent.map_err(|_| closing())?;
             let (again, needs) = match answer.await.map_err(|_| closing())? {
                 Reply::Decided(answer) => return answer,
                 Reply::Needs(again, needs) => (again, needs),
             };
-            question = *again;
+            request = *again;
             let after = self.state.borrow().seq;
             let fetched = self
                 .sources
-                .fetch(needs, after, &mut question.lookups, &mut patience);
+                .fetch(needs, after, &mut request.lookups, &mut wait_budget);
             fetched.await;
         }
     }
 
-    /// Writes entries of another journal into this lane's, see [`ledger::Fact::CarriedOver`]; returns once
-    /// they are durable. `None` if the lane closes before.
-    pub async fn carry_over(&self, entries: Vec<Entry>) -> Option<Result<(), StorageError>> {
-        let facts = entries.into_iter().map(|entry| Fact::CarriedOver { entry });
+    /// Copies entries from another journal into this lane's (see [`ledger::Fact::Salvaged`]) and returns once
+    /// they are durable. Returns `None` if the lane closes first.
+    pub async fn salvage(&self, entries: Vec<Entry>) -> Option<Result<(), StorageError>> {
+        let facts = entries.into_iter().map(|entry| Fact::Salvaged { entry });
         Some(self.write(facts.collect()).await?.map(drop))
     }
 
-    /// Adds to the audit trail; returns the last entry once it is durable, or why it is not.
+    /// Appends to the audit trail and returns the last entry's sequence number once it is durable.
     pub async fn audit(&self, by: &str, action: AuditAction) -> Result<Seq, String> {
-        /// So many of the longest changes fit in one entry.
+        /// The number of maximum-length changes that fit in one entry.
         const CHANGES_PER_ENTRY: usize = 125;
         let actions = match action {
             AuditAction::Changed(all) => all
@@ -169,7 +176,7 @@ impl RegisterHandle {
 
     pub(crate) async fn write(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
         let (reply, written) = oneshot::channel();
-        self.carries.send((facts, reply)).await.ok()?;
+        self.fact_writes.send((facts, reply)).await.ok()?;
         written.await.ok()
     }
 

@@ -1,67 +1,69 @@
-//! What the register of a lane decides on: commands, and what others have to say to it.
+//! The inputs that a lane's register decides on: commands, and notifications from devices, peers and the
+//! store.
 
 use std::sync::Arc;
 
 use api::CommandRequest;
 use catalog::{EmployeeId, Role};
 use sale::{
-    ApprovalAsked, ApprovalOpen, Approver, CardAnswer, CardStored, Context, Event, Pin, Refusal,
-    Register, Signing, Undecided, card_answered, card_charged, decide, events_of_refusal,
-    events_of_wrong_pin, prove, settled, signing, vouch,
+    ApprovalRequest, Approver, CardResponse, Context, DecideError, Event, OfflineCardPayment,
+    OpenApprovalRequest, Pin, Refusal, Register, SigningEvent, approve_remotely, decide,
+    finish_decision, handle_card_response, handle_offline_charge, refusal_events, signing_events,
+    verify_role, wrong_pin_events,
 };
 
 pub enum Input {
     Command(CommandRequest),
-    /// Another lane may have taken the open sale over.
+    /// Another lane may have taken over the open sale.
     Surrender,
-    /// The store has found that a receipt of this lane is the second of its sale.
-    Duplicate(sale::Duplicate),
-    /// It has found that this lane charged a card for a sale that had been taken over.
-    Stray(Box<sale::StrayCharge>),
-    /// The card terminal says what became of the question with this number.
+    /// The store found that one of this lane's receipts is a duplicate for its sale.
+    Duplicate(sale::DuplicateReceipt),
+    /// The store found that this lane charged a card for a sale that had been taken over.
+    StrayCharge(Box<sale::StrayCharge>),
+    /// The card terminal's response to the request with this number.
     Card {
         number: u64,
-        answer: CardAnswer,
+        answer: CardResponse,
     },
-    /// It says what became of a card that it had read while the acquirer could not be reached.
+    /// The outcome of charging an offline card payment.
     Charged {
-        stored: Box<CardStored>,
-        answer: CardAnswer,
+        stored: Box<OfflineCardPayment>,
+        answer: CardResponse,
     },
-    /// Something happened between the lane and its signing device.
-    Signing(Signing),
-    /// Somebody proves who they are, and that they have a role, for what is no business of the register.
-    Prove {
+    /// An event from the signing device.
+    Signing(SigningEvent),
+    /// Authenticates an employee and checks their role, for an action outside the register.
+    Authenticate {
         employee: EmployeeId,
         pin: Pin,
-        least: Role,
+        min_role: Role,
     },
-    /// Somebody at this lane approves what another one asks for.
-    Vouch {
-        asked: ApprovalAsked,
+    /// An employee at this lane approves another lane's request.
+    ApproveRemotely {
+        asked: ApprovalRequest,
         employee: EmployeeId,
         pin: Pin,
     },
-    /// Somebody approves what this lane asks for.
+    /// An employee approves this lane's request.
     Approved {
-        open: Arc<ApprovalOpen>,
+        open: Arc<OpenApprovalRequest>,
         by: ApprovedBy,
     },
 }
 
-/// How it is known who approves something.
+/// How an approver was authenticated.
 pub enum ApprovedBy {
-    /// They prove it at this lane.
-    Here { employee: EmployeeId, pin: Pin },
-    /// They proved it at the lane with this number.
-    There {
+    /// The approver enters their PIN at this lane.
+    Local { employee: EmployeeId, pin: Pin },
+    /// The approver was authenticated at the lane with this number.
+    Remote {
         approver: Approver,
         lane_number: u32,
     },
 }
 
 impl Input {
-    /// The id under which a caller may send it again.
+    /// Returns the id that lets a caller resend the input safely.
     pub fn id(&self) -> Option<&String> {
         match self {
             Input::Command(request) => request.id.as_ref(),
@@ -70,9 +72,9 @@ impl Input {
             | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
-            | Input::Stray(_)
-            | Input::Prove { .. }
-            | Input::Vouch { .. }
+            | Input::StrayCharge(_)
+            | Input::Authenticate { .. }
+            | Input::ApproveRemotely { .. }
             | Input::Approved { .. } => None,
         }
     }
@@ -81,45 +83,48 @@ impl Input {
         &self,
         register: &Register,
         context: &Context<'_>,
-    ) -> Result<Vec<Event>, Undecided> {
+    ) -> Result<Vec<Event>, DecideError> {
         Ok(match self {
             Input::Command(request) => decide(register, &request.command, context)?,
-            Input::Card { number, answer } => {
-                settled(card_answered(register, *number, answer, context), context)?
+            Input::Card { number, answer } => finish_decision(
+                handle_card_response(register, *number, answer, context),
+                context,
+            )?,
+            Input::Charged { stored, answer } => {
+                handle_offline_charge(register, stored, answer, context)?
             }
-            Input::Charged { stored, answer } => card_charged(register, stored, answer, context)?,
             Input::Surrender => sale::surrender(register, context),
             Input::Duplicate(duplicate) => {
-                settled(sale::void_duplicate(register, duplicate, context), context)?
+                finish_decision(sale::void_duplicate(register, duplicate, context), context)?
             }
-            Input::Stray(stray) => sale::reverse_stray(register, stray, context)?,
-            Input::Signing(what) => signing(register, what.clone(), context.now),
-            Input::Prove {
+            Input::StrayCharge(stray) => sale::reverse_stray_charge(register, stray, context)?,
+            Input::Signing(what) => signing_events(register, what.clone(), context.now),
+            Input::Authenticate {
                 employee,
                 pin,
-                least,
+                min_role,
             } => {
-                prove(register, employee, pin, *least, context)?;
+                verify_role(register, employee, pin, *min_role, context)?;
                 Vec::new()
             }
-            Input::Vouch {
+            Input::ApproveRemotely {
                 asked,
                 employee,
                 pin,
-            } => vouch(register, asked, employee, pin, context)?,
+            } => approve_remotely(register, asked, employee, pin, context)?,
             Input::Approved { open, by } => match by {
-                ApprovedBy::Here { employee, pin } => {
+                ApprovedBy::Local { employee, pin } => {
                     open.approve(register, employee, pin, context)?
                 }
-                ApprovedBy::There {
+                ApprovedBy::Remote {
                     approver,
                     lane_number,
-                } => open.vouched(register, approver, *lane_number, context)?,
+                } => open.apply_remote_approval(register, approver, *lane_number, context)?,
             },
         })
     }
 
-    /// What it leaves in the journal where it was refused.
+    /// Returns the events to journal when the input is refused.
     pub fn events_of_refusal(
         &self,
         register: &Register,
@@ -127,21 +132,19 @@ impl Input {
         context: &Context<'_>,
     ) -> Vec<Event> {
         match self {
-            Input::Command(request) => {
-                events_of_refusal(register, &request.command, refusal, context)
-            }
-            Input::Prove { employee, .. }
-            | Input::Vouch { employee, .. }
+            Input::Command(request) => refusal_events(register, &request.command, refusal, context),
+            Input::Authenticate { employee, .. }
+            | Input::ApproveRemotely { employee, .. }
             | Input::Approved {
-                by: ApprovedBy::Here { employee, .. },
+                by: ApprovedBy::Local { employee, .. },
                 ..
-            } => events_of_wrong_pin(employee, refusal, context),
+            } => wrong_pin_events(employee, refusal, context),
             Input::Card { .. }
             | Input::Charged { .. }
             | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
-            | Input::Stray(_)
+            | Input::StrayCharge(_)
             | Input::Approved { .. } => Vec::new(),
         }
     }

@@ -1,9 +1,10 @@
-//! The names and codes of all items, in which words are found while somebody types them.
+//! An index of item names and codes for search-as-you-type.
 //!
-//! Each item is a row of text, and only rows that may match are read. Words with letters are few, so each has a list
-//! of its rows. Numbers and codes are nearly all different, so rows have a signature instead: one bit for each run of
-//! a few bytes. Signatures are stored bit by bit across thousands of rows, and a few ANDs rule out most of them.
-//! Source: Goodwin et al., "BitFunnel: Revisiting Signatures for Search", SIGIR 2017.
+//! Each item is a row of text, and only rows that might match are read. There are few distinct words that
+//! contain letters, so each has a list of its rows. Numbers and codes are nearly all unique, so each row has
+//! a signature instead, with one bit per short byte sequence. Signatures are stored bit-sliced across
+//! thousands of rows, so a few ANDs rule out most rows. Source: Goodwin et al., "BitFunnel: Revisiting
+//! Signatures for Search", SIGIR 2017.
 
 use std::collections::BTreeMap;
 
@@ -11,9 +12,9 @@ use catalog::{BookVersion, Item, ItemId};
 
 const SIGNATURE_BITS: usize = 512;
 const PAGE_ROWS: usize = 4096;
-/// Shorter words are not taken for mistyped ones: they would be like too many.
+/// Shorter words get no typo tolerance, because they would match too many names.
 const MISTYPED_CHARS_MIN: usize = 4;
-/// Fewer characters are no part of a code that anybody looks for.
+/// The minimum length of a search term that is matched against part of a code.
 const CODE_CHARS_MIN: usize = 3;
 
 const PAGE_GROUPS: usize = PAGE_ROWS / 64;
@@ -22,29 +23,31 @@ const PAGE_GROUPS: usize = PAGE_ROWS / 64;
 type RowSet = Vec<u64>;
 
 pub struct ItemIndex {
-    /// The items are of this version.
+    /// The price book version that the index was built from.
     pub version: BookVersion,
     pages: Vec<Page>,
     name_words: Vocabulary,
-    /// Names that begin with a number or a sign are listed under the empty word.
+    /// The first word of each name. Names that begin with a number or symbol are listed under the empty
+    /// string.
     first_words: Vocabulary,
     departments: Vocabulary,
 }
 
 struct Page {
-    /// One row an item, each after a line end: its name, department, codes and id, with tabs between them.
+    /// One row per item, each preceded by a newline. A row holds the name, department, codes and id,
+    /// separated by tabs.
     text: String,
-    /// Where each row begins, and where the last one ends.
+    /// The start offset of each row, followed by the end offset of the last one.
     bounds: Vec<usize>,
-    /// The rows that have each bit of a signature.
+    /// For each signature bit, the rows in which it is set.
     slices: Vec<[u64; PAGE_GROUPS]>,
 }
 
-/// The rows of each word: the groups that have any, with their bits.
+/// Maps each word to its rows, stored as the index and bitmask of each non-empty group of 64.
 #[derive(Default)]
 struct Vocabulary(BTreeMap<String, Vec<(usize, u64)>>);
 
-/// What a row says.
+/// The fields of a row.
 struct Row<'a> {
     name: &'a str,
     department: &'a str,
@@ -64,9 +67,10 @@ impl ItemIndex {
     }
 
     pub fn push(&mut self, item: &Item) {
-        // Without the letter that says what kind of code it is.
-        let codes = Vec::from_iter(item.codes.iter().map(|code| plain(&code.key()[2..]))).join(" ");
-        let (name, department) = (plain(&item.description), plain(&item.department.0));
+        // Strip the prefix that identifies the kind of code.
+        let codes =
+            Vec::from_iter(item.codes.iter().map(|code| normalize(&code.key()[2..]))).join(" ");
+        let (name, department) = (normalize(&item.description), normalize(&item.department.0));
         let text = format!("\n{name}\t{department}\t{codes}\t{}", item.id);
         let open = self.pages.pop_if(|page| page.bounds.len() <= PAGE_ROWS);
         let mut page = open.unwrap_or_else(|| Page {
@@ -93,15 +97,15 @@ impl ItemIndex {
         self.first_words.add(first.unwrap_or_default(), row);
     }
 
-    /// At most so many items that have all the words, those whose name begins with the first one first. Where there
-    /// is none, a letter may be wrong.
+    /// Returns up to `limit` items that match all the words. Items whose name begins with the first word come
+    /// first. If nothing matches, the search is repeated allowing one typo per word.
     pub fn find(&self, words: &str, limit: usize) -> Vec<ItemId> {
-        let words: Vec<String> = words.split_whitespace().map(plain).collect();
+        let words: Vec<String> = words.split_whitespace().map(normalize).collect();
         let Some(first) = words.first() else {
             return Vec::new();
         };
-        let anywhere = self.with_all(&words, contains);
-        let in_front = both(self.beginning_with(first), &anywhere);
+        let anywhere = self.candidate_rows(&words, contains);
+        let in_front = intersect(self.beginning_with(first), &anywhere);
         let begins = |row: &Row<'_>| row.name.starts_with(first);
         let rows = self.rows(&in_front).filter(begins);
         let rows = rows.chain(self.rows(&anywhere).filter(|row| !begins(row)));
@@ -110,15 +114,15 @@ impl ItemIndex {
         if !found.is_empty() || !words.iter().any(|word| may_be_mistyped(word)) {
             return found;
         }
-        let alike = self.with_all(&words, resembles);
+        let alike = self.candidate_rows(&words, resembles);
         let rows = self
             .rows(&alike)
             .filter(|row| words.iter().all(|word| row.has(word, resembles)));
         rows.take(limit).map(|row| row.id.into()).collect()
     }
 
-    /// The rows that may have all the words.
-    fn with_all(&self, words: &[String], matches: fn(&str, &str) -> bool) -> RowSet {
+    /// Returns the rows that might match all the words.
+    fn candidate_rows(&self, words: &[String], matches: fn(&str, &str) -> bool) -> RowSet {
         let with = |word: &String| {
             if !is_word(word) {
                 return self.with_bits(signature(word));
@@ -136,7 +140,7 @@ impl ItemIndex {
         words
             .iter()
             .map(with)
-            .reduce(|rows, more| both(rows, &more))
+            .reduce(|rows, more| intersect(rows, &more))
             .unwrap_or_default()
     }
 
@@ -148,7 +152,7 @@ impl ItemIndex {
         });
         match is_word(word) {
             true => rows,
-            false => both(rows, &self.with_bits(signature(&format!("\n{word}")))),
+            false => intersect(rows, &self.with_bits(signature(&format!("\n{word}")))),
         }
     }
 
@@ -158,7 +162,7 @@ impl ItemIndex {
             let mut rows = vec![u64::MAX; PAGE_GROUPS];
             for bit in &bits {
                 if rows.iter().any(|group| *group != 0) {
-                    rows = both(rows, &page.slices[*bit]);
+                    rows = intersect(rows, &page.slices[*bit]);
                 }
             }
             rows
@@ -178,7 +182,7 @@ impl ItemIndex {
 }
 
 impl Vocabulary {
-    /// Rows are added in their order.
+    /// Rows must be added in ascending order.
     fn add(&mut self, word: &str, row: usize) {
         let groups = self.0.entry(word.to_owned()).or_default();
         let (group, bits) = groups
@@ -187,7 +191,7 @@ impl Vocabulary {
         groups.push((group, bits | (1 << (row % 64))));
     }
 
-    /// Adds the rows of all words that fit.
+    /// Adds the rows of all matching words to `rows`.
     fn mark(&self, rows: &mut [u64], fits: impl Fn(&str) -> bool) {
         let fitting = self.0.iter().filter(|(word, _)| fits(word));
         for (group, bits) in fitting.flat_map(|(_, groups)| groups) {
@@ -196,7 +200,7 @@ impl Vocabulary {
     }
 }
 
-fn both(mut rows: RowSet, others: &[u64]) -> RowSet {
+fn intersect(mut rows: RowSet, others: &[u64]) -> RowSet {
     for (group, other) in rows.iter_mut().zip(others) {
         *group &= other;
     }
@@ -207,17 +211,19 @@ fn words_of(name: &str) -> impl Iterator<Item = &str> {
     name.split(|c: char| !c.is_alphanumeric())
 }
 
-/// Whether it belongs in a vocabulary.
+/// Whether the text belongs in a vocabulary.
 fn is_word(text: &str) -> bool {
     text.chars().all(char::is_alphanumeric) && text.contains(char::is_alphabetic)
 }
 
-/// The bits of a text, the most telling first. Those of a part are among those of the whole.
+/// Returns the signature bits of a text, most selective first. A substring's bits are a subset of the whole
+/// text's bits.
 fn signature(text: &str) -> impl Iterator<Item = usize> {
     let runs = [3, 2, 1]
         .into_iter()
         .flat_map(|length| text.as_bytes().windows(length));
-    // Codes are alike and there are only ten digits: these get longer runs, and half of the bits to themselves.
+    // Codes are similar to each other and use only ten digits, so digits get longer sequences and half of the
+    // bits.
     let is_number = |run: &&[u8]| run.iter().all(u8::is_ascii_digit);
     let longer = text.as_bytes().windows(4).filter(is_number);
     longer.chain(runs).map(move |run| {
@@ -230,12 +236,13 @@ fn signature(text: &str) -> impl Iterator<Item = usize> {
     })
 }
 
-/// Other bits for the letters of codes, so that the same letters in a name do not set them.
+/// Returns separate bits for the letters in a code, so that the same letters in a name do not set them.
 fn code_signature(code: &str) -> impl Iterator<Item = usize> {
     signature(code).map(|bit| bit ^ (SIGNATURE_BITS / 2))
 }
 
-/// A number with another digit is another number.
+/// Whether typo tolerance applies to a word. It never applies to numbers, where a different digit means a
+/// different number.
 fn may_be_mistyped(word: &str) -> bool {
     word.chars().count() >= MISTYPED_CHARS_MIN && is_word(word)
 }
@@ -264,7 +271,7 @@ fn contains(name: &str, word: &str) -> bool {
     name.contains(word)
 }
 
-/// Whether a word of a name begins like another one, but for one letter.
+/// Whether some word in `name` starts with `word`, allowing one typo.
 fn resembles(name: &str, word: &str) -> bool {
     let is_like = |part: &str| {
         let same = word.chars().zip(part.chars()).take_while(|(a, b)| a == b);
@@ -272,7 +279,7 @@ fn resembles(name: &str, word: &str) -> bool {
         let (typed, named) = (&word[same..], &part[same..]);
         let ((a, typed_rest), (b, named_rest)) = (split_first(typed), split_first(named));
         let ((c, typed_end), (d, named_end)) = (split_first(typed_rest), split_first(named_rest));
-        // Another letter, one too many, one too few, or two in the wrong order.
+        // The typo can be a substitution, an insertion, a deletion or a transposition.
         named_rest.starts_with(typed_rest)
             || named.starts_with(typed_rest)
             || named_rest.starts_with(typed)
@@ -286,11 +293,11 @@ fn split_first(text: &str) -> (Option<char>, &str) {
     (letters.next(), letters.as_str())
 }
 
-/// In small letters without accents, and without what parts rows.
-fn plain(text: &str) -> String {
-    let mut plain = String::with_capacity(text.len());
+/// Converts text to lowercase, strips accents and replaces row and field separators with spaces.
+fn normalize(text: &str) -> String {
+    let mut normalized = String::with_capacity(text.len());
     for letter in text.chars().flat_map(char::to_lowercase) {
-        plain.push_str(match letter {
+        normalized.push_str(match letter {
             'à'..='å' | 'ā' | 'ă' | 'ą' => "a",
             'ç' | 'ć' | 'č' => "c",
             'è'..='ë' | 'ē' | 'ę' | 'ě' => "e",
@@ -309,12 +316,12 @@ fn plain(text: &str) -> String {
             'œ' => "oe",
             '\t' | '\n' => " ",
             other => {
-                plain.push(other);
+                normalized.push(other);
                 continue;
             }
         });
     }
-    plain
+    normalized
 }
 
 #[cfg(test)]
@@ -322,9 +329,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_found_without_accents_and_with_a_wrong_letter() {
+    fn matches_names_ignoring_accents_and_one_typo() {
         let check = |name: &str, word: &str, found: bool, like: bool| {
-            let (name, word) = (plain(name), plain(word));
+            let (name, word) = (normalize(name), normalize(word));
             assert_eq!(contains(&name, &word), found, "{name} {word}");
             assert_eq!(resembles(&name, &word), like, "{name} ~ {word}");
         };
@@ -352,7 +359,7 @@ mod tests {
             age_min: None,
             deposit: None,
             codes: catalog::ItemCode::parse_plu(id).into_iter().collect(),
-            selling: catalog::Selling::default(),
+            selling: catalog::SellingOptions::default(),
         }
     }
 
@@ -391,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn every_slip_of_one_letter_finds_the_item_on_any_page() {
+    fn any_single_typo_finds_the_item_on_any_page() {
         let mut index = ItemIndex::new(BookVersion(1));
         for n in 0..PAGE_ROWS {
             index.push(&item(&format!("n{n}"), "Tea", "grocery"));
@@ -400,12 +407,12 @@ mod tests {
         let mut typed = vec!["ts-red".to_owned()];
         let word: Vec<char> = "молоко".chars().collect();
         for at in 0..word.len() - 1 {
-            let mut slips = [(); 4].map(|()| word.clone());
-            slips[0][at] = 'x';
-            slips[1].insert(at, 'x');
-            slips[2].remove(at);
-            slips[3].swap(at, at + 1);
-            typed.extend(slips.map(String::from_iter));
+            let mut typos = [(); 4].map(|()| word.clone());
+            typos[0][at] = 'x';
+            typos[1].insert(at, 'x');
+            typos[2].remove(at);
+            typos[3].swap(at, at + 1);
+            typed.extend(typos.map(String::from_iter));
         }
         for words in typed {
             assert_eq!(index.find(&words, 9), [ItemId::from("TS-RED")], "{words}");

@@ -1,7 +1,7 @@
-//! Who is asked for what a decision needs: the lane's scale, head office, and the other lanes.
+//! Fetches the data that a decision needs from the lane's scale, head office and other lanes.
 //!
-//! The register knows neither and waits for nobody. It says what it needs, and whoever handed it the command fetches
-//! that and hands it the command again: [`crate::register::RegisterHandle::decided`].
+//! The register does not know these sources and never waits for them. It reports what it needs, and the
+//! caller fetches that and resubmits the command. See [`crate::register::RegisterHandle::submit`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,70 +12,73 @@ use money::Quantity;
 use sale::{Lookups, Need};
 
 use crate::Core;
-use crate::head_office::chain_rights::ChainRights;
+use crate::head_office::chain_reservations::ChainReservations;
 use crate::head_office::hq_receipts::HqReceiptCache;
-use crate::register::rights::RightsClient;
+use crate::register::reservations::ReservationClient;
 use crate::replication::absent_lanes;
 
 /// A lane's scale.
 pub trait Scale: Send + Sync {
-    /// What is on it, once it has come to rest; why nobody can say, in words.
+    /// Returns the weight once it is stable, or a human-readable error.
     fn weigh(&self) -> BoxFuture<'static, Result<Quantity, String>>;
 }
 
-/// How long one command may wait for other lanes in all. With its own commit it stays within 100 ms (P2).
-pub const PATIENCE: Duration = Duration::from_millis(80);
-/// The most of it that a scale or head office can use up.
-const OTHERS_MAX: Duration = Duration::from_millis(30);
+/// The total time that one command may wait for other lanes. Together with its own commit, this keeps the
+/// command within 100 ms (P2).
+pub const WAIT_BUDGET: Duration = Duration::from_millis(80);
+/// The maximum share of the wait budget that the scale or head office can consume.
+const EXTERNAL_WAIT_MAX: Duration = Duration::from_millis(30);
 
 pub struct NeedSources {
     pub core: Core,
-    pub rights: RightsClient,
-    pub chain: Arc<ChainRights>,
+    pub reservations: ReservationClient,
+    pub chain: Arc<ChainReservations>,
     pub hq_receipts: Arc<HqReceiptCache>,
     pub scale: Option<Arc<dyn Scale>>,
 }
 
 impl NeedSources {
-    /// Fetches all of it at once, each for as long as it may take at most. `after` is the last entry of this lane's
+    /// Fetches all needs concurrently, each with its own timeout. `after` is the last entry of this lane's
     /// journal.
     pub async fn fetch(
         &self,
         needs: Vec<Need>,
         after: Seq,
         lookups: &mut Lookups,
-        patience: &mut Duration,
+        wait_budget: &mut Duration,
     ) {
         let began = self.core.clock.monotonic();
-        let (mut rights, mut elsewhere) = (Vec::new(), Vec::new());
+        let (mut reservations, mut chain_fetches) = (Vec::new(), Vec::new());
         for need in &needs {
             match need {
-                Need::Right(right) => rights.push(right.clone()),
-                Need::Elsewhere { what, is_awaited } => {
-                    elsewhere.push(self.chain.fetch(what.clone(), *is_awaited))
-                }
+                Need::Reservation(right) => reservations.push(right.clone()),
+                Need::ChainResource {
+                    resource,
+                    is_awaited,
+                } => chain_fetches.push(self.chain.fetch(resource.clone(), *is_awaited)),
                 Need::Journal(lane) => {
                     if let Err(error) = absent_lanes::collect(&self.core, *lane).await {
-                        tracing::warn!(%error, "a lane's last entries were not collected");
+                        tracing::warn!(%error, "failed to collect a lane's last entries");
                     }
                 }
-                Need::Weight | Need::Receipt(_) | Need::HoldReturn { .. } => {}
+                Need::Weight | Need::Receipt(_) | Need::ReserveReturn { .. } => {}
             }
         }
-        let counts = if rights.is_empty() {
-            OTHERS_MAX
+        let charged_max = if reservations.is_empty() {
+            EXTERNAL_WAIT_MAX
         } else {
-            PATIENCE
+            WAIT_BUDGET
         };
         let weight = self.weight(needs.contains(&Need::Weight));
         let (weight, ..) = join4(
             weight,
-            join_all(elsewhere),
+            join_all(chain_fetches),
             self.hq_receipts.fetch(&needs, after),
-            self.rights.fetch(rights, *patience, lookups),
+            self.reservations.fetch(reservations, *wait_budget, lookups),
         )
         .await;
-        *patience = patience.saturating_sub((self.core.clock.monotonic() - began).min(counts));
+        *wait_budget =
+            wait_budget.saturating_sub((self.core.clock.monotonic() - began).min(charged_max));
         lookups.fetched(needs, weight);
     }
 

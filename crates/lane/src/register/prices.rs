@@ -1,4 +1,4 @@
-//! What goods cost at this lane, and what gift cards hold, asked without the register.
+//! Price checks and gift card balance queries, which do not go through the register.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -6,54 +6,54 @@ use catalog::Reference;
 use ledger::StoreView;
 use money::Money;
 use sale::{
-    Context, PriceCheck, PromotionVerdict, Refusal, Register, Rights, gift_card_key, price_check,
-    why,
+    Context, PriceCheck, PromotionVerdict, Refusal, Register, Reservations, explain_promotions,
+    gift_card_key, price_check,
 };
 
 use crate::register::books::BookCache;
-use crate::register::rights::is_cut_off;
+use crate::register::reservations::is_offline;
 use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
 
-/// What price checks look things up with; the register has its own and is not held up by them.
+/// The caches used by price checks. The register has its own, so price checks never block it.
 #[derive(Default)]
 pub struct PriceQueries(Mutex<(BookCache, StoreTime)>);
 
 impl Lane {
-    /// What one of what a code stands for costs now, or why it is not sold.
+    /// Returns the current unit price of the item with this code, or the reason it cannot be sold.
     pub fn price_check(&self, code: &str) -> Result<Result<PriceCheck, Refusal>, LaneError> {
-        self.consult(|register, context| price_check(register.working(), code, context))
+        self.with_context(|register, context| price_check(register.active(), code, context))
     }
 
-    /// Has something worked out from the register as it stands and all that this lane knows. Nothing is
-    /// changed by it.
-    pub(crate) fn consult<T>(
+    /// Runs a read-only computation on the register's current state and the tentative store state.
+    pub(crate) fn with_context<T>(
         &self,
-        work_out: impl FnOnce(&Register, &Context<'_>) -> T,
+        compute: impl FnOnce(&Register, &Context<'_>) -> T,
     ) -> Result<T, LaneError> {
         let shared = &self.shared;
         let state = shared.register.state.borrow().clone();
-        let desk = shared.prices.0.lock();
-        let (books, time) = &mut *desk.unwrap_or_else(PoisonError::into_inner);
+        let caches = shared.prices.0.lock();
+        let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
         self.query(|queries| {
             let store = &queries.store;
-            let open = state.register.working().cart.as_ref();
+            let open = state.register.active().cart.as_ref();
             let pinned = open.map_or_else(|| store.version(), |cart| cart.book);
             let book = books.at(pinned, store)?;
             let newest = books.at(store.version(), store)?;
             let wall_ms = shared.providers.clock.wall_ms();
-            // Nothing is fetched for a question, so a lane that can ask the store counts on getting its rights.
-            let shares = shared.register.sources.rights.shares();
-            let rights = match is_cut_off(&shared.core.consensus.status().borrow()) {
-                true => Rights::of(&shares, true),
-                false => Rights::SOLE,
+            // A query fetches nothing, so a connected lane assumes that it would get the reservations it
+            // needs.
+            let shares = shared.register.sources.reservations.shares();
+            let reservations = match is_offline(&shared.core.consensus.status().borrow()) {
+                true => Reservations::of(&shares, true),
+                false => Reservations::UNCONTENDED,
             };
-            let worked_out = work_out(
+            let result = compute(
                 &state.register,
                 &Context {
                     reference: store,
                     book: &book,
-                    newest: &newest,
+                    latest_book: &newest,
                     in_training: false,
                     now: time.at(wall_ms, &store.settings().time_zone),
                     store: shared.core.identity.store,
@@ -62,36 +62,42 @@ impl Lane {
                     lane_name: &shared.core.identity.lane_name,
                     queries,
                     lookups: None,
-                    rights,
+                    reservations,
                     terminal: None,
                     keyed_hash: &|_| 0,
                     pin_matches: &|_, _| false,
                 },
             );
-            Ok(worked_out)
+            Ok(result)
         })
     }
 
-    /// What became of each promotion that the open sale's lines meet; `None` where no sale is open.
-    pub fn why(&self) -> Result<Option<Vec<PromotionVerdict>>, LaneError> {
+    /// Explains why each promotion that matches the open sale's lines was or was not applied. Returns `None`
+    /// if no sale is open.
+    pub fn explain_promotions(&self) -> Result<Option<Vec<PromotionVerdict>>, LaneError> {
         let shared = &self.shared;
         let state = shared.register.state.borrow().clone();
-        let Some(cart) = &state.register.working().cart else {
+        let Some(cart) = &state.register.active().cart else {
             return Ok(None);
         };
-        let desk = shared.prices.0.lock();
-        let (books, time) = &mut *desk.unwrap_or_else(PoisonError::into_inner);
+        let caches = shared.prices.0.lock();
+        let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
         self.read(|tables| {
             let store = StoreView::new(tables);
             let book = books.at(cart.book, &store)?;
             let settings = store.settings();
             let now = time.at(shared.providers.clock.wall_ms(), &settings.time_zone);
             store.check()?;
-            Ok(Some(why(cart, &book, now, settings.currency)))
+            Ok(Some(explain_promotions(
+                cart,
+                &book,
+                now,
+                settings.currency,
+            )))
         })
     }
 
-    /// What a gift card holds as far as this lane knows; `None` where it was never loaded.
+    /// Returns a gift card's balance as far as this lane knows, or `None` if the card was never loaded.
     pub fn gift_card(&self, number: &str) -> Result<Option<Money>, LaneError> {
         self.query(|queries| {
             let minor = queries.store.credit_minor(&gift_card_key(number))?;

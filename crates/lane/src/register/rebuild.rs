@@ -1,24 +1,24 @@
-//! The register from its journal, as every start finds it, and the checkpoints that keep that short.
+//! Rebuilds the register from its journal at startup, and writes the checkpoints that keep this fast.
 
 use ledger::{Entry, EntryBody, Fact, Head, Hlc, Seq};
 use sale::{Event, Register, evolve};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, mpsc};
 
-use super::answered::{Answered, REQUESTS_KEPT};
-use super::{ReceiptMark, RegisterError, RegisterParts, Task, Volatile};
+use super::response_cache::{CACHED_RESPONSES_MAX, ResponseCache};
+use super::{ReceiptMark, RegisterDeps, RegisterError, RegisterTask, WorkingState};
 use crate::register::books::BookCache;
 use crate::store_time::StoreTime;
 
-/// Journal entries between two checkpoints of the register.
-const CHECKPOINT_EVERY: Seq = 2000;
-/// Entries read from the journal at once while the register is rebuilt.
+/// The number of journal entries between checkpoints.
+const CHECKPOINT_INTERVAL: Seq = 2000;
+/// The number of entries read at once during a rebuild.
 const REPLAY_PAGE: usize = 2000;
 const REPLAY_PAGE_BYTES: usize = 8 * 1024 * 1024;
 
 const CHECKPOINT_FILE: &str = "register.checkpoint";
 
-/// The register at a moment in its journal.
+/// The register's state at one position in its journal.
 #[derive(Serialize, Deserialize)]
 struct Checkpoint {
     format: u32,
@@ -27,21 +27,21 @@ struct Checkpoint {
     register: Register,
 }
 
-impl Task {
-    /// The register as its journal leaves it.
+impl RegisterTask {
+    /// Rebuilds the register by replaying its journal.
     pub(super) fn rebuild(
-        parts: RegisterParts,
+        parts: RegisterDeps,
         receipts: mpsc::UnboundedSender<ReceiptMark>,
-    ) -> Result<Task, RegisterError> {
-        let mut task = Task {
-            now: Volatile {
+    ) -> Result<RegisterTask, RegisterError> {
+        let mut task = RegisterTask {
+            current: WorkingState {
                 register: Register::default(),
                 head: Head::default(),
             },
             time: StoreTime::default(),
             books: BookCache::default(),
             cluster_version: 0,
-            answered: Answered::default(),
+            responses: ResponseCache::default(),
             stopped: None,
             priced: None,
             checkpointed: 0,
@@ -51,24 +51,24 @@ impl Task {
         };
         if let Some(checkpoint) = task.read_checkpoint()? {
             task.checkpointed = checkpoint.head.next_seq - 1;
-            task.parts.core.stamps.resume(checkpoint.hlc);
-            task.now = Volatile {
+            task.parts.core.hybrid_clock.resume(checkpoint.hlc);
+            task.current = WorkingState {
                 register: checkpoint.register,
                 head: checkpoint.head,
             };
         }
-        let fold_from = task.now.head.next_seq;
-        // Some entries before the checkpoint are read for the ids of their commands alone.
-        let ids_from = fold_from.saturating_sub(REQUESTS_KEPT as Seq).max(1);
+        let fold_from = task.current.head.next_seq;
+        // Also read some entries before the checkpoint, but only to recover their command ids.
+        let ids_from = fold_from.saturating_sub(CACHED_RESPONSES_MAX as Seq).max(1);
         task.replay(ids_from, |task, entry, body| {
             if entry.seq >= fold_from {
-                task.now.head = Head {
+                task.current.head = Head {
                     next_seq: entry.seq + 1,
                     hash: entry.hash(),
                 };
-                task.parts.core.stamps.resume(body.hlc);
+                task.parts.core.hybrid_clock.resume(body.hlc);
                 if let Fact::Register { event, .. } = &body.fact {
-                    evolve(&mut task.now.register, event);
+                    evolve(&mut task.current.register, event);
                 }
             }
             if let Fact::Register {
@@ -76,12 +76,12 @@ impl Task {
                 request: Some(id),
             } = body.fact
             {
-                task.answered.remember_event(id, entry.seq, event);
+                task.responses.remember_event(id, entry.seq, event);
             }
         })?;
         let store = task.parts.core.tentative.clone();
         task.priced = store.read(|tables| {
-            let moment = task.moment(tables);
+            let moment = task.store_snapshot(tables);
             task.price_cart(&moment)
         })??;
         Ok(task)
@@ -91,7 +91,7 @@ impl Task {
     fn replay(
         &mut self,
         mut from: Seq,
-        mut each: impl FnMut(&mut Task, &Entry, EntryBody),
+        mut each: impl FnMut(&mut RegisterTask, &Entry, EntryBody),
     ) -> Result<(), RegisterError> {
         let lane = self.parts.core.identity.lane;
         loop {
@@ -111,12 +111,12 @@ impl Task {
         }
     }
 
-    /// The checkpoint, if there is one that belongs to this journal.
+    /// Returns the checkpoint, if one exists and belongs to this journal.
     fn read_checkpoint(&self) -> Result<Option<Checkpoint>, RegisterError> {
         let Some(bytes) = self.parts.core.disk.read(CHECKPOINT_FILE)? else {
             return Ok(None);
         };
-        // Whatever is wrong with a checkpoint, the journal has it all.
+        // A bad checkpoint can be ignored, because the journal has all the data.
         let Ok(checkpoint) = cbor4ii::serde::from_slice::<Checkpoint>(&bytes) else {
             return Ok(None);
         };
@@ -137,17 +137,17 @@ impl Task {
         Ok(marks)
     }
 
-    /// Between two sales, so that no cashier waits for it.
+    /// Writes a checkpoint if one is due. This happens only between sales, so that no cashier waits for it.
     pub(super) fn checkpoint_if_due(&mut self) {
-        let seq = self.now.head.next_seq - 1;
-        if self.now.register.cart.is_some() || seq < self.checkpointed + CHECKPOINT_EVERY {
+        let seq = self.current.head.next_seq - 1;
+        if self.current.register.cart.is_some() || seq < self.checkpointed + CHECKPOINT_INTERVAL {
             return;
         }
         let checkpoint = Checkpoint {
             format: 1,
-            head: self.now.head,
-            hlc: self.parts.core.stamps.newest(),
-            register: self.now.register.clone(),
+            head: self.current.head,
+            hlc: self.parts.core.hybrid_clock.newest(),
+            register: self.current.register.clone(),
         };
         let bytes = cbor4ii::serde::to_vec(Vec::new(), &checkpoint);
         let bytes = bytes.expect("plain data always encodes");
@@ -158,7 +158,7 @@ impl Task {
     }
 }
 
-/// The mark of a receipt, where the fact is one.
+/// Returns a receipt mark if the fact is a completed sale.
 fn receipt_mark(seq: Seq, fact: &Fact) -> Option<ReceiptMark> {
     match fact {
         Fact::Register {

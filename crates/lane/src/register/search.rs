@@ -1,13 +1,12 @@
-//! Finding items by words of their name, their department or a code, and customers by what they say of
-//! themselves.
+//! Searches for items by name, department or code, and for customers by their contact details.
 //!
-//! Accents and capitals do not matter. Where nothing has all the words, a letter may be wrong.
+//! Item search ignores case and accents. If nothing matches all the words, one typo per word is tolerated.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::{ItemFound, price_with_unit};
+use api::{ItemMatch, price_with_unit};
 use catalog::{Customer, CustomerId, Item, ItemCode, ItemId, Reference};
 use ledger::StoreView;
 use providers::Clock;
@@ -18,25 +17,25 @@ use crate::LaneError;
 use crate::register::item_index::ItemIndex;
 use crate::tentative::TentativeReader;
 
-/// Items read at a time, so that a search in a large catalog holds up nothing else for long.
+/// The number of items read at a time, so that searching a large catalog does not block other tasks for long.
 pub const PAGE: usize = 1000;
-/// The most items, or customers, that one search answers.
+/// The maximum number of items or customers that one search returns.
 const FOUND_MAX: usize = 30;
-/// While items change again and again, as in an import, so long the index stays as it is.
-const INDEX_KEPT_FOR: Duration = Duration::from_secs(5);
+/// How long an index is reused without checking for changes. This avoids constant rebuilds during an import.
+const INDEX_TTL: Duration = Duration::from_secs(5);
 
-/// Looks for items in an index that is kept from one letter to the next.
+/// Searches for items, using an index that is cached between keystrokes.
 #[derive(Default)]
 pub struct ItemSearch {
-    kept: Mutex<Option<Kept>>,
-    /// Held while a new index is made. Searches use the old one meanwhile.
+    cached: Mutex<Option<CachedIndex>>,
+    /// Held while a new index is being built. Searches use the old index in the meantime.
     building: Mutex<()>,
 }
 
 #[derive(Clone)]
-struct Kept {
+struct CachedIndex {
     index: Arc<ItemIndex>,
-    /// When it was made, by the lane's monotonic clock.
+    /// When the index was built, on the lane's monotonic clock.
     at: Duration,
 }
 
@@ -46,13 +45,13 @@ impl ItemSearch {
         state: &StateReader,
         clock: &dyn Clock,
         words: &str,
-    ) -> Result<Vec<ItemFound>, LaneError> {
+    ) -> Result<Vec<ItemMatch>, LaneError> {
         let index = self.index(state, clock).await?;
         let ids = index.find(words, FOUND_MAX);
         let found = state.read(|tables| {
             let store = StoreView::new(tables);
             let items = ids.iter().filter_map(|id| store.item(id));
-            let found: Vec<ItemFound> = items.map(|item| describe(&item, &store)).collect();
+            let found: Vec<ItemMatch> = items.map(|item| describe(&item, &store)).collect();
             store.check().map(|()| found)
         })??;
         Ok(found)
@@ -63,16 +62,16 @@ impl ItemSearch {
         state: &StateReader,
         clock: &dyn Clock,
     ) -> Result<Arc<ItemIndex>, LaneError> {
-        let kept = self.kept.lock().await.clone();
-        match kept.filter(|kept| {
-            self.building.try_lock().is_err() || clock.monotonic() < kept.at + INDEX_KEPT_FOR
+        let cached = self.cached.lock().await.clone();
+        match cached.filter(|cached| {
+            self.building.try_lock().is_err() || clock.monotonic() < cached.at + INDEX_TTL
         }) {
-            Some(kept) => Ok(kept.index),
+            Some(cached) => Ok(cached.index),
             None => self.refresh(state, clock).await,
         }
     }
 
-    /// The index of the items as they are now.
+    /// Returns an up-to-date index, rebuilding it if necessary.
     pub async fn refresh(
         &self,
         state: &StateReader,
@@ -80,9 +79,9 @@ impl ItemSearch {
     ) -> Result<Arc<ItemIndex>, LaneError> {
         let _building = self.building.lock().await;
         let version = state.read(|tables| StoreView::new(tables).version())?;
-        let kept = self.kept.lock().await.clone();
-        if let Some(kept) = kept.filter(|kept| kept.index.version == version) {
-            return Ok(kept.index);
+        let cached = self.cached.lock().await.clone();
+        if let Some(cached) = cached.filter(|cached| cached.index.version == version) {
+            return Ok(cached.index);
         }
         let mut index = ItemIndex::new(version);
         let mut after: Option<ItemId> = None;
@@ -97,7 +96,7 @@ impl ItemSearch {
             tokio::task::yield_now().await;
         }
         let index = Arc::new(index);
-        *self.kept.lock().await = Some(Kept {
+        *self.cached.lock().await = Some(CachedIndex {
             index: index.clone(),
             at: clock.monotonic(),
         });
@@ -105,14 +104,14 @@ impl ItemSearch {
     }
 }
 
-/// The customers who are found by these words, at most [`FOUND_MAX`] and whoever has them as their number, in
-/// order of their numbers.
+/// Returns up to [`FOUND_MAX`] customers that match `words`, ordered by number. An exact match on the
+/// customer number is always included.
 pub async fn customers(
     tentative: &TentativeReader,
     words: &str,
 ) -> Result<Vec<Customer>, LaneError> {
     let number = CustomerId(words.trim().to_owned());
-    // Their number may stand for another one's.
+    // The number may be an alias of a merged customer.
     let by_number = tentative.read(|tables| StoreView::new(tables).customer_of(&number))??;
     let by_number = by_number.map(|customer| (customer.id.clone(), customer));
     let mut found: BTreeMap<CustomerId, Customer> = by_number.into_iter().collect();
@@ -124,24 +123,24 @@ pub async fn customers(
             break;
         };
         after = Some(last.id.clone());
-        let theirs = page
+        let matching = page
             .into_iter()
-            .filter(|customer| customer.is_found_by(words));
-        let theirs = theirs.take(FOUND_MAX - found.len());
-        found.extend(theirs.map(|customer| (customer.id.clone(), customer)));
+            .filter(|customer| customer.matches_search(words));
+        let matching = matching.take(FOUND_MAX - found.len());
+        found.extend(matching.map(|customer| (customer.id.clone(), customer)));
         tokio::task::yield_now().await;
     }
     Ok(found.into_values().collect())
 }
 
-/// How an item is shown in a list, with the code that sells it.
-pub fn describe(item: &Item, store: &StoreView<'_>) -> ItemFound {
+/// Builds an item's search result, including the code to enter to sell it.
+pub fn describe(item: &Item, store: &StoreView<'_>) -> ItemMatch {
     let plu = item.codes.iter().find_map(|code| match code {
         ItemCode::Plu(plu) => Some(plu.to_string()),
         _ => None,
     });
     let department = store.department(&item.department);
-    ItemFound {
+    ItemMatch {
         code: plu.unwrap_or_else(|| item.id.0.clone()),
         description: item.description.clone(),
         department: department.map_or_else(|| item.department.0.clone(), |named| named.name),

@@ -1,5 +1,5 @@
-//! What this lane does for siblings that are gone: it collects their last entries, and as the leader it reports
-//! what they left behind.
+//! Handles peers that are offline. Any lane can collect their last entries, and the leader reports the sales
+//! and reservations they left stranded.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,25 +12,25 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::{Core, LaneError};
 
-/// How long a lane must be away before a person is told: longer than a restart takes.
-const AWAY_FOR: Duration = Duration::from_secs(20);
-const LOOK_EVERY: Duration = Duration::from_secs(5);
-/// How long a take-over waits for siblings, among which may be a frozen one.
-const COLLECT_LIMIT: Duration = Duration::from_millis(25);
+/// How long a lane must be offline before it is reported. This is longer than a restart takes.
+const REPORT_AFTER: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// How long a takeover waits for peers, one of which may be frozen.
+const COLLECT_TIMEOUT: Duration = Duration::from_millis(25);
 
 impl Core {
-    /// Whether a sibling is connected, and was heard from in the last seconds.
-    pub(crate) fn reaches(&self, lane: &LaneRecord) -> bool {
+    /// Whether a peer is connected and was heard from in the last few seconds.
+    pub(crate) fn can_reach(&self, lane: &LaneRecord) -> bool {
         lane.is_member()
             && self
                 .network
                 .connected()
                 .contains(&PeerId(lane.peer.clone()))
-            && self.run_registry.seen(lane.lane).is_some()
+            && self.incarnations.seen(lane.lane).is_some()
     }
 }
 
-/// Fetches what any sibling has of a lane's journal beyond the copy here.
+/// Fetches from peers any entries of a lane's journal that the local replica lacks.
 pub async fn collect(core: &Core, number: u32) -> Result<(), LaneError> {
     let lanes = core.state.read(|tables| StoreView::new(tables).lanes())??;
     let other = lanes
@@ -40,15 +40,15 @@ pub async fn collect(core: &Core, number: u32) -> Result<(), LaneError> {
         return Ok(());
     };
     let (from, peers) = (core.journal.head(lane).next_seq, core.network.connected());
-    let asked = peers.iter().map(|peer| {
-        core.links.ask(
+    let requests = peers.iter().map(|peer| {
+        core.rpc.call(
             peer,
-            StreamClass::Copies,
+            StreamClass::Replication,
             LaneRequest::Entries { lane, from },
-            COLLECT_LIMIT,
+            COLLECT_TIMEOUT,
         )
     });
-    let answers = join_all(asked)
+    let answers = join_all(requests)
         .await
         .into_iter()
         .filter_map(|answer| match answer {
@@ -60,8 +60,8 @@ pub async fn collect(core: &Core, number: u32) -> Result<(), LaneError> {
             _ => None,
         });
     if let Some(entries) = answers.max_by_key(Vec::len) {
-        core.stamps.see(&entries);
-        core.journal.store_copies(entries).await?;
+        core.hybrid_clock.observe_entries(&entries);
+        core.journal.store_replicas(entries).await?;
     }
     Ok(())
 }
@@ -69,7 +69,7 @@ pub async fn collect(core: &Core, number: u32) -> Result<(), LaneError> {
 pub async fn report(core: Core) {
     let mut away = BTreeMap::new();
     loop {
-        core.clock.sleep(LOOK_EVERY).await;
+        core.clock.sleep(POLL_INTERVAL).await;
         if !core.consensus.status().borrow().is_leader {
             away.clear();
             continue;
@@ -77,23 +77,24 @@ pub async fn report(core: Core) {
         match overdue(&core, &mut away) {
             Ok(reports) => {
                 for report in reports {
-                    planted::sometimes!("a lane is away with a sale or rights");
-                    // If it fails, it is tried again with the next look.
-                    drop(core.proposer.propose(&report, LOOK_EVERY).await);
+                    failpoints::sometimes!("a lane is away with a sale or reservations");
+                    // If this fails, the next poll retries it.
+                    drop(core.proposer.propose(&report, POLL_INTERVAL).await);
                 }
             }
-            Err(error) => tracing::warn!(%error, "lanes that are away were not looked at"),
+            Err(error) => tracing::warn!(%error, "failed to check for offline lanes"),
         }
     }
 }
 
-/// The end of a lane's journal and its newest share.
-type LastHeard = (Seq, Option<ShareId>);
+/// A lane's journal head and its newest share.
+type LastKnownState = (Seq, Option<ShareId>);
 
-/// `away` has what was last heard of each absent lane, and since when.
+/// Returns the reports that are due. `away` holds each offline lane's last known state and the time since
+/// which it has not changed.
 fn overdue(
     core: &Core,
-    away: &mut BTreeMap<LaneId, (LastHeard, Duration)>,
+    away: &mut BTreeMap<LaneId, (LastKnownState, Duration)>,
 ) -> Result<Vec<Proposal>, LaneError> {
     let now = core.clock.monotonic();
     let before = std::mem::take(away);
@@ -102,17 +103,17 @@ fn overdue(
         for record in store.lanes()? {
             let (lane, next_seq) = (record.lane, record.head.next_seq);
 
-            if lane == core.identity.lane || core.reaches(&record) {
+            if lane == core.identity.lane || core.can_reach(&record) {
                 continue;
             }
-            let (mut newest, mut fence) = (None, AWAY_FOR);
+            let (mut newest, mut fence) = (None, REPORT_AFTER);
             for escrow in store.escrows()? {
-                for holder in escrow.parts.keys() {
+                for holder in escrow.holdings.keys() {
                     if let Holder::Share(of, id) = holder
                         && *of == lane
                     {
                         newest = newest.max(Some(*id));
-                        fence = fence.max(Duration::from_millis(fence_ms(escrow.what.kind())));
+                        fence = fence.max(Duration::from_millis(fence_ms(escrow.resource.kind())));
                     }
                 }
             }
@@ -121,12 +122,12 @@ fn overdue(
                 .filter(|(heard, _)| *heard == (next_seq, newest))
                 .map_or(now, |(_, since)| *since);
             away.insert(lane, ((next_seq, newest), since));
-            let is_fenced = now - since >= fence;
-            if now - since >= AWAY_FOR && !store.stranded(&record, is_fenced)?.is_empty() {
-                reports.push(Proposal::Away {
+            let leases_expired = now - since >= fence;
+            if now - since >= REPORT_AFTER && !store.stranded(&record, leases_expired)?.is_empty() {
+                reports.push(Proposal::LaneUnreachable {
                     lane,
                     next_seq,
-                    is_fenced,
+                    leases_expired,
                 });
             }
         }

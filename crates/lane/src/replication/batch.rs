@@ -1,36 +1,36 @@
-//! How much is sent to another lane at a time.
+//! Adapts the size of the batches sent to another lane.
 //!
-//! Invariant: whatever the link carries, one batch ends up small enough to get through before its
-//! sender gives up. Without that, a slow link would carry the same too large batch again and again.
+//! Invariant: on any link, batches eventually become small enough to arrive before the sender times out.
+//! Otherwise a slow link would carry the same oversized batch forever.
 
-/// The most bytes of entries in a batch.
+/// The maximum batch size in bytes.
 const BYTES_MAX: usize = 512 * 1024;
-/// The least: a batch has at least one entry, however large.
+/// The minimum batch size limit. A batch always holds at least one entry, however large.
 const BYTES_MIN: usize = 2 * 1024;
 
-/// The size of the next batch: a quarter after a failure, twice as much after a success.
+/// The size limit for the next batch. It drops to a quarter after a failure and doubles after a success.
 #[derive(Debug)]
-pub struct Batch {
+pub struct BatchSizer {
     bytes_max: usize,
 }
 
-impl Batch {
-    pub fn new() -> Batch {
-        Batch {
+impl BatchSizer {
+    pub fn new() -> BatchSizer {
+        BatchSizer {
             bytes_max: BYTES_MAX,
         }
     }
 
-    /// The most bytes of entries to send next.
+    /// Returns the maximum number of bytes to send next.
     pub fn bytes_max(&self) -> usize {
         self.bytes_max
     }
 
-    pub fn arrived(&mut self) {
+    pub fn record_success(&mut self) {
         self.bytes_max = (self.bytes_max * 2).min(BYTES_MAX);
     }
 
-    pub fn failed(&mut self) {
+    pub fn record_failure(&mut self) {
         self.bytes_max = (self.bytes_max / 4).max(BYTES_MIN);
     }
 }
@@ -41,12 +41,12 @@ mod tests {
 
     #[test]
     fn batches_shrink_fast_and_grow_again_within_limits() {
-        let mut batch = Batch::new();
+        let mut batch = BatchSizer::new();
         let mut after = |arrived: &[bool], expected: usize| {
             for arrived in arrived {
                 match arrived {
-                    true => batch.arrived(),
-                    false => batch.failed(),
+                    true => batch.record_success(),
+                    false => batch.record_failure(),
                 }
             }
             assert_eq!(batch.bytes_max(), expected);

@@ -1,11 +1,11 @@
-//! When journal entries travel to the other lanes: receipts are offered to the store's log at once,
-//! everything else is batched for up to 50 ms.
+//! Controls when journal entries are sent to other lanes. Receipts are offered to the store's log
+//! immediately, and everything else is batched for up to 50 ms.
 //!
-//! Batching costs the cashier nothing: a scan is durable on its own lane already, and it leaves long
-//! before the next item is in hand. It saves each sibling a commit per scan, and the store's log an
-//! entry per scan. Copies to siblings are batched for 10 ms, unless a paper waits for one of them
-//! ([`FlushSignal::copy_at_once`]): once the lanes agree on a receipt it is on most of their disks, and
-//! the extra commits would only delay that.
+//! Batching does not delay the cashier: a scan is already durable on its own lane, and it is sent long before
+//! the next item is scanned. It saves one commit per scan on each peer and one entry per scan in the store's
+//! log. Replication to peers is batched for 10 ms unless printing is waiting for a replica
+//! ([`FlushSignal::replicate_now`]). A committed receipt is already on a majority of disks, and extra commits
+//! would only delay that.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,19 +14,19 @@ use ledger::Seq;
 use providers::SharedClock;
 use tokio::sync::watch;
 
-/// How long an entry may wait for others to go with it.
+/// How long an entry may wait for others to be batched with it.
 const LINGER: Duration = Duration::from_millis(50);
-/// The same for a copy, which is on a sibling's disk within 50 ms.
-const COPY_LINGER: Duration = Duration::from_millis(10);
+/// How long an entry may wait before it is replicated, so that it is on a peer's disk within 50 ms.
+const REPLICA_LINGER: Duration = Duration::from_millis(10);
 /// Flush without waiting once this many entries are pending.
 const PENDING_MAX: Seq = 64;
 
-/// Shared by whoever appends to this lane's journal and whoever sends it on.
+/// Shared by the tasks that append to this lane's journal and the tasks that send it.
 #[derive(Clone)]
 pub struct FlushSignal {
     clock: SharedClock,
     urgent: Arc<watch::Sender<Seq>>,
-    /// Up to which entry copies are waited for.
+    /// The highest entry for which a caller is waiting for a replica.
     awaited: Arc<watch::Sender<Seq>>,
 }
 
@@ -39,35 +39,35 @@ impl FlushSignal {
         }
     }
 
-    /// Entries up to `seq` are to travel at once.
+    /// Requests that entries up to `seq` be offered to the store immediately.
     pub fn flush(&self, seq: Seq) {
         raise(&self.urgent, seq);
     }
 
-    /// Entries up to `seq` are to be copied at once.
-    pub fn copy_at_once(&self, seq: Seq) {
+    /// Requests that entries up to `seq` be replicated immediately.
+    pub fn replicate_now(&self, seq: Seq) {
         raise(&self.awaited, seq);
     }
 
-    /// Returns when the entries from `from` on, the last being before `end`, should be offered.
-    pub async fn gather(&self, from: Seq, end: Seq) {
+    /// Waits until the entries in `from..end` should be offered to the store.
+    pub async fn wait_to_offer(&self, from: Seq, end: Seq) {
         self.linger(&self.urgent, LINGER, from, end).await;
     }
 
-    /// Returns when the entries from `from` on, the last being before `end`, should be copied.
-    pub async fn gather_copies(&self, from: Seq, end: Seq) {
-        self.linger(&self.awaited, COPY_LINGER, from, end).await;
+    /// Waits until the entries in `from..end` should be replicated.
+    pub async fn wait_to_replicate(&self, from: Seq, end: Seq) {
+        self.linger(&self.awaited, REPLICA_LINGER, from, end).await;
     }
 
-    /// Waits for more entries, unless one from `from` on is to be flushed at once.
-    async fn linger(&self, hurried: &watch::Sender<Seq>, limit: Duration, from: Seq, end: Seq) {
+    /// Waits for more entries, unless an entry at or after `from` must be flushed immediately.
+    async fn linger(&self, urgent: &watch::Sender<Seq>, limit: Duration, from: Seq, end: Seq) {
         if end.saturating_sub(from) >= PENDING_MAX {
             return;
         }
-        let mut hurried = hurried.subscribe();
+        let mut urgent = urgent.subscribe();
         tokio::select! {
             biased;
-            _ = hurried.wait_for(|seq| *seq >= from) => {}
+            _ = urgent.wait_for(|seq| *seq >= from) => {}
             () = self.clock.sleep(limit) => {}
         }
     }
@@ -91,10 +91,10 @@ mod tests {
 
     use super::*;
 
-    /// A clock on which no time ever goes by.
-    struct Stopped;
+    /// A clock that never advances.
+    struct FrozenClock;
 
-    impl Clock for Stopped {
+    impl Clock for FrozenClock {
         fn wall_ms(&self) -> u64 {
             0
         }
@@ -107,21 +107,21 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_urgent_or_many_goes_at_once() {
+    fn only_urgent_or_large_batches_flush_immediately() {
         let check = |urgent: Seq, from: Seq, end: Seq, at_once: bool| {
-            let flush_signal = FlushSignal::new(Arc::new(Stopped));
+            let flush_signal = FlushSignal::new(Arc::new(FrozenClock));
             flush_signal.flush(urgent);
-            let mut gather = std::pin::pin!(flush_signal.gather(from, end));
+            let mut gather = std::pin::pin!(flush_signal.wait_to_offer(from, end));
             let mut context = std::task::Context::from_waker(std::task::Waker::noop());
             let polled = gather.as_mut().poll(&mut context);
             let is_ready = matches!(polled, Poll::Ready(()));
             assert_eq!(is_ready, at_once, "urgent {urgent}, {from}..{end}");
-            // An entry that is offered at once is not copied at once.
-            let mut copies = std::pin::pin!(flush_signal.gather_copies(from, end));
+            // Offering an entry immediately does not also replicate it immediately.
+            let mut copies = std::pin::pin!(flush_signal.wait_to_replicate(from, end));
             let are_many = copies.as_mut().poll(&mut context).is_ready();
             assert_eq!(are_many, end - from >= PENDING_MAX, "copies {from}..{end}");
-            flush_signal.copy_at_once(from);
-            let mut awaited = std::pin::pin!(flush_signal.gather_copies(from, end));
+            flush_signal.replicate_now(from);
+            let mut awaited = std::pin::pin!(flush_signal.wait_to_replicate(from, end));
             assert!(awaited.as_mut().poll(&mut context).is_ready());
         };
         check(0, 1, 2, false);
@@ -133,11 +133,11 @@ mod tests {
     }
 
     #[test]
-    fn haste_is_never_taken_back() {
-        let flush_signal = FlushSignal::new(Arc::new(Stopped));
+    fn an_earlier_flush_request_does_not_cancel_a_later_one() {
+        let flush_signal = FlushSignal::new(Arc::new(FrozenClock));
         flush_signal.flush(7);
         flush_signal.flush(3);
-        let mut gather = std::pin::pin!(flush_signal.gather(7, 8));
+        let mut gather = std::pin::pin!(flush_signal.wait_to_offer(7, 8));
         let mut context = std::task::Context::from_waker(std::task::Waker::noop());
         assert!(gather.as_mut().poll(&mut context).is_ready());
     }

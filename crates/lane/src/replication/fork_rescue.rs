@@ -1,15 +1,15 @@
-//! What a machine with a copy of a lane's disk wrote under that lane's id.
+//! Salvages the entries that a clone of a lane's disk wrote under that lane's id.
 //!
-//! Two machines that work with one disk, be it one after the other or in two halves of a split store,
-//! write two journals with one beginning. Which of them is the lane's the store's log decides: that
-//! of which it takes the next entry first. Entries of the other one are found where they are held, be
-//! it as copies or as the own journal of a machine that joined again: by their hashes, at the same
-//! sequence numbers. Whoever holds them writes them into its own journal as they are
-//! ([`Fact::CarriedOver`](ledger::Fact::CarriedOver)), and only then forgets them as that lane's. So
-//! what was sold there is with all lanes and at head office, before a person, and counts nowhere twice.
+//! Two machines that run from the same disk image, either one after the other or on opposite sides of a
+//! partition, write two journals with a common prefix. The store's log decides which one is the lane's real
+//! journal: the one whose next entry is applied first. The other branch is detected by comparing hashes at
+//! the same sequence numbers. It may be held as a replica, or as the old journal of a machine that rejoined.
+//! The lane that holds it copies the entries unchanged into its own journal
+//! ([`Fact::Salvaged`](ledger::Fact::Salvaged)) and only then deletes the branch. Those sales therefore reach
+//! all lanes and head office, are flagged for review, and are never counted twice.
 //!
-//! Nothing here looks at the lane's own journal: a lane that finds that the store has another one than
-//! itself says so ([`MembershipFault::Parted`](crate::cluster::heartbeat::MembershipFault)) and is to join again.
+//! This module never salvages the lane's own journal. A lane that finds that its journal differs from the
+//! store's reports [`MembershipFault::Forked`](crate::cluster::heartbeat::MembershipFault) and must rejoin.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,14 +20,14 @@ use storage::{Journal, StateReader, StorageError};
 use crate::Core;
 use crate::register::RegisterHandle;
 
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-/// Applied entries looked at in one go.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The number of applied entries read at once.
 const PAGE: u64 = 500;
-/// Entries carried over in one commit.
-const CARRY_ENTRIES_MAX: usize = 100;
-const CARRY_BYTES_MAX: usize = 1024 * 1024;
-/// What an entry may have besides the one that it carries over.
-const AROUND_BYTES_MAX: usize = 1024;
+/// The maximum number of entries salvaged in one commit.
+const SALVAGE_ENTRIES_MAX: usize = 100;
+const SALVAGE_BYTES_MAX: usize = 1024 * 1024;
+/// The space reserved for the entry that wraps a salvaged entry.
+const WRAPPER_BYTES_MAX: usize = 1024;
 
 #[derive(Debug, thiserror::Error)]
 enum BranchError {
@@ -35,17 +35,17 @@ enum BranchError {
     Storage(#[from] StorageError),
     #[error(transparent)]
     Table(#[from] TableError),
-    #[error("entry {0:?} is too large to be carried over; it is kept as it is")]
+    #[error("entry {0:?} is too large to salvage; it is left in place")]
     TooLarge(Entry),
     #[error("this lane is closing")]
     Closing,
 }
 
-/// What is held of a lane.
-enum Found {
-    /// All that the store has applied, and no more.
-    AsApplied,
-    /// To be looked at again.
+/// The result of comparing a replica with the store.
+enum ReplicaStatus {
+    /// The replica holds exactly the entries that the store has applied.
+    Matches,
+    /// The replica must be checked again later.
     Undecided,
 }
 
@@ -54,21 +54,21 @@ pub struct ForkRescue {
     pub register: RegisterHandle,
 }
 
-/// Whether the store has other entries than `journal` of a lane that it has applied up to `applied`.
-/// False as long as the journal holds less than that.
-pub fn parts(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
+/// Whether `journal` disagrees with the store about a lane that the store has applied up to `applied`.
+/// Returns `false` while the journal holds fewer entries than that.
+pub fn diverges(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
     let held = last_before(journal, lane, applied)?;
     Ok(held.is_some_and(|entry| entry.hash() != applied.hash))
 }
 
-/// Whether the store has applied of `lane`, whose own journal this is, what it never wrote.
+/// Whether the store has applied entries for `lane` that the lane's own `journal` never contained.
 pub fn is_foreign(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
-    // What lies in the file counts: an entry is there before the journal tells how far it goes.
+    // Read from the file, because an entry is written there before the journal's head advances.
     let held = last_before(journal, lane, applied)?;
     Ok(applied.next_seq > 1 && held.is_none_or(|entry| entry.hash() != applied.hash))
 }
 
-/// The last entry before the end of a chain, if it is held.
+/// Returns the last entry before `end`, if the journal holds it.
 fn last_before(journal: &Journal, lane: LaneId, end: Head) -> Result<Option<Entry>, StorageError> {
     let Some(last) = end.next_seq.checked_sub(1).filter(|last| *last > 0) else {
         return Ok(None);
@@ -76,22 +76,22 @@ fn last_before(journal: &Journal, lane: LaneId, end: Head) -> Result<Option<Entr
     Ok(journal.read(lane, last, 1, 1)?.pop())
 }
 
-/// Tells whether the store has another entry of a lane where a run of that lane says that it started:
-/// as far as this lane has applied the store's log.
-pub fn judge(
+/// Returns a function that checks whether an incarnation's starting head conflicts with the store's entry at
+/// that position, as far as this lane has applied the log.
+pub fn fork_check(
     journal: Journal,
     state: StateReader,
 ) -> impl Fn(LaneId, Head) -> bool + Send + Sync + 'static {
-    move |lane, started| match starts_elsewhere(&journal, &state, lane, started) {
-        Ok(parts) => parts,
+    move |lane, started| match starts_on_fork(&journal, &state, lane, started) {
+        Ok(is_forked) => is_forked,
         Err(error) => {
-            tracing::error!(lane = %lane.short(), %error, "where a sibling started cannot be told");
+            tracing::error!(lane = %lane.short(), %error, "failed to check a peer's starting position for a fork");
             false
         }
     }
 }
 
-fn starts_elsewhere(
+fn starts_on_fork(
     journal: &Journal,
     state: &StateReader,
     lane: LaneId,
@@ -104,12 +104,12 @@ fn starts_elsewhere(
     if applied.next_seq < started.next_seq {
         return Ok(false);
     }
-    // Where this lane holds the store's journal of it, a look is enough.
+    // If the local replica matches the store, a single lookup is enough.
     let is_held = journal.head(lane).next_seq >= applied.next_seq;
-    if is_held && !parts(journal, lane, applied)? {
-        return Ok(parts(journal, lane, started)?);
+    if is_held && !diverges(journal, lane, applied)? {
+        return Ok(diverges(journal, lane, started)?);
     }
-    let mut before: Seq = state.read(|tables| StoreView::new(tables).entries())?? + 1;
+    let mut before: Seq = state.read(|tables| StoreView::new(tables).entry_count())?? + 1;
     while before > 1 {
         let page = page_before(state, before)?;
         let mut of_lane = page.iter().filter(|(_, entry)| entry.lane == lane);
@@ -122,7 +122,7 @@ fn starts_elsewhere(
     Ok(false)
 }
 
-/// Applied entries right before the global sequence `before`, in order.
+/// Returns the page of applied entries just before the global sequence number `before`, in order.
 fn page_before(state: &StateReader, before: Seq) -> Result<Vec<(Seq, Entry)>, BranchError> {
     let after = before.saturating_sub(PAGE + 1);
     let count = usize::try_from(before - after - 1).unwrap_or(usize::MAX);
@@ -130,73 +130,73 @@ fn page_before(state: &StateReader, before: Seq) -> Result<Vec<(Seq, Entry)>, Br
 }
 
 impl ForkRescue {
-    /// Looks over what is held of other lanes, for as long as this one runs.
-    pub async fn follow(self) {
+    /// Periodically checks the replicas of other lanes for forks. Runs until the lane closes.
+    pub async fn run(self) {
         let mut settled = BTreeMap::new();
         loop {
-            self.core.clock.sleep(LOOK_EVERY).await;
-            let doubted = self.core.journal.doubted();
+            self.core.clock.sleep(POLL_INTERVAL).await;
+            let doubted = self.core.journal.unverified();
             for (lane, end) in self.core.journal.heads() {
                 let is_settled = settled.get(&lane) == Some(&end) && !doubted.contains(&lane);
                 if lane == self.core.identity.lane || is_settled {
                     continue;
                 }
-                match self.look(lane, end).await {
-                    Ok(Found::AsApplied) => drop(settled.insert(lane, end)),
-                    Ok(Found::Undecided) => {}
+                match self.check_replica(lane, end).await {
+                    Ok(ReplicaStatus::Matches) => drop(settled.insert(lane, end)),
+                    Ok(ReplicaStatus::Undecided) => {}
                     Err(error) => {
-                        tracing::warn!(lane = %lane.short(), %error, "a branch is not carried over");
+                        tracing::warn!(lane = %lane.short(), %error, "failed to salvage a forked branch");
                     }
                 }
             }
         }
     }
 
-    /// Looks at what is held of a lane, which ends at `end`.
-    async fn look(&self, lane: LaneId, end: Head) -> Result<Found, BranchError> {
+    /// Checks the replica of a lane, which ends at `end`, and salvages any forked branch.
+    async fn check_replica(&self, lane: LaneId, end: Head) -> Result<ReplicaStatus, BranchError> {
         let applied = self
             .core
             .state
             .read(|tables| StoreView::new(tables).lane(lane))??;
         let Some(applied) = applied.map(|record| record.head) else {
-            return Ok(Found::Undecided);
+            return Ok(ReplicaStatus::Undecided);
         };
         let may_differ = match end.next_seq >= applied.next_seq {
-            true => parts(&self.core.journal, lane, applied)?,
-            false => self.core.journal.doubted().contains(&lane),
+            true => diverges(&self.core.journal, lane, applied)?,
+            false => self.core.journal.unverified().contains(&lane),
         };
         if !may_differ && end == applied {
-            self.core.journal.trust(lane);
-            return Ok(Found::AsApplied);
+            self.core.journal.mark_verified(lane);
+            return Ok(ReplicaStatus::Matches);
         }
         if !may_differ {
-            return Ok(Found::Undecided);
+            return Ok(ReplicaStatus::Undecided);
         }
-        let common = self.common(lane, end)?;
+        let common = self.common_prefix(lane, end)?;
         if common == end {
-            self.core.journal.trust(lane);
-            return Ok(Found::Undecided);
+            self.core.journal.mark_verified(lane);
+            return Ok(ReplicaStatus::Undecided);
         }
-        if !planted::is("branch-forgotten") {
-            self.carry_over(lane, common, end).await?;
+        if !failpoints::is("fork-not-salvaged") {
+            self.salvage(lane, common, end).await?;
         }
-        if self.core.journal.forget_branch(lane, common, end).await? {
+        if self.core.journal.delete_branch(lane, common, end).await? {
             let count = end.next_seq - common.next_seq;
             tracing::warn!(
                 lane = %lane.short(),
                 count,
-                "what a copy of that lane's disk wrote was carried over"
+                "salvaged entries written by a clone of that lane's disk"
             );
         }
-        Ok(Found::Undecided)
+        Ok(ReplicaStatus::Undecided)
     }
 
-    /// How far what is held of a lane is what the store has: at most up to `end`.
-    fn common(&self, lane: LaneId, end: Head) -> Result<Head, BranchError> {
+    /// Returns the end of the prefix that the replica shares with the store, which is at most `end`.
+    fn common_prefix(&self, lane: LaneId, end: Head) -> Result<Head, BranchError> {
         let mut before: Seq = self
             .core
             .state
-            .read(|tables| StoreView::new(tables).entries())??
+            .read(|tables| StoreView::new(tables).entry_count())??
             + 1;
         while before > 1 {
             let page = page_before(&self.core.state, before)?;
@@ -206,7 +206,7 @@ impl ForkRescue {
                     next_seq: entry.seq + 1,
                     hash: entry.hash(),
                 };
-                if !parts(&self.core.journal, lane, head)? {
+                if !diverges(&self.core.journal, lane, head)? {
                     return Ok(head);
                 }
             }
@@ -215,34 +215,34 @@ impl ForkRescue {
         Ok(Head::default())
     }
 
-    /// Writes what is held behind `common` into this lane's own journal, but for what the store has
-    /// been given already.
-    async fn carry_over(&self, lane: LaneId, common: Head, end: Head) -> Result<(), BranchError> {
+    /// Copies the replica's entries after `common` into this lane's own journal, skipping those that were
+    /// already salvaged.
+    async fn salvage(&self, lane: LaneId, common: Head, end: Head) -> Result<(), BranchError> {
         let mut next = common.next_seq;
         while next < end.next_seq {
-            let page = self
-                .core
-                .journal
-                .read(lane, next, CARRY_ENTRIES_MAX, CARRY_BYTES_MAX)?;
+            let page =
+                self.core
+                    .journal
+                    .read(lane, next, SALVAGE_ENTRIES_MAX, SALVAGE_BYTES_MAX)?;
             let Some(last) = page.last() else {
                 return Ok(());
             };
             next = last.seq + 1;
-            let is_too_large = |e: &&Entry| e.bytes.len() + AROUND_BYTES_MAX > ENTRY_BYTES_MAX;
+            let is_too_large = |e: &&Entry| e.bytes.len() + WRAPPER_BYTES_MAX > ENTRY_BYTES_MAX;
             if let Some(entry) = page.iter().find(is_too_large) {
                 return Err(BranchError::TooLarge(entry.clone()));
             }
-            let carried: Vec<bool> = self.core.state.read(|tables| {
+            let salvaged: Vec<bool> = self.core.state.read(|tables| {
                 let store = StoreView::new(tables);
                 let hashes = page.iter().map(Entry::hash);
-                let carried = hashes.map(|hash| store.is_carried_over(hash));
-                carried.collect::<Result<_, _>>()
+                let salvaged = hashes.map(|hash| store.is_salvaged(hash));
+                salvaged.collect::<Result<_, _>>()
             })??;
-            let new = page.into_iter().zip(carried).filter(|(_, known)| !known);
+            let new = page.into_iter().zip(salvaged).filter(|(_, known)| !known);
             let new: Vec<Entry> = new.map(|(entry, _)| entry).collect();
             if !new.is_empty() {
-                let carried = self.register.carry_over(new).await;
-                carried.ok_or(BranchError::Closing)??;
+                let salvaged = self.register.salvage(new).await;
+                salvaged.ok_or(BranchError::Closing)??;
             }
         }
         Ok(())

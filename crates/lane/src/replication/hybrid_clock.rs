@@ -1,9 +1,9 @@
-//! The hybrid clock of this lane: what it writes is stamped later than all that it had seen, its own
-//! entries and its siblings', whatever their wall clocks say.
+//! This lane's hybrid logical clock. Every entry the lane writes has a later timestamp than all entries it
+//! has seen, both its own and its peers', regardless of their wall clocks.
 //!
-//! Invariant: a stamp given out is later than every stamp given out before, and than every sibling's
-//! that was seen, unless that was further ahead of this lane's wall clock than [`Hlc::AHEAD_MS_MAX`]
-//! when it came. Stamps order what happened; nothing is priced or decided by them.
+//! Invariant: each new timestamp is later than all earlier ones from this lane and all timestamps seen from
+//! peers. The exception is a peer's timestamp that was more than [`Hlc::AHEAD_MS_MAX`] ahead of this lane's
+//! wall clock when it arrived. Timestamps only order events and never affect prices or decisions.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -14,8 +14,8 @@ use storage::{Journal, StorageError};
 
 #[derive(Default)]
 struct Latest {
-    stamp: Hlc,
-    /// A sibling's clock is far ahead, which is said once.
+    timestamp: Hlc,
+    /// Whether the warning about a peer's clock being far ahead has been logged.
     warned: bool,
 }
 
@@ -26,39 +26,39 @@ pub struct HybridClock {
 }
 
 impl HybridClock {
-    /// The clock of the lane `own`, which has seen all copies that the journal holds.
-    pub fn of(
+    /// Creates the clock for the lane `own`, advanced past all replicas in the journal.
+    pub fn from_journal(
         own: LaneId,
         journal: &Journal,
         clock: SharedClock,
     ) -> Result<Arc<HybridClock>, StorageError> {
-        let stamps = HybridClock {
+        let hybrid_clock = HybridClock {
             own,
             clock,
             latest: Mutex::default(),
         };
         for (lane, head) in journal.heads() {
             if lane != own {
-                stamps.follow_again(journal, lane, head.next_seq)?;
+                hybrid_clock.observe_replica(journal, lane, head.next_seq)?;
             }
         }
-        Ok(Arc::new(stamps))
+        Ok(Arc::new(hybrid_clock))
     }
 
-    /// Follows the newest entry before `end` of a sibling's journal that is not too far ahead. Whatever
-    /// its clock was set to since, what came before that was followed once.
-    fn follow_again(&self, journal: &Journal, of: LaneId, end: Seq) -> Result<(), StorageError> {
-        // Stamps grow within a journal: those that are followed come first.
+    /// Advances to the newest entry before `end` in a peer's journal that is not too far ahead. Earlier
+    /// entries were observed before the restart, whatever the peer's clock was set to later.
+    fn observe_replica(&self, journal: &Journal, of: LaneId, end: Seq) -> Result<(), StorageError> {
+        // Timestamps increase within a journal, so the acceptable ones form a prefix.
         let (mut followed, mut ahead) = (0, end);
         while followed + 1 < ahead {
-            // The newest first, which is followed but for clocks that are far off.
+            // Try the newest entry first, because it is acceptable unless the peer's clock is far off.
             let seq = match ahead == end {
                 true => end - 1,
                 false => followed.midpoint(ahead),
             };
             let entry = journal.read(of, seq, 1, 1)?.pop();
-            let stamp = entry.and_then(|entry| entry.stamp().ok());
-            match stamp.is_some_and(|stamp| self.hear(stamp)) {
+            let stamp = entry.and_then(|entry| entry.timestamp().ok());
+            match stamp.is_some_and(|stamp| self.observe(stamp)) {
                 true => followed = seq,
                 false => ahead = seq,
             }
@@ -70,50 +70,53 @@ impl HybridClock {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Goes on behind this lane's own newest entry, however far ahead its clock was then.
+    /// Advances to this lane's own newest timestamp, however far ahead it is.
     pub fn resume(&self, own: Hlc) {
         let mut latest = self.latest();
-        latest.stamp = latest.stamp.max(own);
+        latest.timestamp = latest.timestamp.max(own);
     }
 
-    /// The stamp of the next entry. One whose entry was not written is not used again.
+    /// Returns the timestamp for the next entry. A timestamp is never reused, even if its entry is not
+    /// written.
     pub fn next(&self) -> Hlc {
         let wall_ms = self.clock.wall_ms();
         let mut latest = self.latest();
-        latest.stamp = latest.stamp.tick(wall_ms);
-        latest.stamp
+        latest.timestamp = latest.timestamp.tick(wall_ms);
+        latest.timestamp
     }
 
-    /// The newest that was given out or followed.
+    /// Returns the newest timestamp that was issued or observed.
     pub fn newest(&self) -> Hlc {
-        self.latest().stamp
+        self.latest().timestamp
     }
 
-    /// Entries have come. Within a lane the last that is followed has the latest stamp; one that cannot
-    /// be read is for whoever stores or applies it to report.
-    pub fn see(&self, entries: &[Entry]) {
+    /// Advances past newly received entries. For each lane, only the last acceptable entry matters.
+    /// Undecodable entries are skipped here and reported by the code that stores or applies them.
+    pub fn observe_entries(&self, entries: &[Entry]) {
         let mut done = BTreeSet::from([self.own]);
         for entry in entries.iter().rev() {
-            if !done.contains(&entry.lane) && entry.stamp().is_ok_and(|stamp| self.hear(stamp)) {
+            if !done.contains(&entry.lane)
+                && entry.timestamp().is_ok_and(|stamp| self.observe(stamp))
+            {
                 done.insert(entry.lane);
             }
         }
     }
 
-    /// A sibling's stamp has come. Answers whether it is followed.
-    pub fn hear(&self, seen: Hlc) -> bool {
-        if planted::is("stamps-ignore-siblings") {
+    /// Advances past a peer's timestamp unless it is too far ahead. Returns whether it was accepted.
+    pub fn observe(&self, seen: Hlc) -> bool {
+        if failpoints::is("timestamps-ignore-peers") {
             return true;
         }
         let wall_ms = self.clock.wall_ms();
         let mut latest = self.latest();
-        latest.stamp = latest.stamp.merge(seen, wall_ms);
+        latest.timestamp = latest.timestamp.merge(seen, wall_ms);
         let is_ahead = seen.is_ahead_of(wall_ms);
         if is_ahead && !std::mem::replace(&mut latest.warned, true) {
             let ahead_s = (seen.wall_ms - wall_ms) / 1000;
             tracing::warn!(
                 ahead_s,
-                "a sibling's clock is ahead of this one: set both right"
+                "a peer's clock is ahead of this lane's: check both clocks"
             );
         }
         !is_ahead
@@ -134,12 +137,12 @@ mod tests {
 
     const STORE: StoreId = StoreId([1; 16]);
     const OWN: LaneId = LaneId([2; 16]);
-    const SIBLING: LaneId = LaneId([3; 16]);
+    const PEER: LaneId = LaneId([3; 16]);
     const NOW_MS: u64 = 1_795_000_000_000;
 
-    struct Stopped;
+    struct FrozenClock;
 
-    impl Clock for Stopped {
+    impl Clock for FrozenClock {
         fn wall_ms(&self) -> u64 {
             NOW_MS
         }
@@ -151,14 +154,14 @@ mod tests {
         }
     }
 
-    /// A sibling's journal, its entries stamped by how far its wall clock was ahead.
+    /// Builds a peer's journal in which each entry's timestamp is ahead by the given amount.
     fn journal(ahead_ms: &[u64]) -> Vec<Entry> {
         let mut head = Head::default();
         let entries = ahead_ms.iter().map(|ahead_ms| {
             let entry = Entry::seal(&EntryBody {
                 v: CLUSTER_VERSION,
                 store: STORE,
-                lane: SIBLING,
+                lane: PEER,
                 seq: head.next_seq,
                 prev: head.hash,
                 hlc: Hlc {
@@ -178,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn what_came_before_a_siblings_clock_was_set_far_ahead_is_followed_as_before_a_restart() {
+    fn ignores_timestamps_far_ahead_the_same_way_before_and_after_a_restart() {
         const FAR: u64 = Hlc::AHEAD_MS_MAX + 1;
         let check = |ahead_ms: &[u64], followed_ms: Option<u64>| {
             let entries = journal(ahead_ms);
@@ -191,12 +194,12 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let disk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
             let (held, _) = Journal::open(disk, STORE).unwrap();
-            let running = HybridClock::of(OWN, &held, Arc::new(Stopped)).unwrap();
-            running.see(&entries);
+            let running = HybridClock::from_journal(OWN, &held, Arc::new(FrozenClock)).unwrap();
+            running.observe_entries(&entries);
             assert_eq!(running.newest(), floor, "as they come: {ahead_ms:?}");
 
-            block_on(held.store_copies(entries)).unwrap();
-            let started = HybridClock::of(OWN, &held, Arc::new(Stopped)).unwrap();
+            block_on(held.store_replicas(entries)).unwrap();
+            let started = HybridClock::from_journal(OWN, &held, Arc::new(FrozenClock)).unwrap();
             assert_eq!(started.newest(), floor, "at a start: {ahead_ms:?}");
         };
         check(&[], None);

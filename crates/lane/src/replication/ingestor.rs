@@ -1,7 +1,8 @@
-//! Offers journal entries to the store's log: this lane's own at once, and the copies of others
-//! once their own lane seems unable to.
+//! Offers journal entries to the store's log. This lane's own entries are offered immediately, and replicas
+//! of another lane's entries are offered once that lane seems unable to offer them itself.
 //!
-//! Apply takes only the next entry of a lane, so it does no harm when several lanes offer the same.
+//! Apply accepts only the next entry of each lane, so it is harmless for several lanes to offer the same
+//! entry.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,33 +15,33 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::Core;
 use crate::cluster::propose::ProposeFailure;
-use crate::replication::batch::Batch;
+use crate::replication::batch::BatchSizer;
 use crate::replication::flush_signal::FlushSignal;
 
-/// Entries in one offer.
+/// The maximum number of entries in one offer.
 const OFFER_ENTRIES_MAX: usize = 500;
-/// How long an offer may wait for the store before it is made again.
-const OFFER_LIMIT: Duration = Duration::from_secs(5);
-/// After an offer that was not taken.
-const RETRY_AFTER: Duration = Duration::from_millis(250);
-/// How long a sibling's entries may wait, with their lane connected, before others offer them.
-const PATIENCE: Duration = Duration::from_secs(3);
-/// How long a lane may take to say what it has of its own journal.
-const HEADS_LIMIT: Duration = Duration::from_secs(2);
-/// How often held copies are looked over, and at which of these looks even where none has come: a
-/// lane's copies may be here before the store lists that lane.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
-const LOOKS_AT_LEAST: u64 = 5;
+/// How long an offer waits to be committed before it is retried.
+const OFFER_TIMEOUT: Duration = Duration::from_secs(5);
+/// The delay after an offer that was not accepted.
+const RETRY_DELAY: Duration = Duration::from_millis(250);
+/// How long a connected peer's entries may stay unapplied before other lanes offer them.
+const PEER_GRACE_PERIOD: Duration = Duration::from_secs(3);
+/// How long a lane may take to report its journal heads.
+const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often replicas are checked. Every `FULL_CHECK_ROUNDS` rounds they are checked even if nothing has
+/// arrived, because a lane's replicas may arrive before the store lists that lane.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const FULL_CHECK_ROUNDS: u64 = 5;
 
 pub struct Ingestor {
     pub core: Core,
     pub flush_signal: FlushSignal,
-    /// How far the store has taken this lane's entries, by the word of whoever leads it. Comes before
-    /// this lane has applied them itself.
-    pub agreed: watch::Sender<Seq>,
+    /// This lane's last committed sequence number, as reported by the leader. It is updated before this lane
+    /// applies the entries itself.
+    pub committed_seq: watch::Sender<Seq>,
 }
 
-/// How far the store has applied a lane, and where that lane can be found.
+/// A lane's applied journal head and its peer id.
 struct AppliedLane {
     head: Head,
     peer: PeerId,
@@ -50,7 +51,7 @@ impl Ingestor {
     /// Offers this lane's own entries as they become durable.
     pub async fn offer_own(self, mut commits: watch::Receiver<u64>) {
         let mut next = self.applied_next();
-        let mut batch = Batch::new();
+        let mut batch = BatchSizer::new();
         loop {
             commits.mark_unchanged();
             let end = self.core.journal.head(self.core.identity.lane).next_seq;
@@ -60,38 +61,40 @@ impl Ingestor {
                 }
                 continue;
             }
-            self.flush_signal.gather(next, end).await;
+            self.flush_signal.wait_to_offer(next, end).await;
             let entries = match self.read(self.core.identity.lane, next, &batch) {
                 Ok(entries) => entries,
                 Err(error) => {
-                    tracing::error!(%error, "own entries cannot be offered");
-                    self.core.clock.sleep(LOOK_EVERY).await;
+                    tracing::error!(%error, "failed to read this lane's entries to offer them");
+                    self.core.clock.sleep(POLL_INTERVAL).await;
                     continue;
                 }
             };
             match self.offer(entries).await {
-                // The store may have more of this lane than there is: a copy of its disk is at work.
+                // The store may have more of this lane's entries than the journal does, if a clone of its
+                // disk is running.
                 Ok(wanted)
                     if wanted.get(&self.core.identity.lane).is_some_and(|seq| {
-                        // More may have come since `end` was looked at, and was offered with it.
+                        // Entries appended after `end` was read may have been included in the offer.
                         *seq != next
                             && *seq <= self.core.journal.head(self.core.identity.lane).next_seq
                     }) =>
                 {
-                    batch.arrived();
-                    self.agreed
+                    batch.record_success();
+                    self.committed_seq
                         .send_replace(wanted[&self.core.identity.lane] - 1);
                     next = wanted[&self.core.identity.lane]
-                        + u64::from(planted::is("offer-skips-an-entry"));
+                        + u64::from(failpoints::is("offer-skips-an-entry"));
                 }
                 Ok(_) => {
-                    // Not taken: the admission of this lane may not be applied there yet.
-                    self.core.clock.sleep(RETRY_AFTER).await;
+                    // The offer was not accepted, possibly because this lane's admission has not been applied
+                    // yet.
+                    self.core.clock.sleep(RETRY_DELAY).await;
                     next = self.applied_next();
                 }
                 Err(ProposeFailure::NoQuorum) => {
-                    batch.failed();
-                    self.core.clock.sleep(RETRY_AFTER).await;
+                    batch.record_failure();
+                    self.core.clock.sleep(RETRY_DELAY).await;
                 }
                 Err(ProposeFailure::Closing) => return,
             }
@@ -105,27 +108,30 @@ impl Ingestor {
             .map_or(1, |applied| applied.head.next_seq)
     }
 
-    /// Offers copies of other lanes' entries that wait longer than they should.
-    pub async fn offer_held(self) {
+    /// Offers replicas of other lanes' entries that have been unapplied for too long.
+    pub async fn offer_overdue_replicas(self) {
         let mut waiting_since: BTreeMap<LaneId, (Seq, Duration)> = BTreeMap::new();
-        let mut batch = Batch::new();
+        let mut batch = BatchSizer::new();
         let mut held = BTreeMap::new();
-        for look in 0_u64.. {
-            self.core.clock.sleep(LOOK_EVERY).await;
+        for round in 0_u64.. {
+            self.core.clock.sleep(POLL_INTERVAL).await;
             let before = std::mem::replace(&mut held, self.core.journal.heads());
-            // Nothing waited, and nothing has come: the state need not be asked.
-            if waiting_since.is_empty() && before == held && !look.is_multiple_of(LOOKS_AT_LEAST) {
+            // Nothing was pending and nothing has arrived, so there is no need to read the state.
+            if waiting_since.is_empty()
+                && before == held
+                && !round.is_multiple_of(FULL_CHECK_ROUNDS)
+            {
                 continue;
             }
             let now = self.core.clock.monotonic();
             for (lane, from) in self.overdue(now, &mut waiting_since) {
-                if !self.may_speak_for(lane, from).await {
+                if !self.may_offer_for(lane, from).await {
                     continue;
                 }
-                match self.offer_copies(lane, from, &mut batch).await {
+                match self.offer_replicas(lane, from, &mut batch).await {
                     Ok(()) => {}
                     Err(ProposeFailure::NoQuorum) => {
-                        batch.failed();
+                        batch.record_failure();
                         break;
                     }
                     Err(ProposeFailure::Closing) => return,
@@ -134,7 +140,7 @@ impl Ingestor {
         }
     }
 
-    /// Lanes of which this one holds more than the store has applied, and has for too long.
+    /// Returns the lanes whose replicas have been ahead of the store for too long.
     fn overdue(
         &self,
         now: Duration,
@@ -146,7 +152,7 @@ impl Ingestor {
         for (lane, applied) in self.applied() {
             let next = applied.head.next_seq;
             let holds_more = held.get(&lane).is_some_and(|head| head.next_seq > next);
-            let is_skipped = planted::is("held-copies-not-offered");
+            let is_skipped = failpoints::is("replicas-not-offered");
             if lane == self.core.identity.lane || !holds_more || is_skipped {
                 waiting_since.remove(&lane);
                 continue;
@@ -155,63 +161,71 @@ impl Ingestor {
             if since.0 != next {
                 *since = (next, now);
             }
-            if !connected.contains(&applied.peer) || now.saturating_sub(since.1) > PATIENCE {
+            if !connected.contains(&applied.peer) || now.saturating_sub(since.1) > PEER_GRACE_PERIOD
+            {
                 overdue.push((lane, next));
             }
         }
         overdue
     }
 
-    /// Whether entries of `lane` from `from` on may be offered for it. What a lane in reach does not
-    /// have itself was written by a copy of its disk, and must not take the place of what it will
+    /// Whether this lane may offer `lane`'s entries starting at `from`. If a reachable lane does not have
+    /// those entries itself, a clone of its disk wrote them, and they must not displace the entries it will
     /// write.
-    async fn may_speak_for(&self, lane: LaneId, from: Seq) -> bool {
+    async fn may_offer_for(&self, lane: LaneId, from: Seq) -> bool {
         let applied = self.applied();
         let peer = applied.get(&lane).map(|applied| &applied.peer);
         let Some(peer) = peer.filter(|peer| self.core.network.connected().contains(peer)) else {
             return true;
         };
-        let asked = self
-            .core
-            .links
-            .ask(peer, StreamClass::Copies, LaneRequest::Heads, HEADS_LIMIT);
-        match asked.await {
+        let response = self.core.rpc.call(
+            peer,
+            StreamClass::Replication,
+            LaneRequest::Heads,
+            HEADS_TIMEOUT,
+        );
+        match response.await {
             Ok(LaneResponse::Heads(heads)) => {
                 heads.get(&lane).is_some_and(|head| head.next_seq > from)
             }
-            // It cannot be asked, so it cannot offer either.
+            // The lane is not responding, so it cannot offer the entries itself either.
             _ => true,
         }
     }
 
-    async fn offer_copies(
+    async fn offer_replicas(
         &self,
         lane: LaneId,
         mut next: Seq,
-        batch: &mut Batch,
+        batch: &mut BatchSizer,
     ) -> Result<(), ProposeFailure> {
         loop {
             let entries = match self.read(lane, next, batch) {
                 Ok(entries) if !entries.is_empty() => entries,
                 Ok(_) => return Ok(()),
                 Err(error) => {
-                    tracing::error!(%error, "held copies cannot be offered");
+                    tracing::error!(%error, "failed to read replicas to offer them");
                     return Ok(());
                 }
             };
             let count = entries.len();
             match self.offer(entries).await?.get(&lane) {
                 Some(wanted) if *wanted > next => {
-                    batch.arrived();
+                    batch.record_success();
                     next = *wanted;
                 }
                 _ => return Ok(()),
             }
-            tracing::info!(lane = %lane.short(), count, "copies were offered for their lane");
+            tracing::info!(lane = %lane.short(), count, "offered replicas on behalf of their lane");
         }
     }
 
-    fn read(&self, lane: LaneId, from: Seq, batch: &Batch) -> Result<Vec<Entry>, StorageError> {
+    fn read(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        batch: &BatchSizer,
+    ) -> Result<Vec<Entry>, StorageError> {
         self.core
             .journal
             .read(lane, from, OFFER_ENTRIES_MAX, batch.bytes_max())
@@ -219,10 +233,10 @@ impl Ingestor {
 
     async fn offer(&self, entries: Vec<Entry>) -> Result<BTreeMap<LaneId, Seq>, ProposeFailure> {
         let command = Proposal::Ingest { entries };
-        match self.core.proposer.propose(&command, OFFER_LIMIT).await? {
+        match self.core.proposer.propose(&command, OFFER_TIMEOUT).await? {
             Outcome::Ingested { next } => Ok(next),
             other => {
-                tracing::warn!(?other, "an offer was not taken");
+                tracing::warn!(?other, "an offer was not accepted");
                 Ok(BTreeMap::new())
             }
         }
@@ -242,11 +256,11 @@ impl Ingestor {
                 })
                 .collect(),
             Ok(Err(error)) => {
-                tracing::error!(%error, "the store's lanes cannot be read");
+                tracing::error!(%error, "failed to read the store's lanes");
                 BTreeMap::new()
             }
             Err(error) => {
-                tracing::error!(%error, "the store's lanes cannot be read");
+                tracing::error!(%error, "failed to read the store's lanes");
                 BTreeMap::new()
             }
         }

@@ -1,8 +1,8 @@
-//! Sends this lane's journal to every sibling that can be reached, quorum or not, so that a sale
-//! survives its lane.
+//! Replicates this lane's journal to every reachable peer, with or without a quorum, so that a sale survives
+//! the loss of its lane.
 //!
-//! One task per sibling: it learns how far the sibling holds this lane's journal and sends what is
-//! missing, batch after batch, each answered once it is durable there.
+//! There is one task per peer. It asks how much of the journal the peer has and sends the rest in batches.
+//! The peer acknowledges each batch once it is durable.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,55 +16,56 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::Core;
 use crate::cluster::rpc_client::RpcClient;
-use crate::replication::batch::Batch;
+use crate::replication::batch::BatchSizer;
 use crate::replication::flush_signal::FlushSignal;
 
-/// Entries in one batch.
+/// The maximum number of entries in one batch.
 const BATCH_ENTRIES_MAX: usize = 500;
-const ANSWER_LIMIT: Duration = Duration::from_secs(5);
-/// After a failure, before the sibling is tried again.
-const RETRY_AFTER: Duration = Duration::from_millis(500);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The delay before retrying a peer after a failure.
+const RETRY_DELAY: Duration = Duration::from_millis(500);
 
-/// How far each sibling holds this lane's journal: the next sequence it wants.
+/// For each peer, the next sequence number of this lane's journal that it needs.
 pub type MirrorProgress = watch::Receiver<BTreeMap<LaneId, Seq>>;
 
-/// The longest that anything waits for a copy.
-const COPY_LIMIT: Duration = Duration::from_millis(100);
+/// The maximum time that any caller waits for a replica.
+const REPLICA_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// Waits for copies of what should survive this lane before it goes out of its hands.
+/// Lets a caller wait until an entry is replicated before acting on it externally, so that the entry survives
+/// the loss of this lane.
 #[derive(Clone)]
-pub struct CopyWatch {
-    pub held: MirrorProgress,
+pub struct ReplicaWatch {
+    pub progress: MirrorProgress,
     pub flush_signal: FlushSignal,
     pub clock: SharedClock,
 }
 
-impl CopyWatch {
-    /// Returns once a sibling holds this lane's journal up to `seq`, and after [`COPY_LIMIT`] at the latest;
-    /// at once where no sibling was ever reached.
-    pub async fn has(&mut self, seq: Seq) {
-        if self.held.borrow().is_empty() {
+impl ReplicaWatch {
+    /// Waits until a peer holds this lane's journal up to `seq`, or until [`REPLICA_TIMEOUT`] elapses.
+    /// Returns immediately if no peer has ever been reached.
+    pub async fn wait_for_replica(&mut self, seq: Seq) {
+        if self.progress.borrow().is_empty() {
             return;
         }
-        self.flush_signal.copy_at_once(seq);
+        self.flush_signal.replicate_now(seq);
         let held = async {
             let has_it = |held: &BTreeMap<LaneId, Seq>| held.values().any(|next| *next > seq);
-            // It fails where the lane closes.
-            let _ = self.held.wait_for(has_it).await;
+            // This fails only if the lane is closing.
+            let _ = self.progress.wait_for(has_it).await;
         };
-        // No sale waits longer for a sibling that cannot be reached.
-        timeout(self.clock.as_ref(), COPY_LIMIT, held).await;
+        // The timeout ensures that an unreachable peer cannot delay a sale for long.
+        timeout(self.clock.as_ref(), REPLICA_TIMEOUT, held).await;
     }
 }
 
-/// Keeps one sender per sibling.
+/// Runs one sender task per peer.
 pub struct JournalMirror {
     lane: LaneId,
     journal: Journal,
-    links: Arc<RpcClient>,
+    rpc: Arc<RpcClient>,
     clock: SharedClock,
     flush_signal: FlushSignal,
-    held: watch::Sender<BTreeMap<LaneId, Seq>>,
+    progress: watch::Sender<BTreeMap<LaneId, Seq>>,
     senders: Mutex<BTreeMap<LaneId, AbortHandle>>,
 }
 
@@ -73,44 +74,44 @@ impl JournalMirror {
         Arc::new(JournalMirror {
             lane: core.identity.lane,
             journal: core.journal.clone(),
-            links: core.links.clone(),
+            rpc: core.rpc.clone(),
             clock: core.clock.clone(),
             flush_signal,
-            held: watch::Sender::default(),
+            progress: watch::Sender::default(),
             senders: Mutex::default(),
         })
     }
 
-    pub fn held(&self) -> MirrorProgress {
-        self.held.subscribe()
+    pub fn progress(&self) -> MirrorProgress {
+        self.progress.subscribe()
     }
 
-    pub fn watch(&self) -> CopyWatch {
-        CopyWatch {
-            held: self.held(),
+    pub fn watch(&self) -> ReplicaWatch {
+        ReplicaWatch {
+            progress: self.progress(),
             flush_signal: self.flush_signal.clone(),
             clock: self.clock.clone(),
         }
     }
 
-    /// Starts a sender for each sibling that has none, and ends those of lanes that have left.
-    pub fn set_siblings(self: &Arc<Self>, lanes: &[LaneRecord]) {
+    /// Starts a sender for each new peer and stops the senders of lanes that have left.
+    pub fn set_peers(self: &Arc<Self>, lanes: &[LaneRecord]) {
         let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
         for left in lanes.iter().filter(|record| !record.is_member()) {
             if let Some(sender) = senders.remove(&left.lane) {
                 sender.abort();
             }
         }
-        let siblings = lanes.iter().filter(|record| record.is_member());
-        for record in siblings.filter(|record| record.lane != self.lane) {
+        let members = lanes.iter().filter(|record| record.is_member());
+        for record in members.filter(|record| record.lane != self.lane) {
             senders.entry(record.lane).or_insert_with(|| {
-                let (copies, record) = (self.clone(), record.clone());
-                providers::spawn(copies.send_to(record)).abort_handle()
+                let (mirror, record) = (self.clone(), record.clone());
+                providers::spawn(mirror.send_to(record)).abort_handle()
             });
         }
     }
 
-    /// Ends every sender.
+    /// Stops all senders.
     pub fn close(&self) {
         let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
         for (_, sender) in std::mem::take(&mut *senders) {
@@ -118,71 +119,80 @@ impl JournalMirror {
         }
     }
 
-    async fn send_to(self: Arc<Self>, sibling: LaneRecord) {
-        let peer = PeerId(sibling.peer.clone());
+    async fn send_to(self: Arc<Self>, target: LaneRecord) {
+        let peer = PeerId(target.peer.clone());
         let mut commits = self.journal.subscribe();
-        let mut batch = Batch::new();
+        let mut batch = BatchSizer::new();
         loop {
-            let sent = self.bring_up_to_date(&sibling, &peer, &mut commits, &mut batch);
+            let sent = self.bring_up_to_date(&target, &peer, &mut commits, &mut batch);
             if let Err(reason) = sent.await {
-                batch.failed();
-                tracing::debug!(sibling = sibling.name, reason, "copies wait");
+                batch.record_failure();
+                tracing::debug!(
+                    sibling = target.name,
+                    reason,
+                    "failed to replicate to a peer"
+                );
             }
-            self.clock.sleep(RETRY_AFTER).await;
+            self.clock.sleep(RETRY_DELAY).await;
         }
     }
 
-    /// Sends all that is missing, then what is appended; returns when something goes wrong.
+    /// Sends the missing entries and then streams new ones. Returns only on an error.
     async fn bring_up_to_date(
         &self,
-        sibling: &LaneRecord,
+        target: &LaneRecord,
         peer: &PeerId,
         commits: &mut watch::Receiver<u64>,
-        batch: &mut Batch,
+        batch: &mut BatchSizer,
     ) -> Result<(), String> {
         let text = |error: &dyn std::fmt::Display| error.to_string();
-        let asked = self
-            .links
-            .ask(peer, StreamClass::Copies, LaneRequest::Heads, ANSWER_LIMIT);
-        let mut next = match asked.await.map_err(|e| text(&e))? {
+        let response = self.rpc.call(
+            peer,
+            StreamClass::Replication,
+            LaneRequest::Heads,
+            RESPONSE_TIMEOUT,
+        );
+        let mut next = match response.await.map_err(|e| text(&e))? {
             LaneResponse::Heads(heads) => heads.get(&self.lane).map_or(1, |head| head.next_seq),
-            other => return Err(format!("an unexpected answer: {other:?}")),
+            other => return Err(format!("unexpected response: {other:?}")),
         };
-        next += u64::from(planted::is("copies-skip-an-entry"));
-        self.note(sibling.lane, next);
+        next += u64::from(failpoints::is("replication-skips-an-entry"));
+        self.set_progress(target.lane, next);
         loop {
             commits.mark_unchanged();
             let end = self.journal.head(self.lane).next_seq;
             if end < next {
-                return Err("the sibling holds more of this journal than there is".to_owned());
+                return Err("the peer holds more of this journal than exists here".to_owned());
             }
             if end == next {
                 commits.changed().await.map_err(|e| text(&e))?;
                 continue;
             }
-            self.flush_signal.gather_copies(next, end).await;
+            self.flush_signal.wait_to_replicate(next, end).await;
             let entries = self
                 .journal
                 .read(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
                 .map_err(|e| text(&e))?;
-            let ask = LaneRequest::Copy { entries };
-            let asked = self.links.ask(peer, StreamClass::Copies, ask, ANSWER_LIMIT);
-            let held = match asked.await.map_err(|e| text(&e))? {
-                LaneResponse::Copied { next } => next.get(&self.lane).copied(),
-                other => return Err(format!("an unexpected answer: {other:?}")),
+            let request = LaneRequest::Replicate { entries };
+            let response = self
+                .rpc
+                .call(peer, StreamClass::Replication, request, RESPONSE_TIMEOUT);
+            let held = match response.await.map_err(|e| text(&e))? {
+                LaneResponse::Replicated { next } => next.get(&self.lane).copied(),
+                other => return Err(format!("unexpected response: {other:?}")),
             };
             match held {
                 Some(held) if held > next => next = held,
-                _ => return Err("the sibling did not take a copy".to_owned()),
+                _ => return Err("the peer did not store the batch".to_owned()),
             }
-            batch.arrived();
-            self.note(sibling.lane, next);
+            batch.record_success();
+            self.set_progress(target.lane, next);
         }
     }
 
-    fn note(&self, sibling: LaneId, next: Seq) {
-        self.held.send_modify(|held| {
-            held.insert(sibling, next);
+    fn set_progress(&self, target: LaneId, next: Seq) {
+        self.progress.send_modify(|held| {
+            held.insert(target, next);
         });
     }
 }

@@ -1,12 +1,12 @@
-//! What customers owe on account, in the store's books.
+//! Tests for customer account balances.
 
 use ledger::{ExceptionKind, Fact, Proposal};
 use sale::{CartId, Event, Tender, account_key};
 
-use crate::shop::{DAY, Journal, Shop, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
 
-/// A sale on account over zero, a payment of it below.
-pub fn moved(letter: char, customer: &str, minor: i64) -> Fact {
+/// Returns a sale on account if `minor` is positive, or a payment to the account if it is negative.
+pub fn account_change(letter: char, customer: &str, minor: i64) -> Fact {
     let cart = CartId {
         lane: lane(letter),
         number: 1,
@@ -31,26 +31,26 @@ pub fn moved(letter: char, customer: &str, minor: i64) -> Fact {
     completed(receipt)
 }
 
-fn ingest(shop: &mut Shop, journal: &mut Journal, fact: Fact) {
+fn ingest(store: &mut TestStore, journal: &mut Journal, fact: Fact) {
     let entries = vec![journal.write(fact)];
-    shop.apply(&Proposal::Ingest { entries });
+    store.apply(&Proposal::Ingest { entries });
 }
 
-fn owed(shop: &Shop, customer: &str) -> Option<i64> {
+fn owed(store: &TestStore, customer: &str) -> Option<i64> {
     let key = account_key(&customer.into());
-    shop.view().credit_minor(&key).unwrap()
+    store.view().credit_minor(&key).unwrap()
 }
 
 #[test]
-fn what_customers_owe_is_what_they_bought_less_what_they_paid() {
-    let mut shop = Shop::with_lanes("ab");
+fn account_balance_is_purchases_minus_payments() {
+    let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut shop, &mut a, moved('a', "700", 500));
-    ingest(&mut shop, &mut b, moved('b', "700", 300));
-    ingest(&mut shop, &mut b, moved('b', "701", 100));
-    ingest(&mut shop, &mut a, moved('a', "700", -600));
+    ingest(&mut store, &mut a, account_change('a', "700", 500));
+    ingest(&mut store, &mut b, account_change('b', "700", 300));
+    ingest(&mut store, &mut b, account_change('b', "701", 100));
+    ingest(&mut store, &mut a, account_change('a', "700", -600));
     assert_eq!(
-        (owed(&shop, "700"), owed(&shop, "701")),
+        (owed(&store, "700"), owed(&store, "701")),
         (Some(200), Some(100))
     );
     let merged = Event::CustomersMerged {
@@ -62,34 +62,37 @@ fn what_customers_owe_is_what_they_bought_less_what_they_paid() {
     };
     let request = None;
     let event = merged;
-    ingest(&mut shop, &mut a, Fact::Register { event, request });
-    // What comes later under the old number counts as the other one's.
-    ingest(&mut shop, &mut b, moved('b', "701", 50));
-    assert_eq!((owed(&shop, "700"), owed(&shop, "701")), (Some(350), None));
-    assert_eq!(shop.exceptions(), []);
+    ingest(&mut store, &mut a, Fact::Register { event, request });
+    // Later activity under the old number is attributed to the surviving customer.
+    ingest(&mut store, &mut b, account_change('b', "701", 50));
+    assert_eq!(
+        (owed(&store, "700"), owed(&store, "701")),
+        (Some(350), None)
+    );
+    assert_eq!(store.exceptions(), []);
 }
 
 #[test]
-fn who_owes_more_than_the_settings_say_is_put_before_a_person() {
-    let mut shop = Shop::with_lanes("ab");
+fn exceeding_the_account_limit_raises_an_exception() {
+    let mut store = TestStore::with_lanes("ab");
     let settings = catalog::Settings {
         account_limit_minor: Some(500),
         ..catalog::Settings::default()
     };
-    shop.change(vec![catalog::Record::Settings(settings)]);
+    store.change(vec![catalog::Record::Settings(settings)]);
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut shop, &mut a, moved('a', "700", 500));
-    assert_eq!(shop.exceptions(), []);
-    ingest(&mut shop, &mut b, moved('b', "700", 100));
+    ingest(&mut store, &mut a, account_change('a', "700", 500));
+    assert_eq!(store.exceptions(), []);
+    ingest(&mut store, &mut b, account_change('b', "700", 100));
     let expected = [(ExceptionKind::AccountOverLimit, Some((lane('b'), 1)))];
-    assert_eq!(shop.exceptions(), expected);
-    ingest(&mut shop, &mut a, moved('a', "700", -50));
-    assert_eq!(shop.exceptions(), expected);
+    assert_eq!(store.exceptions(), expected);
+    ingest(&mut store, &mut a, account_change('a', "700", -50));
+    assert_eq!(store.exceptions(), expected);
 }
 
 #[test]
-fn a_debt_of_a_customer_who_was_erased_meanwhile_is_put_before_a_person() {
-    let (mut shop, mut a) = (Shop::with_lanes("a"), Journal::of('a'));
+fn charging_an_erased_customer_raises_an_exception() {
+    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::of('a'));
     let event = Event::CustomerErased {
         customer: "700".into(),
         reason: "asked for it".to_owned(),
@@ -97,16 +100,16 @@ fn a_debt_of_a_customer_who_was_erased_meanwhile_is_put_before_a_person() {
         at: at(),
     };
     ingest(
-        &mut shop,
+        &mut store,
         &mut a,
         Fact::Register {
             event,
             request: None,
         },
     );
-    ingest(&mut shop, &mut a, moved('a', "700", 500));
+    ingest(&mut store, &mut a, account_change('a', "700", 500));
     assert_eq!(
-        shop.exceptions(),
+        store.exceptions(),
         [(ExceptionKind::AccountErased, Some((lane('a'), 2)))]
     );
 }

@@ -1,8 +1,8 @@
-//! A week's baskets, sold with promotions at one lane and brought back in random parts and orders at another:
-//! whatever comes back when, exactly what was paid is given back, to the tenders that paid it, and never more.
+//! Sells a week of baskets with promotions on one lane and returns them in random parts and order on another.
+//! The refunds must always equal exactly what was paid and go to the original tenders.
 //!
-//! The baskets are those of the folder that `LANEMESH_DATA` names, or else made up. Some of them are taken, or
-//! `LANEMESH_BASKETS` of them, such as `all`. `LANEMESH_SEED` repeats a run.
+//! Baskets come from the directory named by `LANEMESH_DATA`, or are generated if it is unset.
+//! `LANEMESH_BASKETS` sets the sample size (a number or `all`). `LANEMESH_SEED` reproduces a run.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -15,23 +15,23 @@ use money::{Currency, Money, Rate};
 use promotions::workload::{self, Product, SplitMix};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    Command, Context, Event, LocalTime, PayWith, Receipt, Refusal, Register, Rights, Undecided,
-    card_answered, decide, evolve,
+    Command, Context, DecideError, Event, LocalTime, PaymentMethod, Receipt, Refusal, Register,
+    Reservations, decide, evolve, handle_card_response,
 };
-use testkit::words::said_by_terminal;
+use testkit::syntax::terminal_response;
 
-use crate::shop::{Journal, STORE, Shop, at, employee, item, usd};
+use crate::fixtures::{Journal, STORE, TestStore, at, employee, item, usd};
 
-/// Baskets of one run, unless it is told otherwise.
-const TAKEN: usize = 25;
+/// The default number of baskets per run.
+const SAMPLE_SIZE: usize = 25;
 const PROMOTIONS: usize = 150;
-/// Lines that come back in one return, at most.
-const BACK_AT_ONCE_MAX: usize = 4;
+/// The maximum number of lines in one return.
+const RETURN_LINES_MAX: usize = 4;
 const MANAGER: &str = "103";
-/// Who may buy on account.
+/// A customer who may buy on account.
 const CUSTOMER: &str = "700";
 
-/// Items and how many pieces of them.
+/// Products and their quantities.
 type Basket = Vec<(Product, i64)>;
 
 fn rows(path: &Path) -> Vec<csv::StringRecord> {
@@ -43,8 +43,8 @@ fn rows(path: &Path) -> Vec<csv::StringRecord> {
     reader.records().map(|row| row.expect("a row")).collect()
 }
 
-fn of_the_week(folder: &Path) -> Vec<Basket> {
-    let products = rows(&folder.join("catalog.csv.gz"));
+fn load_baskets(dir: &Path) -> Vec<Basket> {
+    let products = rows(&dir.join("catalog.csv.gz"));
     let products = products.iter().map(|row| {
         let price = Money::parse(&row[7], Currency::USD).expect("a price");
         let product = Product {
@@ -57,7 +57,7 @@ fn of_the_week(folder: &Path) -> Vec<Basket> {
     });
     let products: BTreeMap<String, Product> = products.collect();
     let mut baskets: BTreeMap<String, Basket> = BTreeMap::new();
-    for row in rows(&folder.join("baskets-week20.csv.gz")) {
+    for row in rows(&dir.join("baskets-week20.csv.gz")) {
         let product = products.get(&row[4]).expect("an item of the catalog");
         let basket = baskets.entry(row[0].to_owned()).or_default();
         basket.push((product.clone(), row[5].parse().expect("pieces")));
@@ -65,8 +65,8 @@ fn of_the_week(folder: &Path) -> Vec<Basket> {
     baskets.into_values().collect()
 }
 
-fn made_up() -> Vec<Basket> {
-    let (products, baskets) = workload::made_up();
+fn generate_baskets() -> Vec<Basket> {
+    let (products, baskets) = workload::synthetic_store();
     let by_id: BTreeMap<&str, &Product> = products.iter().map(|p| (p.id.as_str(), p)).collect();
     let baskets = baskets.iter().map(|lines| {
         let lines = lines.iter().map(|line| {
@@ -78,30 +78,32 @@ fn made_up() -> Vec<Basket> {
     baskets.collect()
 }
 
-/// Some of the baskets, drawn anew.
-fn taken(mut baskets: Vec<Basket>, dice: &mut SplitMix) -> Vec<Basket> {
+/// Returns a random sample of the baskets.
+fn sample(mut baskets: Vec<Basket>, rng: &mut SplitMix) -> Vec<Basket> {
     let count = match std::env::var("LANEMESH_BASKETS") {
         Ok(all) if all == "all" => baskets.len(),
-        Ok(count) => count.parse().expect("LANEMESH_BASKETS is a number, or all"),
-        Err(_) => TAKEN,
+        Ok(count) => count
+            .parse()
+            .expect("LANEMESH_BASKETS must be a number or `all`"),
+        Err(_) => SAMPLE_SIZE,
     };
     let count = count.min(baskets.len());
-    let drawn = (0..count).map(|_| baskets.swap_remove(dice.roll(baskets.len())));
+    let drawn = (0..count).map(|_| baskets.swap_remove(rng.next_below(baskets.len())));
     drawn.collect()
 }
 
 fn seed() -> u64 {
     match std::env::var("LANEMESH_SEED") {
-        Ok(seed) => seed.parse().expect("LANEMESH_SEED is a number"),
+        Ok(seed) => seed.parse().expect("LANEMESH_SEED must be a number"),
         Err(_) => {
             let now = SystemTime::now().duration_since(UNIX_EPOCH);
-            now.expect("it is after 1970").subsec_nanos().into()
+            now.expect("the clock is after 1970").subsec_nanos().into()
         }
     }
 }
 
-/// The item as the store sells it: some with a tax that is added or contained, some with a deposit.
-fn on_the_shelf(product: &Product) -> Item {
+/// Builds a catalog item for a product. Some items get an added or included tax, and some get a deposit.
+fn catalog_item(product: &Product) -> Item {
     let sum = product.id.bytes().map(usize::from).sum::<usize>();
     Item {
         description: product.category.clone(),
@@ -117,9 +119,9 @@ fn on_the_shelf(product: &Product) -> Item {
     }
 }
 
-/// The store: what its books say, and the promotions in force.
+/// A store's ledger and its active promotions.
 struct Store {
-    shop: Shop,
+    ledger: TestStore,
     book: CompiledBook,
 }
 
@@ -151,20 +153,20 @@ impl Store {
             Record::Customer(customer),
             Record::Employee(manager),
         ];
-        records.extend(products.iter().map(|p| Record::Item(on_the_shelf(p))));
-        let mut shop = Shop::with_lanes("ab");
-        shop.change(records);
-        let text = workload::promotions(&products, &[], PROMOTIONS, seed);
+        records.extend(products.iter().map(|p| Record::Item(catalog_item(p))));
+        let mut ledger = TestStore::with_lanes("ab");
+        ledger.change(records);
+        let text = workload::random_book(&products, &[], PROMOTIONS, seed);
         let file = PromotionFile::parse(&text).expect("promotions");
         let book = CompiledBook::compile(&file, Currency::USD).expect("promotions");
-        Store { shop, book }
+        Store { ledger, book }
     }
 
-    /// Takes entries as all lanes do. The hash over all of the state is compared at the end, not each time.
+    /// Applies entries without verifying the state hash, which is checked once at the end.
     fn ingest(&mut self, entries: Vec<Entry>) {
-        self.shop.index += 1;
+        self.ledger.index += 1;
         let command = StoreCommand::Ingest { entries };
-        apply(&mut self.shop.tables, self.shop.index, &command).unwrap();
+        apply(&mut self.ledger.tables, self.ledger.index, &command).unwrap();
     }
 }
 
@@ -187,16 +189,16 @@ impl Lane {
             employee: MANAGER.into(),
             pin: sale::Pin(String::new()),
         };
-        lane.done(store, &sign_in);
+        lane.execute(store, &sign_in);
         lane
     }
 
     fn with<T>(&self, store: &Store, look: impl FnOnce(&Context<'_>) -> T) -> T {
-        let view = store.shop.view();
+        let view = store.ledger.view();
         look(&Context {
             reference: &view,
             book: &store.book,
-            newest: &store.book,
+            latest_book: &store.book,
             in_training: false,
             now: self.now,
             store: STORE,
@@ -205,31 +207,30 @@ impl Lane {
             lane_name: "Lane",
             queries: &view,
             lookups: None,
-            rights: Rights::SOLE,
+            reservations: Reservations::UNCONTENDED,
             terminal: Some("T1"),
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
         })
     }
 
-    /// Carries a command out, and has the terminal approve what it is asked. What happened is in the store's
-    /// books then.
+    /// Executes a command, approves any card request, and applies the resulting events to the ledger.
     fn submit(&mut self, store: &mut Store, command: &Command) -> Result<(), Refusal> {
         self.now.unix_ms += 1000;
         let decided = self.with(store, |context| decide(&self.register, command, context));
-        let events = decided.map_err(Undecided::refusal)?;
-        self.keep(store, events);
-        if self.register.cards.open.is_some() {
-            let (number, answer) = said_by_terminal(&self.register, "approves");
+        let events = decided.map_err(DecideError::refusal)?;
+        self.record(store, events);
+        if self.register.cards.in_flight.is_some() {
+            let (number, answer) = terminal_response(&self.register, "approves");
             let events = self.with(store, |context| {
-                card_answered(&self.register, number, &answer, context)
+                handle_card_response(&self.register, number, &answer, context)
             })?;
-            self.keep(store, events);
+            self.record(store, events);
         }
         Ok(())
     }
 
-    fn keep(&mut self, store: &mut Store, events: Vec<Event>) {
+    fn record(&mut self, store: &mut Store, events: Vec<Event>) {
         let entries = events.into_iter().map(|event| {
             evolve(&mut self.register, &event);
             let request = None;
@@ -239,7 +240,7 @@ impl Lane {
         store.ingest(entries);
     }
 
-    fn done(&mut self, store: &mut Store, command: &Command) {
+    fn execute(&mut self, store: &mut Store, command: &Command) {
         let done = self.submit(store, command);
         done.unwrap_or_else(|refusal| panic!("{command:?}: {refusal}"));
     }
@@ -249,18 +250,18 @@ impl Lane {
     }
 }
 
-/// `number` is that of a voucher.
+/// Builds a tender command. `number` identifies a voucher or store credit.
 fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
     let with = match kind {
         "cash" => {
             let amount = amount.map(|amount| amount.to_string());
             return Command::TenderCash { amount };
         }
-        "card" => PayWith::Card { tip: None },
-        "account" => PayWith::Account,
-        "voucher" => PayWith::Voucher { number },
-        "store-credit" => PayWith::StoreCredit { number },
-        other => panic!("nothing is paid with {other}"),
+        "card" => PaymentMethod::Card { tip: None },
+        "account" => PaymentMethod::Account,
+        "voucher" => PaymentMethod::Voucher { number },
+        "store-credit" => PaymentMethod::StoreCredit { number },
+        other => panic!("unknown tender {other}"),
     };
     Command::Tender {
         with,
@@ -268,11 +269,11 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
     }
 }
 
-/// Sells a basket, paid in one to three ways.
-fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, dice: &mut SplitMix) -> Receipt {
+/// Sells a basket and pays for it with a random mix of tenders.
+fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix) -> Receipt {
     let customer = CUSTOMER.into();
     for (product, pieces) in basket {
-        lane.done(
+        lane.execute(
             store,
             &Command::Scan {
                 code: product.id.clone(),
@@ -280,39 +281,39 @@ fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, dice: &mut SplitMix
             },
         );
     }
-    lane.done(store, &Command::SetCustomer { customer });
+    lane.execute(store, &Command::SetCustomer { customer });
     for kind in ["card", "voucher", "account"] {
-        let cart = lane.register.cart.as_ref().expect("it is not paid");
+        let cart = lane.register.cart.as_ref().expect("the cart is still open");
         let totals = lane.with(store, |context| {
             sale::price(cart, context.book, context.now, Currency::USD)
         });
-        // Parts of a third at most, so that something is left to pay.
-        let part = totals.total.minor() * i64::try_from(dice.roll(4)).unwrap_or(0) / 10;
+        // Limit each part to less than a third, so that something is left to pay.
+        let part = totals.total.minor() * i64::try_from(rng.next_below(4)).unwrap_or(0) / 10;
         if part > 0 {
             let number = format!("V-{}", lane.register.receipts + 1);
-            lane.done(store, &tender(kind, number, Some(usd(part))));
+            lane.execute(store, &tender(kind, number, Some(usd(part))));
         }
     }
-    lane.done(store, &tender("cash", String::new(), None));
+    lane.execute(store, &tender("cash", String::new(), None));
     lane.last_receipt().clone()
 }
 
-/// Pays back what the open return owes, each part in the way that is asked for.
-fn pay_back(store: &mut Store, lane: &mut Lane) {
+/// Refunds the open return, using whichever tenders the register requires.
+fn refund(store: &mut Store, lane: &mut Lane) {
     while lane.register.cart.is_some() {
         match lane.submit(store, &tender("cash", String::new(), None)) {
             Ok(()) => {}
             Err(Refusal::RefundFirst { tender: kind, left }) => {
-                assert!(left.minor() > 0, "nothing goes back with {kind}");
-                lane.done(store, &tender(&kind, String::new(), None));
+                assert!(left.minor() > 0, "nothing is left to refund to {kind}");
+                lane.execute(store, &tender(&kind, String::new(), None));
             }
             Err(refusal) => panic!("{refusal}"),
         }
     }
 }
 
-/// What tenders come to by the way in which they are given back; change is cash.
-fn by_way(receipt: &Receipt) -> BTreeMap<&'static str, i64> {
+/// Sums a receipt's tenders by refund method. Change is deducted from cash.
+fn totals_by_refund_method(receipt: &Receipt) -> BTreeMap<&'static str, i64> {
     let mut sums = BTreeMap::from([("cash", -receipt.change.minor())]);
     for tender in &receipt.tenders {
         let way = match tender.kind() {
@@ -325,8 +326,8 @@ fn by_way(receipt: &Receipt) -> BTreeMap<&'static str, i64> {
     sums
 }
 
-/// Brings all of a receipt back, and sees to it that what was paid is given back.
-fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut SplitMix) {
+/// Returns every item on a receipt and checks that the refunds equal the payments.
+fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut SplitMix) {
     let mut left: Vec<(u32, i64)> = sold
         .lines
         .iter()
@@ -342,8 +343,8 @@ fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut Spl
     };
     let mut given: BTreeMap<&str, i64> = BTreeMap::new();
     while !left.is_empty() {
-        for _ in 0..=dice.roll(BACK_AT_ONCE_MAX) {
-            let Some(place) = (!left.is_empty()).then(|| dice.roll(left.len())) else {
+        for _ in 0..=rng.next_below(RETURN_LINES_MAX) {
+            let Some(place) = (!left.is_empty()).then(|| rng.next_below(left.len())) else {
                 break;
             };
             let (line, pieces) = &mut left[place];
@@ -352,15 +353,16 @@ fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut Spl
                 matches!(more, Err(Refusal::AlreadyReturned { .. })),
                 "{more:?}"
             );
-            let some = 1 + i64::try_from(dice.roll(usize::try_from(*pieces).unwrap())).unwrap();
-            lane.done(store, &back(*line, some));
+            let some =
+                1 + i64::try_from(rng.next_below(usize::try_from(*pieces).unwrap())).unwrap();
+            lane.execute(store, &back(*line, some));
             *pieces -= some;
             if *pieces == 0 {
                 left.swap_remove(place);
             }
         }
-        pay_back(store, lane);
-        for (way, minor) in by_way(lane.last_receipt()) {
+        refund(store, lane);
+        for (way, minor) in totals_by_refund_method(lane.last_receipt()) {
             *given.entry(way).or_default() -= minor;
         }
         let sum: i64 = given.values().sum();
@@ -370,7 +372,7 @@ fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut Spl
             sold.totals.total
         );
     }
-    assert_eq!(given, by_way(sold), "receipt {}", sold.id);
+    assert_eq!(given, totals_by_refund_method(sold), "receipt {}", sold.id);
     for line in &sold.lines {
         let more = lane.submit(store, &back(line.number, 1));
         assert!(
@@ -381,38 +383,38 @@ fn bring_back(store: &mut Store, lane: &mut Lane, sold: &Receipt, dice: &mut Spl
 }
 
 #[test]
-fn a_week_of_baskets_comes_back_for_what_was_paid() {
+fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     let seed = seed();
     println!("LANEMESH_SEED={seed}");
-    let mut dice = SplitMix(seed);
-    let baskets = match testkit::data_folder("made-up baskets come back") {
-        Some(folder) => of_the_week(&folder),
-        None => made_up(),
+    let mut rng = SplitMix(seed);
+    let baskets = match testkit::data_dir("returning generated baskets") {
+        Some(dir) => load_baskets(&dir),
+        None => generate_baskets(),
     };
-    let baskets = taken(baskets, &mut dice);
+    let baskets = sample(baskets, &mut rng);
     let mut store = Store::selling(&baskets, seed);
     let mut seller = Lane::open(&mut store, 1, 'a');
-    let mut taker = Lane::open(&mut store, 2, 'b');
+    let mut returns_lane = Lane::open(&mut store, 2, 'b');
     let (mut paid, mut off, mut returns) = (0, 0, 0);
     for basket in &baskets {
-        let sold = sell(&mut store, &mut seller, basket, &mut dice);
+        let sold = sell(&mut store, &mut seller, basket, &mut rng);
         paid += sold.totals.total.minor();
         off += sold.totals.discount.minor();
-        bring_back(&mut store, &mut taker, &sold, &mut dice);
-        returns = taker.register.receipts;
+        return_all(&mut store, &mut returns_lane, &sold, &mut rng);
+        returns = returns_lane.register.receipts;
     }
     println!(
-        "{} baskets for {}, {} taken off, came back in {returns} returns",
+        "{} baskets sold for {} with {} in discounts were refunded in {returns} returns",
         baskets.len(),
         usd(paid),
         usd(off)
     );
-    assert!(off > 0, "no promotion was given");
-    let tables = &store.shop.tables;
+    assert!(off > 0, "no promotion was applied");
+    let tables = &store.ledger.tables;
     assert_eq!(stored_hash(tables).unwrap(), computed_hash(tables).unwrap());
-    assert_eq!(store.shop.exceptions(), []);
-    // All goods are on the shelf again, and the tills have nothing.
-    let view = store.shop.view();
+    assert_eq!(store.ledger.exceptions(), []);
+    // All items are back in stock, and net sales are zero.
+    let view = store.ledger.view();
     let sold = baskets.iter().flatten();
     let missing = sold.filter(|(p, _)| view.stock_milli(&ItemId(p.id.clone())).unwrap() != 0);
     assert_eq!(missing.count(), 0);

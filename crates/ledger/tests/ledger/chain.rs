@@ -1,9 +1,9 @@
-//! The hash chain of a journal: what fits, what does not, and that no change goes unnoticed.
+//! Tests for the journal hash chain and the hybrid logical clock.
 
 use ledger::{Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, StoreId};
 use proptest::prelude::*;
 
-use crate::shop::{DAY, Journal, STORE, lane};
+use crate::fixtures::{DAY, Journal, STORE, lane};
 
 fn journal() -> Journal {
     let mut journal = Journal::of('a');
@@ -17,7 +17,7 @@ fn journal() -> Journal {
     journal
 }
 
-/// The first entry that does not follow from the ones before it.
+/// Returns the index of the first entry that breaks the chain.
 fn first_break(entries: &[Entry]) -> Option<usize> {
     let mut head = Head::default();
     entries.iter().position(|entry| {
@@ -28,7 +28,7 @@ fn first_break(entries: &[Entry]) -> Option<usize> {
 }
 
 #[test]
-fn a_journal_follows_from_its_beginning_to_its_head() {
+fn a_valid_journal_verifies_from_genesis_to_head() {
     let journal = journal();
     let mut head = Head::default();
     for entry in &journal.entries {
@@ -41,7 +41,7 @@ fn a_journal_follows_from_its_beginning_to_its_head() {
 }
 
 #[test]
-fn what_does_not_follow_is_named() {
+fn chain_errors_state_their_cause() {
     let good = journal();
     let before = Head {
         next_seq: 2,
@@ -55,19 +55,24 @@ fn what_does_not_follow_is_named() {
     };
     let other = StoreId([9; 16]);
     check(other, before, &|_| {}, "belongs to store 5a5a5a5a");
-    check(STORE, before, &|e| e.lane = lane('b'), "it is 61616161/2");
-    check(STORE, before, &|e| e.seq = 3, "it is 61616161/2");
-    check(STORE, Head::default(), &|_| {}, "entry 1 is due");
+    check(
+        STORE,
+        before,
+        &|e| e.lane = lane('b'),
+        "identify it as 61616161/2",
+    );
+    check(STORE, before, &|e| e.seq = 3, "identify it as 61616161/2");
+    check(STORE, Head::default(), &|_| {}, "expected entry 1");
     let late = Head {
         next_seq: 3,
         ..before
     };
-    check(STORE, late, &|_| {}, "entry 3 is due");
+    check(STORE, late, &|_| {}, "expected entry 3");
     let forked = Head {
         hash: EntryHash::of(b"another past"),
         ..before
     };
-    check(STORE, forked, &|_| {}, "hash of the one before differs");
+    check(STORE, forked, &|_| {}, "previous hash does not match");
     check(STORE, before, &|e| e.bytes.truncate(20), "cannot be read");
     check(STORE, before, &|e| e.bytes.clear(), "cannot be read");
 }
@@ -79,9 +84,9 @@ fn an_entry_of_a_later_release_can_be_chained_but_not_read() {
     assert!(entry.check_follows(STORE, &Head::default()).is_ok());
     assert!(matches!(
         entry.body(),
-        Err(EntryError::FromTheFuture { found: 99, .. })
+        Err(EntryError::UnsupportedVersion { found: 99, .. })
     ));
-    assert_eq!(entry.stamp(), Ok(hlc((1_795_773_600_001, 0))));
+    assert_eq!(entry.timestamp(), Ok(hlc((1_795_773_600_001, 0))));
 }
 
 fn hlc((wall_ms, counter): (u64, u32)) -> Hlc {
@@ -89,7 +94,7 @@ fn hlc((wall_ms, counter): (u64, u32)) -> Hlc {
 }
 
 #[test]
-fn the_clock_of_a_lane_never_goes_back() {
+fn timestamps_always_increase() {
     let check = |before: (u64, u32), wall_ms: u64, after: (u64, u32)| {
         let next = hlc(before).tick(wall_ms);
         assert_eq!(next, hlc(after));
@@ -103,7 +108,7 @@ fn the_clock_of_a_lane_never_goes_back() {
 }
 
 #[test]
-fn a_stamp_that_was_seen_is_followed_unless_it_is_too_far_ahead() {
+fn merges_a_peer_timestamp_unless_it_is_too_far_ahead() {
     const AHEAD: u64 = Hlc::AHEAD_MS_MAX;
     let check = |own: (u64, u32), seen: (u64, u32), wall_ms: u64, merged: (u64, u32)| {
         let after = hlc(own).merge(hlc(seen), wall_ms);
@@ -116,7 +121,7 @@ fn a_stamp_that_was_seen_is_followed_unless_it_is_too_far_ahead() {
     check((5, 3), (5, 3), 5, (5, 3));
     check((5, 3), (5, 4), 5, (5, 4));
     check((5, 3), (7, 0), 5, (7, 0));
-    // The own wall clock is the measure, not the own stamp, which may be ahead itself.
+    // The limit is relative to the local wall clock, not to the local timestamp, which may itself be ahead.
     check((5, 3), (5 + AHEAD, 9), 5, (5 + AHEAD, 9));
     check((5, 3), (6 + AHEAD, 0), 5, (5, 3));
     check((7 + AHEAD, 0), (8 + AHEAD, 0), 5, (7 + AHEAD, 0));
@@ -132,25 +137,25 @@ fn a_stamp_that_was_seen_is_followed_unless_it_is_too_far_ahead() {
 
 proptest! {
     #[test]
-    fn no_changed_bit_goes_unnoticed(which in 0..2_usize, at in any::<prop::sample::Index>(), bit in 0..8) {
+    fn detects_every_flipped_bit(which in 0..2_usize, at in any::<prop::sample::Index>(), bit in 0..8) {
         let mut entries = journal().entries;
         let bytes = &mut entries[which].bytes;
         let at = at.index(bytes.len());
         bytes[at] ^= 1_u8 << bit;
-        // At once, or at the next entry, which names the hash of the true one.
+        // The chain breaks at this entry or at the next one, which holds the original hash.
         let broken = first_break(&entries);
         prop_assert!(broken == Some(which) || broken == Some(which + 1), "{:?}", broken);
     }
 
     #[test]
-    fn no_bytes_make_reading_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
+    fn decoding_arbitrary_bytes_never_panics(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
         let entry = Entry { lane: lane('a'), seq: 1, bytes };
         prop_assert!(entry.check_follows(STORE, &Head::default()).is_err());
         prop_assert!(entry.body().is_err());
     }
 
     #[test]
-    fn what_was_sealed_is_read_back(name in ".*", wall_ms: u64, counter: u32, seq in 1..u64::MAX) {
+    fn sealed_entries_round_trip(name in ".*", wall_ms: u64, counter: u32, seq in 1..u64::MAX) {
         let body = EntryBody {
             v: 1,
             store: STORE,
@@ -161,7 +166,7 @@ proptest! {
             fact: Fact::LaneStarted { name, release: String::new(), supports: ledger::CLUSTER_VERSION },
         };
         let entry = Entry::seal(&body);
-        prop_assert_eq!(entry.stamp().unwrap(), body.hlc);
+        prop_assert_eq!(entry.timestamp().unwrap(), body.hlc);
         prop_assert_eq!(entry.body().unwrap(), body);
     }
 }

@@ -1,11 +1,11 @@
-//! The version to which a store keeps, and which lanes hold it back.
+//! Tests for the cluster version and feature gates.
 
-use ledger::{CLUSTER_VERSION, ExceptionKind, Fact, Gate, LeftWhy, Proposal};
+use ledger::{CLUSTER_VERSION, DepartureReason, ExceptionKind, Fact, Gate, Proposal};
 
+use crate::fixtures::{Journal, TestStore, invite, lane};
 use crate::membership::{admit, record, retire};
-use crate::shop::{Journal, Shop, invite, lane};
 
-/// What a release behind this one would add.
+/// A gate that the next release might add.
 const LATER: Gate = Gate {
     since: CLUSTER_VERSION + 1,
 };
@@ -18,63 +18,65 @@ fn started(supports: u16) -> Fact {
     }
 }
 
-/// Starts a lane; gives the store's version.
-fn start(shop: &mut Shop, journal: &mut Journal, supports: u16) -> u16 {
+/// Starts a lane and returns the cluster version.
+fn start(store: &mut TestStore, journal: &mut Journal, supports: u16) -> u16 {
     let entries = vec![journal.write(started(supports))];
-    shop.apply(&Proposal::Ingest { entries });
-    shop.view().cluster_version().unwrap()
+    store.apply(&Proposal::Ingest { entries });
+    store.view().cluster_version().unwrap()
 }
 
 #[test]
 fn a_gate_opens_once_the_last_lane_is_updated() {
-    let mut shop = Shop::with_lanes("ab");
-    let held_back = |shop: &Shop| shop.view().held_back_by(LATER).unwrap();
+    let mut store = TestStore::with_lanes("ab");
+    let held_back = |store: &TestStore| store.view().lanes_blocking(LATER).unwrap();
     let both = "lane 1 (Lane 1), lane 2 (Lane 2)";
-    assert_eq!(held_back(&shop).as_deref(), Some(both));
-    start(&mut shop, &mut Journal::of('b'), LATER.since);
-    assert_eq!(held_back(&shop).as_deref(), Some("lane 1 (Lane 1)"));
-    start(&mut shop, &mut Journal::of('a'), LATER.since);
-    assert_eq!(held_back(&shop), None);
+    assert_eq!(held_back(&store).as_deref(), Some(both));
+    start(&mut store, &mut Journal::of('b'), LATER.since);
+    assert_eq!(held_back(&store).as_deref(), Some("lane 1 (Lane 1)"));
+    start(&mut store, &mut Journal::of('a'), LATER.since);
+    assert_eq!(held_back(&store), None);
 }
 
 #[test]
-fn a_store_keeps_to_what_all_its_lanes_support() {
-    let mut shop = Shop::with_lanes("abc");
+fn cluster_version_is_the_highest_that_all_lanes_support() {
+    let mut store = TestStore::with_lanes("abc");
     let now = CLUSTER_VERSION;
     let (a, b, c) = (
         &mut Journal::of('a'),
         &mut Journal::of('b'),
         &mut Journal::of('c'),
     );
-    // The last one to be updated raises it, and an update taken back lowers it no more.
-    assert_eq!(start(&mut shop, a, now + 1), now);
-    assert_eq!(start(&mut shop, b, now + 2), now);
-    assert_eq!(start(&mut shop, c, now + 1), now + 1);
-    assert_eq!(start(&mut shop, c, now), now + 1);
-    assert_eq!(start(&mut shop, a, now + 2), now + 1);
-    // Who comes now is taken to support it; who leaves holds nobody back.
-    shop.apply(&invite(9, 1_000));
-    shop.apply(&admit(9, 'd', 0));
-    assert_eq!(record(&shop, 'd').supports, now + 1);
-    shop.apply(&retire('c', LeftWhy::Retired));
-    assert_eq!(shop.view().cluster_version().unwrap(), now + 1);
-    shop.apply(&retire('d', LeftWhy::NeverCame));
-    assert_eq!(shop.view().cluster_version().unwrap(), now + 2);
+    // Upgrading the last lane raises the version, and a later downgrade does not lower it.
+    assert_eq!(start(&mut store, a, now + 1), now);
+    assert_eq!(start(&mut store, b, now + 2), now);
+    assert_eq!(start(&mut store, c, now + 1), now + 1);
+    assert_eq!(start(&mut store, c, now), now + 1);
+    assert_eq!(start(&mut store, a, now + 2), now + 1);
+    // A new lane is assumed to support the current version. A retired lane no longer blocks an upgrade.
+    store.apply(&invite(9, 1_000));
+    store.apply(&admit(9, 'd', 0));
+    assert_eq!(record(&store, 'd').supports, now + 1);
+    store.apply(&retire('c', DepartureReason::Retired));
+    assert_eq!(store.view().cluster_version().unwrap(), now + 1);
+    store.apply(&retire('d', DepartureReason::NeverStarted));
+    assert_eq!(store.view().cluster_version().unwrap(), now + 2);
 }
 
 #[test]
-fn what_is_above_the_stores_version_counts_nowhere_also_after_an_update() {
-    let mut shop = Shop::supporting(CLUSTER_VERSION - 1);
+fn an_entry_above_the_cluster_version_stays_uncounted_after_an_upgrade() {
+    let mut store = TestStore::supporting(CLUSTER_VERSION - 1);
     let mut journal = Journal::of('a');
     let entries = vec![
         journal.write(Fact::LaneClosed),
         journal.write_in(CLUSTER_VERSION - 1, started(CLUSTER_VERSION)),
         journal.write(Fact::LaneClosed),
     ];
-    shop.apply(&Proposal::Ingest { entries });
-    assert_eq!(shop.view().entries().unwrap(), 3);
+    store.apply(&Proposal::Ingest { entries });
+    assert_eq!(store.view().entry_count().unwrap(), 3);
     let uncounted = (ExceptionKind::UnreadableFact, Some((lane('a'), 1)));
-    assert_eq!(shop.exceptions(), [uncounted]);
-    let told = shop.view().exception_list().unwrap()[0].message.to_string();
-    assert!(told.contains("keeps to version 0"), "{told}");
+    assert_eq!(store.exceptions(), [uncounted]);
+    let message = store.view().exception_list().unwrap()[0]
+        .message
+        .to_string();
+    assert!(message.contains("the cluster version is 0"), "{message}");
 }

@@ -1,24 +1,25 @@
-//! What lanes say of customers, in whatever order the store hears of it.
+//! Tests that customer changes converge regardless of the order in which they reach the store.
 
 use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, ItemId, Record, Tier};
 use ledger::{
-    Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPlace, StoreView, computed_hash, stored_hash,
+    Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPosition, StoreView, computed_hash,
+    stored_hash,
 };
 use sale::{BusinessDay, CartId, Event, PointsTotal, PromotionTotal, points_key};
 
-use testkit::words::fields;
+use testkit::syntax::fields;
 
-use crate::shop::{DAY, Journal, Shop, at, completed, lane, line_total, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, line_total, receipt, usd};
 
-/// `new 700 name=Ada`, `edit 700 phone=`, `700 is 701`, `forget 700`, and `sell 700`: two pieces of tv for
-/// 20.00, with a promotion of this name.
+/// Parses a step into a fact: `new 700 name=Ada`, `edit 700 phone=`, `700 is 701`, `forget 700` or `sell
+/// 700`. The last one sells two units of `tv` for 20.00 with a promotion also named `tv`.
 pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let words: Vec<&str> = text.split(' ').collect();
     let by = "102".into();
     let event = match words.as_slice() {
-        [how @ ("new" | "edit"), id, rest @ ..] => Event::CustomerKept {
+        [how @ ("new" | "edit"), id, rest @ ..] => Event::CustomerSaved {
             base: Default::default(),
             customer: (*id).into(),
             created: *how == "new",
@@ -48,7 +49,7 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
             sold.id = format!("{lane_letter}-{number}");
             sold.customer = Some((*id).into());
             sold.priced_at.unix_ms += number;
-            sold.detail.terms.rights = [("tv".to_owned(), 50)].into();
+            sold.detail.terms.remaining_uses = [("tv".to_owned(), 50)].into();
             sold.totals.lines = vec![line_total(1, usd(2000))];
             sold.totals.points = vec![PointsTotal {
                 promotion: "tv".to_owned(),
@@ -72,11 +73,11 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
     }
 }
 
-/// A store with lanes `a` and `b`, and customer 700 from a file.
-fn store() -> Shop {
-    let mut shop = Shop::with_lanes("ab");
-    shop.change(records());
-    shop
+/// Returns a store with lanes `a` and `b` and an imported customer 700.
+fn store() -> TestStore {
+    let mut store = TestStore::with_lanes("ab");
+    store.change(records());
+    store
 }
 
 pub fn records() -> Vec<Record> {
@@ -86,7 +87,7 @@ pub fn records() -> Vec<Record> {
     vec![Record::Customer(grace)]
 }
 
-/// Steps such as `a 30: edit 700 name=Ada` (on lane a, at 30 seconds) as the entries of their lanes.
+/// Converts steps such as `a 30: edit 700 name=Ada` (on lane `a`, at 30 seconds) to journal entries.
 fn entries(steps: &[&str]) -> Vec<Entry> {
     let mut journals: BTreeMap<char, Journal> = BTreeMap::new();
     let entry = |step: &&str| {
@@ -105,8 +106,8 @@ fn entries(steps: &[&str]) -> Vec<Entry> {
     steps.iter().map(entry).collect()
 }
 
-/// The store after these steps, in this order.
-fn after(steps: &[&str]) -> Shop {
+/// Returns the store after applying these steps in order.
+fn after(steps: &[&str]) -> TestStore {
     let mut shop = store();
     shop.apply(&Proposal::Ingest {
         entries: entries(steps),
@@ -116,8 +117,8 @@ fn after(steps: &[&str]) -> Shop {
     shop
 }
 
-/// What is known under a number: `700 name=Ada phone=1`.
-fn known(view: &StoreView<'_>, number: &str) -> String {
+/// Formats the customer with this number, for example `700 name=Ada phone=1`.
+fn describe_customer(view: &StoreView<'_>, number: &str) -> String {
     let Some(customer) = view.customer_of(&number.into()).unwrap() else {
         return "nobody".to_owned();
     };
@@ -129,14 +130,15 @@ fn known(view: &StoreView<'_>, number: &str) -> String {
     format!("{}{fields}", customer.id)
 }
 
-fn conflicts(shop: &Shop) -> usize {
-    let kinds = shop.exceptions().into_iter().map(|(kind, _)| kind);
+fn conflicts(store: &TestStore) -> usize {
+    let kinds = store.exceptions().into_iter().map(|(kind, _)| kind);
     kinds
         .filter(|kind| *kind == ExceptionKind::CustomerConflict)
         .count()
 }
 
-/// Whichever lane's entries come first, the same is known under each number, with so many conflicts.
+/// Checks that the customers and the number of conflicts are as expected, whichever lane's entries are
+/// applied first.
 #[track_caller]
 fn check(steps: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
     let (of_a, of_b): (Vec<&str>, Vec<&str>) = steps.iter().partition(|s| s.starts_with('a'));
@@ -146,16 +148,20 @@ fn check(steps: &[&str], expected: &[(&str, &str)], expected_conflicts: usize) {
         [of_b, of_a].concat(),
     ];
     for order in orders {
-        let shop = after(&order);
+        let store = after(&order);
         for (number, text) in expected {
-            assert_eq!(known(&shop.view(), number), *text, "{number} of {order:?}");
+            assert_eq!(
+                describe_customer(&store.view(), number),
+                *text,
+                "{number} of {order:?}"
+            );
         }
-        assert_eq!(conflicts(&shop), expected_conflicts, "{order:?}");
+        assert_eq!(conflicts(&store), expected_conflicts, "{order:?}");
     }
 }
 
 #[test]
-fn of_each_field_holds_what_was_said_last() {
+fn the_last_write_to_each_field_wins() {
     check(&[], &[("700", "700 name=Grace tier=gold")], 0);
     check(
         &["a 10: new 800 name=Ada phone=1"],
@@ -179,7 +185,7 @@ fn of_each_field_holds_what_was_said_last() {
         &[("700", "700 name=Grace tier=gold")],
         0,
     );
-    // At the same moment, the lane with the greater id.
+    // On a tie, the lane with the greater id wins.
     check(
         &["a 10: edit 700 phone=1", "b 10: edit 700 phone=2"],
         &[("700", "700 name=Grace phone=2 tier=gold")],
@@ -188,7 +194,7 @@ fn of_each_field_holds_what_was_said_last() {
 }
 
 #[test]
-fn two_people_under_one_number_are_put_before_a_person() {
+fn creating_two_customers_with_one_number_raises_an_exception() {
     check(
         &[
             "a 10: new 800 name=Ada phone=1",
@@ -200,7 +206,7 @@ fn two_people_under_one_number_are_put_before_a_person() {
 }
 
 #[test]
-fn a_number_stands_for_another_for_good() {
+fn a_merged_number_is_a_permanent_alias() {
     check(
         &[
             "a 5: new 800 name=G phone=1 email=g@example.org tier=silver",
@@ -220,33 +226,40 @@ fn a_number_stands_for_another_for_good() {
         ],
         0,
     );
-    // Found out at both lanes, the other way round.
+    // Both lanes merge the same pair, possibly in opposite directions.
     for first in ["a 10: 700 is 800", "a 10: 800 is 700"] {
-        let shop = after(&["a 5: new 800 name=G", first, "b 10: 800 is 700"]);
+        let store = after(&["a 5: new 800 name=G", first, "b 10: 800 is 700"]);
         assert_eq!(
-            known(&shop.view(), "700"),
-            known(&shop.view(), "800"),
+            describe_customer(&store.view(), "700"),
+            describe_customer(&store.view(), "800"),
             "{first}"
         );
-        assert_eq!(conflicts(&shop), 0);
+        assert_eq!(conflicts(&store), 0);
     }
-    // Over several numbers.
-    let shop = after(&[
+    // Merges are transitive.
+    let store = after(&[
         "a 1: new 800 name=A",
         "a 2: new 900 name=B",
         "a 3: 900 is 800",
         "a 4: 800 is 700",
     ]);
-    assert_eq!(known(&shop.view(), "900"), "700 name=Grace tier=gold");
+    assert_eq!(
+        describe_customer(&store.view(), "900"),
+        "700 name=Grace tier=gold"
+    );
 }
 
-/// Receipts, spent, times given, times given on the day, pieces bought, points.
+/// Returns a customer's receipt count, amount spent, total redemptions, redemptions on `DAY`, units bought
+/// and points.
 fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
     let customer = CustomerId::from(number);
     let history = view.history(&customer).unwrap();
-    let given = view.given("tv", Some(&customer)).unwrap();
+    let given = view.redemptions("tv", Some(&customer)).unwrap();
     assert_eq!(
-        history.given.get("tv").map_or(0, |times| u64::from(*times)),
+        history
+            .redemptions
+            .get("tv")
+            .map_or(0, |times| u64::from(*times)),
         given.times
     );
     let small = |n: u64| i64::try_from(n).unwrap();
@@ -263,10 +276,10 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
 }
 
 #[test]
-fn what_one_bought_counts_as_the_others() {
+fn merging_moves_the_purchase_history() {
     let check = |steps: &[&str], of_700: [i64; 6], of_800: [i64; 6]| {
-        let shop = after(steps);
-        let view = shop.view();
+        let store = after(steps);
+        let view = store.view();
         assert_eq!(
             (counts(&view, "700"), counts(&view, "800")),
             (of_700, of_800),
@@ -278,7 +291,7 @@ fn what_one_bought_counts_as_the_others() {
     let new = "a 5: new 800 name=G";
     check(&[new, "a 6: sell 800"], none, once);
     check(&[new, "a 6: sell 800", "a 7: 800 is 700"], once, none);
-    // Sold by a lane that had not heard of it.
+    // A sale on a lane that has not seen the merge.
     check(&[new, "a 7: 800 is 700", "b 8: sell 800"], once, none);
     check(
         &[new, "a 6: sell 800", "a 7: sell 700", "a 8: 800 is 700"],
@@ -290,55 +303,64 @@ fn what_one_bought_counts_as_the_others() {
 }
 
 #[test]
-fn who_is_forgotten_is_gone() {
+fn an_erased_customer_stays_erased() {
     check(&["a 10: forget 700"], &[("700", "nobody")], 0);
-    // Said before it.
+    // An edit from before the erasure.
     check(
         &["b 5: edit 700 phone=1", "a 10: forget 700"],
         &[("700", "nobody")],
         0,
     );
-    // Made known again.
+    // The number is reused.
     check(
         &["a 10: forget 700", "a 20: new 700 name=Ada"],
         &[("700", "700 name=Ada")],
         0,
     );
-    // By their other number.
+    // The customer is erased through a merged number.
     check(
         &["a 5: new 800 name=G", "a 6: 800 is 700", "a 10: forget 800"],
         &[("700", "nobody"), ("800", "nobody")],
         0,
     );
-    // Said after it by a lane that had not heard of it: kept by neither order, and a person is told
-    // where it was noticed.
-    let shop = after(&["a 10: forget 700", "b 20: edit 700 phone=1"]);
+    // A later edit from a lane that has not seen the erasure is dropped in both orders. It raises an
+    // exception only if it is applied after the erasure.
+    let store = after(&["a 10: forget 700", "b 20: edit 700 phone=1"]);
     assert_eq!(
-        (known(&shop.view(), "700").as_str(), conflicts(&shop)),
+        (
+            describe_customer(&store.view(), "700").as_str(),
+            conflicts(&store)
+        ),
         ("nobody", 1)
     );
-    let shop = after(&["b 20: edit 700 phone=1", "a 10: forget 700"]);
+    let store = after(&["b 20: edit 700 phone=1", "a 10: forget 700"]);
     assert_eq!(
-        (known(&shop.view(), "700").as_str(), conflicts(&shop)),
+        (
+            describe_customer(&store.view(), "700").as_str(),
+            conflicts(&store)
+        ),
         ("nobody", 0)
     );
-    // Found to be one with somebody who is gone.
-    let shop = after(&[
+    // A merge into an erased customer.
+    let store = after(&[
         "a 5: new 800 name=G",
         "a 10: forget 700",
         "b 20: 800 is 700",
     ]);
     assert_eq!(
-        (known(&shop.view(), "800").as_str(), conflicts(&shop)),
+        (
+            describe_customer(&store.view(), "800").as_str(),
+            conflicts(&store)
+        ),
         ("800 name=G", 1)
     );
 }
 
 #[test]
-fn a_file_replaces_what_was_said_before_it() {
+fn an_import_replaces_earlier_edits() {
     let mut shop = store();
     let mut journal = Journal::of('a');
-    let mut say = |shop: &mut Shop, second: u64, text: &str| {
+    let mut apply_step = |shop: &mut TestStore, second: u64, text: &str| {
         let hlc = Hlc {
             wall_ms: second * 1000,
             counter: 0,
@@ -346,25 +368,34 @@ fn a_file_replaces_what_was_said_before_it() {
         let entries = vec![journal.write_at(hlc, fact(text, 'a', 0))];
         shop.apply(&Proposal::Ingest { entries });
     };
-    let file = |shop: &mut Shop, number: &str| {
+    let file = |shop: &mut TestStore, number: &str| {
         let mut customer = Customer::new(number.into());
         customer.name = "Of the file".to_owned();
         shop.change(vec![Record::Customer(customer)]);
     };
-    say(&mut shop, 50, "edit 700 phone=1 name=Ada");
+    apply_step(&mut shop, 50, "edit 700 phone=1 name=Ada");
     file(&mut shop, "700");
-    assert_eq!(known(&shop.view(), "700"), "700 name=Of the file");
-    // Also what was said earlier and comes later.
-    say(&mut shop, 40, "edit 700 phone=2");
-    assert_eq!(known(&shop.view(), "700"), "700 name=Of the file phone=2");
-    // A file does not undo what people found out, or asked for.
-    say(&mut shop, 60, "new 800 name=G");
-    say(&mut shop, 61, "800 is 700");
+    assert_eq!(
+        describe_customer(&shop.view(), "700"),
+        "700 name=Of the file"
+    );
+    // An older edit that arrives after the import is still applied.
+    apply_step(&mut shop, 40, "edit 700 phone=2");
+    assert_eq!(
+        describe_customer(&shop.view(), "700"),
+        "700 name=Of the file phone=2"
+    );
+    // An import does not undo a merge or an erasure.
+    apply_step(&mut shop, 60, "new 800 name=G");
+    apply_step(&mut shop, 61, "800 is 700");
     file(&mut shop, "800");
-    assert_eq!(known(&shop.view(), "800"), "700 name=Of the file phone=2");
-    say(&mut shop, 62, "forget 700");
+    assert_eq!(
+        describe_customer(&shop.view(), "800"),
+        "700 name=Of the file phone=2"
+    );
+    apply_step(&mut shop, 62, "forget 700");
     file(&mut shop, "700");
-    assert_eq!(known(&shop.view(), "700"), "nobody");
+    assert_eq!(describe_customer(&shop.view(), "700"), "nobody");
     assert_eq!(conflicts(&shop), 0);
 }
 
@@ -376,23 +407,26 @@ fn receipts_are_listed_with_their_customer() {
         "b 30: sell 700",
         "a 40: sell 700",
     ];
-    let listed = |shop: &Shop, number: &str, after: Option<&ReceiptPlace>, limit| {
-        let page = shop.view().purchases(&number.into(), after, limit).unwrap();
+    let listed = |store: &TestStore, number: &str, after: Option<&ReceiptPosition>, limit| {
+        let page = store
+            .view()
+            .purchases(&number.into(), after, limit)
+            .unwrap();
         let number_of = |global| {
-            let entries = shop.view().entries_after(global - 1, 1).unwrap();
+            let entries = store.view().entries_after(global - 1, 1).unwrap();
             entries[0].1.seq
         };
         page.into_iter()
             .map(|(place, global)| (place, number_of(global)))
             .unzip::<_, _, Vec<_>, Vec<_>>()
     };
-    let shop = after(&sold);
-    let (places, numbers) = listed(&shop, "700", None, 10);
+    let store = after(&sold);
+    let (places, numbers) = listed(&store, "700", None, 10);
     assert_eq!(numbers, [3, 1, 1], "the newest first");
-    assert_eq!(listed(&shop, "700", Some(&places[0]), 1).1, [1]);
-    assert_eq!(listed(&shop, "700", Some(&places[2]), 10).1, [0; 0]);
-    assert_eq!(listed(&shop, "701", None, 10).1, [2]);
-    assert_eq!(listed(&shop, "70", None, 10).1, [0; 0]);
+    assert_eq!(listed(&store, "700", Some(&places[0]), 1).1, [1]);
+    assert_eq!(listed(&store, "700", Some(&places[2]), 10).1, [0; 0]);
+    assert_eq!(listed(&store, "701", None, 10).1, [2]);
+    assert_eq!(listed(&store, "70", None, 10).1, [0; 0]);
     let merged = after(&[&sold[..], &["b 50: 701 is 700"]].concat());
     assert_eq!(listed(&merged, "700", None, 10).1, [3, 2, 1, 1]);
     assert_eq!(listed(&merged, "701", None, 10).1, [0; 0]);

@@ -1,9 +1,9 @@
-//! Business days, sums of reports and suspended sales in the store's books.
+//! Tests for business days, report tallies and suspended sales.
 
 use ledger::{Entry, ExceptionKind, Fact, LaneId};
-use sale::{BusinessDay, Cart, CartId, CartPhase, CashMovement, Event, LaneAtClose, LaneStands};
+use sale::{BusinessDay, Cart, CartId, CartPhase, CashMovement, Event, LaneAtClose, LaneDayStatus};
 
-use crate::shop::{DAY, Journal, Shop, at, lane, usd};
+use crate::fixtures::{DAY, Journal, TestStore, at, lane, usd};
 
 fn fact(event: Event) -> Fact {
     Fact::Register {
@@ -12,15 +12,15 @@ fn fact(event: Event) -> Fact {
     }
 }
 
-fn ingest(shop: &mut Shop, entries: Vec<Entry>) {
-    shop.apply(&ledger::Proposal::Ingest { entries });
+fn ingest(store: &mut TestStore, entries: Vec<Entry>) {
+    store.apply(&ledger::Proposal::Ingest { entries });
 }
 
 fn cart(lane: LaneId) -> Cart {
     Cart {
         offers: Vec::new(),
-        rights: Vec::new(),
-        turn: 0,
+        reservations: Vec::new(),
+        takeovers: 0,
         id: CartId { lane, number: 1 },
         book: catalog::BookVersion(1),
         day: BusinessDay(DAY.to_owned()),
@@ -33,16 +33,16 @@ fn cart(lane: LaneId) -> Cart {
         tenders: Vec::new(),
         notes: Vec::new(),
         terms: Default::default(),
-        kept: None,
-        slip_secret: None,
-        refund_otherwise: None,
+        document: None,
+        ticket_secret: None,
+        refund_override: None,
         voids: None,
     }
 }
 
 pub fn suspended(letter: char) -> Fact {
     fact(Event::Suspended {
-        slip: "S1-1".to_owned(),
+        ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
         at: at(),
@@ -52,7 +52,7 @@ pub fn suspended(letter: char) -> Fact {
 pub fn resumed(letter: char) -> Fact {
     fact(Event::Resumed {
         from: None,
-        slip: "S1-1".to_owned(),
+        ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
         at: at(),
@@ -60,44 +60,44 @@ pub fn resumed(letter: char) -> Fact {
 }
 
 #[test]
-fn a_suspended_sale_is_known_until_it_is_taken_up() {
-    let mut shop = Shop::with_lanes("ab");
+fn a_suspended_sale_is_available_until_it_is_resumed() {
+    let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut shop, vec![a.write(suspended('a'))]);
-    let known = shop.view().suspended("S1-1").unwrap().unwrap();
+    ingest(&mut store, vec![a.write(suspended('a'))]);
+    let known = store.view().suspended("S1-1").unwrap().unwrap();
     assert_eq!(known.open, Some(cart(lane('a'))));
-    ingest(&mut shop, vec![b.write(resumed('a'))]);
-    let known = shop.view().suspended("S1-1").unwrap().unwrap();
+    ingest(&mut store, vec![b.write(resumed('a'))]);
+    let known = store.view().suspended("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
-    assert_eq!(shop.exceptions(), []);
+    assert_eq!(store.exceptions(), []);
 }
 
 #[test]
-fn a_sale_taken_up_before_its_suspension_arrives_stays_taken_up() {
-    let mut shop = Shop::with_lanes("ab");
+fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
+    let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    ingest(&mut shop, vec![b.write(resumed('a'))]);
-    ingest(&mut shop, vec![a.write(suspended('a'))]);
-    let known = shop.view().suspended("S1-1").unwrap().unwrap();
+    ingest(&mut store, vec![b.write(resumed('a'))]);
+    ingest(&mut store, vec![a.write(suspended('a'))]);
+    let known = store.view().suspended("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
 }
 
 #[test]
-fn a_sale_that_two_lanes_took_up_is_put_before_a_person() {
-    let mut shop = Shop::with_lanes("ab");
+fn resuming_a_sale_on_two_lanes_raises_an_exception() {
+    let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     ingest(
-        &mut shop,
+        &mut store,
         vec![a.write(suspended('a')), b.write(resumed('a'))],
     );
-    ingest(&mut shop, vec![a.write(resumed('a'))]);
+    ingest(&mut store, vec![a.write(resumed('a'))]);
     let expected = [(ExceptionKind::ResumedTwice, Some((lane('a'), 2)))];
-    assert_eq!(shop.exceptions(), expected);
+    assert_eq!(store.exceptions(), expected);
 }
 
 #[test]
-fn days_and_sums_are_kept_by_lane() {
-    let mut shop = Shop::with_lanes("ab");
+fn tracks_days_and_tallies_per_lane() {
+    let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let day = BusinessDay("2026-11-26".to_owned());
     let by = || "103".into();
@@ -119,33 +119,33 @@ fn days_and_sums_are_kept_by_lane() {
         at: at(),
     }));
     let sold = a.sell("2026-11-26", &[("milk", 1000, 199)]);
-    ingest(&mut shop, vec![opened, float, dropped, sold]);
-    // A lane on which no day was opened follows the calendar.
+    ingest(&mut store, vec![opened, float, dropped, sold]);
+    // A lane with no open business day uses the calendar date.
     let voided = b.write(fact(Event::NoSale {
         reason: "change".to_owned(),
         by: by(),
         at: at(),
     }));
-    ingest(&mut shop, vec![voided]);
-    let tallies = shop.view().tallies(&day).unwrap();
+    ingest(&mut store, vec![voided]);
+    let tallies = store.view().tallies(&day).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!(tallies[0].0, lane('a'));
     assert_eq!(tallies[0].1.cash(), 10_000 - 2_000 + 199);
     let today = BusinessDay(DAY.to_owned());
-    let tallies = shop.view().tallies(&today).unwrap();
+    let tallies = store.view().tallies(&today).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!((tallies[0].0, tallies[0].1.no_sales), (lane('b'), 1));
 
-    let state = shop.view().lane_day(lane('a')).unwrap();
+    let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (Some(day.clone()), None));
     let closed = a.write(fact(Event::DayClosed {
         day: day.clone(),
-        unshared_receipts: 1,
+        unreplicated_receipts: 1,
         by: by(),
         at: at(),
     }));
-    ingest(&mut shop, vec![closed]);
-    let state = shop.view().lane_day(lane('a')).unwrap();
+    ingest(&mut store, vec![closed]);
+    let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (None, Some(day)));
 }
 
@@ -155,43 +155,43 @@ pub fn store_closed(by: &str) -> Fact {
         lanes: vec![LaneAtClose {
             number: 2,
             name: "Lane 2".to_owned(),
-            stands: LaneStands::Missing,
+            status: LaneDayStatus::Missing,
         }],
-        unshared_receipts: 0,
+        unreplicated_receipts: 0,
         by: by.into(),
         at: at(),
     })
 }
 
 #[test]
-fn what_comes_after_the_store_was_closed_counts_and_is_late() {
-    let mut shop = Shop::with_lanes("ab");
+fn receipts_after_the_store_close_are_counted_and_marked_late() {
+    let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let day = BusinessDay(DAY.to_owned());
-    let known = |shop: &Shop| shop.view().store_day(&day).unwrap();
-    let receipts = |shop: &Shop| -> Vec<u64> {
-        let tallies = shop.view().tallies(&day).unwrap();
+    let known = |store: &TestStore| store.view().store_day(&day).unwrap();
+    let receipts = |store: &TestStore| -> Vec<u64> {
+        let tallies = store.view().tallies(&day).unwrap();
         tallies.iter().map(|(_, t)| t.receipts.count).collect()
     };
     let sold = a.sell(DAY, &[("milk", 1000, 199)]);
-    ingest(&mut shop, vec![sold]);
-    assert_eq!(known(&shop), None);
-    ingest(&mut shop, vec![a.write(store_closed("103"))]);
-    let closed = known(&shop).unwrap();
-    assert_eq!((closed.on, closed.by.0.as_str()), (lane('a'), "103"));
+    ingest(&mut store, vec![sold]);
+    assert_eq!(known(&store), None);
+    ingest(&mut store, vec![a.write(store_closed("103"))]);
+    let closed = known(&store).unwrap();
+    assert_eq!((closed.closed_on, closed.by.0.as_str()), (lane('a'), "103"));
     assert!(closed.late.is_empty());
     // Lane b was missing, and another manager closed the day there.
     let sold = [
         b.sell(DAY, &[("milk", 2000, 398)]),
         b.write(store_closed("104")),
     ];
-    ingest(&mut shop, sold.to_vec());
+    ingest(&mut store, sold.to_vec());
     let other_day = b.sell("2026-11-28", &[("milk", 1000, 199)]);
-    ingest(&mut shop, vec![other_day]);
-    let closed = known(&shop).unwrap();
+    ingest(&mut store, vec![other_day]);
+    let closed = known(&store).unwrap();
     assert_eq!(closed.by.0, "103");
     let late = closed.late.iter();
     let late: Vec<_> = late.map(|(on, sum)| (*on, sum.count, sum.amount)).collect();
     assert_eq!(late, [(lane('b'), 1, 398)]);
-    assert_eq!(receipts(&shop), [1, 1]);
+    assert_eq!(receipts(&store), [1, 1]);
 }

@@ -1,40 +1,42 @@
-//! Shares, as the store grants them and writes them off.
+//! Tests for granting and writing off shares.
 
-use catalog::RightKind;
-use ledger::{ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, Wallet, Want, fence_ms};
-use sale::{Right, Scarce, Share, ShareId, Shortage};
+use catalog::ResourceKind;
+use ledger::{
+    ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, ShareRequest, Wallet, fence_ms,
+};
+use sale::{LimitedResource, Reservation, Share, ShareId, Shortage};
 
 use crate::customers::fact;
-use crate::shop::{Journal, Shop, at, lane};
+use crate::fixtures::{Journal, TestStore, at, lane};
 
 fn id(number: u64) -> ShareId {
     ShareId { started: 1, number }
 }
 
 fn claim(
-    shop: &mut Shop,
+    store: &mut TestStore,
     letter: char,
     number: u64,
-    what: Scarce,
-    (units, ahead): (i64, i64),
+    resource: LimitedResource,
+    (units, prefetch): (i64, i64),
 ) -> Grant {
     let share = Share {
         id: id(number),
-        right: Right { what, units },
+        reservation: Reservation { resource, units },
     };
     let claim = Proposal::Claim {
         lane: lane(letter),
         entries: Vec::new(),
-        wants: vec![Want { share, ahead }],
+        requests: vec![ShareRequest { share, prefetch }],
     };
-    match shop.apply(&claim) {
+    match store.apply(&claim) {
         Outcome::Granted { mut grants, .. } => grants.remove(0),
         other => panic!("{other:?}"),
     }
 }
 
-fn offer() -> Scarce {
-    Scarce::Offer {
+fn offer() -> LimitedResource {
+    LimitedResource::Offer {
         promotion: "tv".to_owned(),
         day: None,
         customer: None,
@@ -43,9 +45,9 @@ fn offer() -> Scarce {
 }
 
 #[test]
-fn shares_shrink_as_an_offer_does_and_asking_twice_grants_once() {
-    let mut shop = Shop::with_lanes("ab");
-    let asked = [
+fn shares_shrink_with_the_offer_and_requests_are_idempotent() {
+    let mut store = TestStore::with_lanes("ab");
+    let requests = [
         ('a', 1, 1),
         ('a', 1, 1),
         ('b', 1, 1),
@@ -53,31 +55,34 @@ fn shares_shrink_as_an_offer_does_and_asking_twice_grants_once() {
         ('a', 2, 30),
         ('a', 3, 1),
     ];
-    let granted = asked
-        .map(|(lane, number, units)| claim(&mut shop, lane, number, offer(), (units, 100)).units);
+    let granted = requests
+        .map(|(lane, number, units)| claim(&mut store, lane, number, offer(), (units, 100)).units);
     assert_eq!(granted, [13, 13, 10, 7, 20, 0]);
 }
 
 #[test]
-fn shares_of_a_lane_that_stays_away_are_freed_by_a_manager_and_by_nothing_else() {
-    let mut shop = Shop::with_lanes("ab");
-    claim(&mut shop, 'b', 1, offer(), (50, 0));
-    // Only a share's own lane returns it.
+fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
+    let mut store = TestStore::with_lanes("ab");
+    claim(&mut store, 'b', 1, offer(), (50, 0));
+    // Only the lane that owns a share can return it.
     let entries = vec![Journal::of('a').write(Fact::SharesReturned {
         shares: vec![id(1)],
     })];
-    shop.apply(&Proposal::Ingest { entries });
-    for (is_fenced, told) in [(false, 0), (true, 1), (true, 1)] {
-        shop.apply(&Proposal::Away {
+    store.apply(&Proposal::Ingest { entries });
+    for (leases_expired, expected) in [(false, 0), (true, 1), (true, 1)] {
+        store.apply(&Proposal::LaneUnreachable {
             lane: lane('b'),
             next_seq: 1,
-            is_fenced,
+            leases_expired,
         });
-        assert_eq!(shop.exceptions().len(), told);
+        assert_eq!(store.exceptions().len(), expected);
     }
-    assert_eq!(shop.exceptions(), [(ExceptionKind::RightsStranded, None)]);
     assert_eq!(
-        claim(&mut shop, 'a', 1, offer(), (1, 0)).shortage,
+        store.exceptions(),
+        [(ExceptionKind::ReservationsStranded, None)]
+    );
+    assert_eq!(
+        claim(&mut store, 'a', 1, offer(), (1, 0)).shortage,
         Some(Shortage::AtLane(2))
     );
 
@@ -86,32 +91,32 @@ fn shares_of_a_lane_that_stays_away_are_freed_by_a_manager_and_by_nothing_else()
         at: at(),
         decision: "written off".to_owned(),
     };
-    shop.apply(&Proposal::Settle {
+    store.apply(&Proposal::Settle {
         number: 1,
         settlement,
-        takes_published: false,
+        accept_published: false,
     });
-    assert_eq!(claim(&mut shop, 'a', 2, offer(), (1, 0)).units, 1);
-    let totals = shop.view().right_totals().unwrap()[&RightKind::Offer];
+    assert_eq!(claim(&mut store, 'a', 2, offer(), (1, 0)).units, 1);
+    let totals = store.view().reservation_totals().unwrap()[&ResourceKind::Offer];
     assert_eq!((totals.granted, totals.held, totals.reclaimed), (51, 1, 50));
 }
 
 #[test]
-fn a_holder_stops_before_the_fence_however_late_its_grant_and_however_clocks_drift() {
-    for what in [offer(), Scarce::GiftCard("G".to_owned())] {
+fn a_lease_ends_before_the_fence_despite_late_grants_and_clock_drift() {
+    for resource in [offer(), LimitedResource::GiftCard("G".to_owned())] {
         // The leader's clock is 5% fast and the holder's 5% slow.
-        let fence_at_holder_ms = fence_ms(what.kind()) * 95 / 105;
+        let fence_at_holder_ms = fence_ms(resource.kind()) * 95 / 105;
         for answered_ms in [0, fence_at_holder_ms - 1] {
             let mut wallet = Wallet::new(1);
-            let want = wallet.ask(
-                Right {
-                    what: what.clone(),
+            let request = wallet.start_request(
+                Reservation {
+                    resource: resource.clone(),
                     units: 5,
                 },
                 0,
             );
-            wallet.answered(
-                &want,
+            wallet.finish_request(
+                &request,
                 Some(&Grant {
                     units: 5,
                     shortage: None,
@@ -125,38 +130,55 @@ fn a_holder_stops_before_the_fence_however_late_its_grant_and_however_clocks_dri
 }
 
 #[test]
-fn a_late_top_up_goes_back_thirty_seconds_after_the_last_sale() {
-    let (mut shop, mut wallet) = (Shop::with_lanes("ab"), Wallet::new(1));
-    let one = Right {
-        what: offer(),
+fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
+    let (mut store, mut wallet) = (TestStore::with_lanes("ab"), Wallet::new(1));
+    let one = Reservation {
+        resource: offer(),
         units: 1,
     };
-    let want = wallet.ask(one, 0);
-    let grant = claim(&mut shop, 'a', 1, offer(), (1, 0));
-    wallet.answered(&want, Some(&grant), 0);
+    let request = wallet.start_request(one, 0);
+    let grant = claim(&mut store, 'a', 1, offer(), (1, 0));
+    wallet.finish_request(&request, Some(&grant), 0);
     wallet.spend(&wallet.shares(1_000), 1_000);
 
-    let want = wallet.top_ups(&shop.view(), 29_000).unwrap().remove(0);
-    let grant = claim(&mut shop, 'a', 2, offer(), (0, want.ahead));
-    wallet.answered(&want, Some(&grant), 29_000);
-    let mut returned = |now_ms| wallet.review(&shop.view(), lane('a'), now_ms).unwrap();
+    let request = wallet.top_ups(&store.view(), 29_000).unwrap().remove(0);
+    let grant = claim(&mut store, 'a', 2, offer(), (0, request.prefetch));
+    wallet.finish_request(&request, Some(&grant), 29_000);
+    let mut returned = |now_ms| {
+        wallet
+            .shares_to_return(&store.view(), lane('a'), now_ms)
+            .unwrap()
+    };
     assert_eq!(returned(30_999), [id(1)]);
     assert_eq!(returned(31_000), [id(1), id(2)]);
 }
 
 #[test]
-fn points_that_are_held_stay_held_when_their_customer_is_merged() {
-    let (mut shop, mut journal) = (Shop::with_lanes("ab"), Journal::of('a'));
-    let mut happens = |shop: &mut Shop, text| {
+fn held_points_stay_held_after_a_customer_merge() {
+    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::of('a'));
+    let mut happens = |store: &mut TestStore, text| {
         let entries = vec![journal.write(fact(text, 'a', 1))];
-        shop.apply(&Proposal::Ingest { entries });
+        store.apply(&Proposal::Ingest { entries });
     };
-    happens(&mut shop, "sell 700");
+    happens(&mut store, "sell 700");
     assert_eq!(
-        claim(&mut shop, 'a', 1, Scarce::Points("700".into()), (5, 0)).units,
+        claim(
+            &mut store,
+            'a',
+            1,
+            LimitedResource::Points("700".into()),
+            (5, 0)
+        )
+        .units,
         5
     );
-    happens(&mut shop, "700 is 701");
-    let grant = claim(&mut shop, 'b', 1, Scarce::Points("701".into()), (5, 0));
+    happens(&mut store, "700 is 701");
+    let grant = claim(
+        &mut store,
+        'b',
+        1,
+        LimitedResource::Points("701".into()),
+        (5, 0),
+    );
     assert_eq!(grant.shortage, Some(Shortage::AtLane(1)));
 }

@@ -1,18 +1,18 @@
-//! What journals and the log look like on disk, byte for byte: one file of every entry, one of every command.
+//! Golden tests for the on-disk encoding of every kind of journal entry and log command.
 //!
-//! `UPDATE_EXPECT=1 cargo test -p ledger golden` writes them anew. From the first tagged release on, what stands in
-//! them is only added to (see `cluster_version`).
+//! `UPDATE_EXPECT=1 cargo test -p ledger golden` regenerates the files. After the first tagged release,
+//! existing lines must not change (see `cluster_version`).
 
 use catalog::{
     Department, Recall, Record, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
 };
 use expect_test::expect_file;
-use ledger::{CommandError, Entry, Epoch, Fact, LeftWhy, Outcome, Proposal, Run};
+use ledger::{CommandError, DepartureReason, Entry, Epoch, Fact, Incarnation, Outcome, Proposal};
 use money::Rate;
 use testkit::golden::{assert_complete, line, variant};
 
+use crate::fixtures::{creation, employee, invite, item, lane, usd};
 use crate::samples;
-use crate::shop::{creation, employee, invite, item, lane, usd};
 
 #[test]
 fn entries() {
@@ -20,10 +20,10 @@ fn entries() {
     assert_complete(&samples::events());
     assert_complete(&samples::tenders());
     assert_complete(&samples::returners());
-    assert_complete(&samples::card_works());
-    assert_complete(&samples::card_answers());
+    assert_complete(&samples::card_operations());
+    assert_complete(&samples::card_responses());
     assert_complete(&samples::signings());
-    assert_complete(&samples::stock_works());
+    assert_complete(&samples::stock_operations());
     let read = |bytes: &[u8]| {
         let entry = Entry {
             lane: lane('a'),
@@ -80,7 +80,7 @@ fn all_commands() -> Vec<Proposal> {
         },
         Proposal::Retire {
             lane: lane('b'),
-            why: LeftWhy::Replaced { by: lane('c') },
+            reason: DepartureReason::Replaced { by: lane('c') },
             by: by(),
             now_ms,
         },
@@ -89,18 +89,18 @@ fn all_commands() -> Vec<Proposal> {
                 number: 2,
                 mark: 0xfeed_f00d,
             },
-            keeper: lane('a'),
+            survivor: lane('a'),
             by: by(),
             now_ms,
         },
-        Proposal::Bar {
+        Proposal::Fence {
             lane: lane('a'),
-            keeps: Run(7),
-            bars: Run(u64::MAX),
+            active: Incarnation(7),
+            fenced: Incarnation(u64::MAX),
         },
         Proposal::Settle {
             number: 3,
-            takes_published: true,
+            accept_published: true,
             settlement: ledger::Settlement {
                 by: by(),
                 at: sale::LocalTime {
@@ -116,22 +116,22 @@ fn all_commands() -> Vec<Proposal> {
             at_ms: 0,
             author: "head office".to_owned(),
             records: vec![Record::Promotions("schema = 1".to_owned())],
-            left_out: vec!["A record cannot be read.".to_owned()],
+            skipped: vec!["A record cannot be read.".to_owned()],
         },
     ]);
-    commands.extend(commands_about_rights());
+    commands.extend(reservation_commands());
     commands
 }
 
-fn commands_about_rights() -> [Proposal; 3] {
-    assert_complete(&samples::scarce_things());
+fn reservation_commands() -> [Proposal; 3] {
+    assert_complete(&samples::limited_resources());
     let wants = samples::shares()
         .into_iter()
-        .map(|share| ledger::Want { share, ahead: 3 });
+        .map(|share| ledger::ShareRequest { share, prefetch: 3 });
     let transfers = || {
         vec![ledger::Transfer {
             balance: "USD/gift:G-1".to_owned(),
-            store: crate::shop::STORE,
+            store: crate::fixtures::STORE,
             total: 2000,
         }]
     };
@@ -139,28 +139,28 @@ fn commands_about_rights() -> [Proposal; 3] {
         Proposal::Claim {
             lane: lane('a'),
             entries: Vec::new(),
-            wants: wants.collect(),
+            requests: wants.collect(),
         },
-        Proposal::Away {
+        Proposal::LaneUnreachable {
             lane: lane('b'),
             next_seq: 301,
-            is_fenced: true,
+            leases_expired: true,
         },
         Proposal::Transfer {
-            take: transfers(),
-            give: transfers(),
+            incoming: transfers(),
+            outgoing: transfers(),
         },
     ]
 }
 
-/// One record of each kind, with all that it can say.
+/// Returns one record of each kind, with all fields set.
 fn records() -> Vec<Record> {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
     let mut ham = item("1", 100, &["4011", "4006381333931", "e:12345", "i:HAM-2"]);
     ham.age_min = Some(18);
     ham.deposit = Some(usd(25));
     ham.brand = Some("Hill Farm".to_owned());
-    ham.selling = catalog::Selling {
+    ham.selling = catalog::SellingOptions {
         open_price: true,
         ask_serial: true,
         not_returnable: true,
@@ -234,7 +234,7 @@ fn records() -> Vec<Record> {
             item: "4011".into(),
             milli: 2_500,
         },
-        Record::SomeSettings("tips = true".to_owned()),
+        Record::SettingsPatch("tips = true".to_owned()),
         catalog::Import::new(
             &b"item_id,price\n4011,0.79"[..],
             None,
@@ -254,7 +254,7 @@ fn records() -> Vec<Record> {
 }
 
 #[test]
-fn what_is_no_command_is_an_error() {
+fn rejects_malformed_commands() {
     let good = invite(1, 1).encode();
     let check = |bytes: &[u8], expected: &str| {
         let message = Proposal::decode(bytes).unwrap_err().to_string();
@@ -268,6 +268,6 @@ fn what_is_no_command_is_an_error() {
     check(&later, "format 2");
     assert_eq!(
         Outcome::decode(&later),
-        Err(CommandError::FromTheFuture { found: 2 })
+        Err(CommandError::UnsupportedFormat { found: 2 })
     );
 }

@@ -1,4 +1,4 @@
-//! The rules of the store's books, from outside: commands in, state out.
+//! Black-box tests of the ledger: they apply commands and inspect the resulting state.
 
 mod accounts;
 mod baskets;
@@ -7,6 +7,7 @@ mod cluster_version;
 mod customers;
 mod day;
 mod escrow;
+mod fixtures;
 mod golden;
 mod goods;
 mod ingest;
@@ -18,8 +19,7 @@ mod reference;
 mod replicas;
 mod returns;
 mod samples;
-mod shop;
 mod signing;
-mod take_over;
+mod takeover;
 mod tentative;
 mod voids;

@@ -1,11 +1,12 @@
-//! Cards that were taken while the acquirer could not be reached, in the store's books.
+//! Tests for card payments accepted while the acquirer was unreachable.
 
 use ledger::{ExceptionKind, Fact, Proposal};
 use sale::{
-    CardAnswer, CardApproval, CardPaid, CardStored, CardTransaction, CartId, Event, Receipt, Tender,
+    CardApproval, CardPayment, CardResponse, CardTransaction, CartId, Event, OfflineCardPayment,
+    Receipt, Tender,
 };
 
-use crate::shop::{DAY, Journal, Shop, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
 
 pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
     CardApproval {
@@ -27,7 +28,7 @@ pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
     }
 }
 
-/// A receipt of 1.98 that a card paid which was only read.
+/// Returns a receipt for 1.98 paid with an offline card payment.
 pub fn paid_offline() -> Receipt {
     let cart = CartId {
         lane: lane('a'),
@@ -37,7 +38,7 @@ pub fn paid_offline() -> Receipt {
     receipt.id = "1-000001".to_owned();
     receipt.tenders = vec![Tender::Card {
         amount: usd(198),
-        card: Box::new(CardPaid {
+        card: Box::new(CardPayment {
             route: None,
             number: 7,
             terminal: "POI-1".to_owned(),
@@ -48,31 +49,31 @@ pub fn paid_offline() -> Receipt {
     receipt
 }
 
-pub fn charged(stored: CardStored, answer: CardAnswer) -> Event {
+pub fn charged(stored: OfflineCardPayment, response: CardResponse) -> Event {
     Event::CardCharged {
-        stored: Box::new(stored),
-        answer,
+        payment: Box::new(stored),
+        response,
         at: at(),
     }
 }
 
-pub fn charge(minor: i64) -> CardAnswer {
-    CardAnswer::Approved {
+pub fn charge(minor: i64) -> CardResponse {
+    CardResponse::Approved {
         approval: Box::new(approval(minor, "12", None)),
     }
 }
 
 #[test]
-fn a_card_that_was_only_read_is_charged_once_or_goes_to_a_person() {
+fn an_offline_card_is_charged_once_or_raises_an_exception() {
     let reason = || "no funds".to_owned();
-    let declined = || CardAnswer::Declined { reason: reason() };
-    let doubtful = || CardAnswer::Doubtful { reason: reason() };
-    // Both lanes say what the terminal told them.
-    let check = |answers: &[CardAnswer], waits: bool, told: &[&str]| {
-        let mut shop = Shop::with_lanes("ab");
+    let declined = || CardResponse::Declined { reason: reason() };
+    let doubtful = || CardResponse::Unknown { reason: reason() };
+    // Both lanes report each terminal response.
+    let check = |answers: &[CardResponse], waits: bool, messages: &[&str]| {
+        let mut store = TestStore::with_lanes("ab");
         let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
         let receipt = paid_offline();
-        let stored = receipt.cards_stored().next().unwrap();
+        let stored = receipt.offline_card_payments().next().unwrap();
         let mut entries = vec![a.write(completed(receipt))];
         for answer in answers {
             let event = charged(stored.clone(), answer.clone());
@@ -81,13 +82,13 @@ fn a_card_that_was_only_read_is_charged_once_or_goes_to_a_person() {
                 entries.push(journal.write(Fact::Register { event, request }));
             }
         }
-        shop.apply(&Proposal::Ingest { entries });
-        let waiting = shop.view().cards_stored().unwrap();
+        store.apply(&Proposal::Ingest { entries });
+        let waiting = store.view().offline_cards().unwrap();
         assert_eq!(!waiting.is_empty(), waits, "{answers:?}");
         assert!(waiting.iter().all(|record| record.lane == lane('a')));
-        let list = shop.view().exception_list().unwrap();
-        assert_eq!(list.len(), told.len(), "{answers:?}: {list:?}");
-        for (exception, words) in list.iter().zip(told) {
+        let list = store.view().exception_list().unwrap();
+        assert_eq!(list.len(), messages.len(), "{answers:?}: {list:?}");
+        for (exception, words) in list.iter().zip(messages) {
             assert_eq!(exception.kind, ExceptionKind::CardUnpaid);
             assert!(
                 exception.message.to_string().contains(words),
@@ -95,16 +96,16 @@ fn a_card_that_was_only_read_is_charged_once_or_goes_to_a_person() {
                 exception.message
             );
         }
-        let record = shop.view().receipt("1-000001").unwrap().unwrap();
+        let record = store.view().receipt("1-000001").unwrap().unwrap();
         record.charged.get(&1).map(|charge| charge.id.clone())
     };
     assert_eq!(check(&[], true, &[]), None);
     assert_eq!(check(&[charge(198)], false, &[]), Some("12".to_owned()));
-    let part = "VISA **** 0119 while the acquirer could not be reached. The card was now charged 1.00 of 1.98.";
+    let part = "VISA **** 0119 while the card processor could not be reached. The card has now been charged 1.00 of 1.98.";
     assert_eq!(check(&[charge(100)], false, &[part]), Some("12".to_owned()));
-    let no = "The card was now declined for 1.98 (no funds). Ask the customer";
+    let no = "The card has now been declined for 1.98 (no funds). Ask the customer";
     assert_eq!(check(&[declined()], false, &[no]), None);
-    let long = "For a day it could not be charged 1.98 (no funds)";
+    let long = "The charge of 1.98 has been failing for a day (no funds)";
     assert_eq!(check(&[doubtful()], true, &[long]), None);
     assert_eq!(check(&[doubtful(), declined()], false, &[long, no]), None);
 }

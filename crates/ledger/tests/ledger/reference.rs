@@ -1,4 +1,4 @@
-//! Reference data: versions, prices that carts have pinned, codes that move.
+//! Tests for reference data: price book versions, pinned prices and item codes.
 
 use catalog::{
     BookVersion, Customer, CustomerId, Department, Item, ItemCode, ItemId, Record, Reference,
@@ -7,18 +7,18 @@ use catalog::{
 use ledger::{ExceptionKind, Outcome, Proposal};
 use money::{Currency, Money, Rate};
 
-use crate::shop::{Shop, employee, item, usd};
+use crate::fixtures::{TestStore, employee, item, usd};
 
-fn shop() -> Shop {
-    Shop::with_lanes("a")
+fn shop() -> TestStore {
+    TestStore::with_lanes("a")
 }
 
-fn stored(shop: &Shop, id: &str) -> Item {
+fn stored(shop: &TestStore, id: &str) -> Item {
     shop.view().item(&ItemId::from(id)).unwrap()
 }
 
 #[test]
-fn every_change_is_one_version() {
+fn each_change_creates_one_version() {
     let mut shop = shop();
     assert_eq!(shop.view().version(), BookVersion(0));
     assert_eq!(shop.change(vec![]), BookVersion(1));
@@ -29,15 +29,14 @@ fn every_change_is_one_version() {
     ];
     assert_eq!(shop.change(records), BookVersion(2));
     assert_eq!(shop.view().version(), BookVersion(2));
-    assert_eq!(shop.view().items().unwrap(), 2, "an item counts once");
+    assert_eq!(shop.view().item_count().unwrap(), 2, "an item counts once");
     assert_eq!(stored(&shop, "1").price_at(BookVersion(2)), usd(110));
 }
 
-/// Until its settings say what it is called.
 #[test]
-fn a_store_is_called_what_it_was_created_as() {
+fn the_store_name_defaults_to_the_name_at_creation() {
     let mut shop = shop();
-    let named = |shop: &Shop| shop.view().settings().store_name.clone();
+    let named = |shop: &TestStore| shop.view().settings().store_name.clone();
     assert_eq!(named(&shop), "Corner shop");
     let settings = |name: &str| {
         Record::Settings(Settings {
@@ -52,7 +51,7 @@ fn a_store_is_called_what_it_was_created_as() {
 }
 
 #[test]
-fn each_kind_of_record_is_found_again_and_replaced() {
+fn each_kind_of_record_can_be_read_and_replaced() {
     let mut shop = shop();
     let (grocery, standard) = ("grocery".into(), "standard".into());
     let (ada, grace) = ("101".into(), CustomerId::from("700"));
@@ -127,7 +126,7 @@ fn a_cart_keeps_the_price_of_its_version() {
 }
 
 #[test]
-fn imports_cannot_bring_a_price_history_of_their_own() {
+fn ignores_price_history_in_imports() {
     let mut shop = shop();
     let mut forged = item("1", 100, &[]);
     forged.price_since = BookVersion(77);
@@ -152,12 +151,12 @@ fn only_the_last_prices_are_kept() {
     for version in 12..=20 {
         assert_eq!(item.price_at(BookVersion(version)), usd(version as i64));
     }
-    // A cart older than all that gets the oldest price known.
+    // A cart older than the retained history gets the oldest known price.
     assert_eq!(item.price_at(BookVersion(3)), usd(12));
 }
 
-/// Imports items one after the other, `1:4011,4012` for item 1 with two codes; expects which item
-/// each code finds then, and how many codes have moved.
+/// Imports items in order, where `1:4011,4012` means item 1 with two codes. Then checks which item each code
+/// resolves to and how many codes moved.
 fn check_codes(imports: &str, expected: &str, moved: usize) {
     let mut shop = shop();
     for import in imports.split_whitespace() {
@@ -181,19 +180,19 @@ fn check_codes(imports: &str, expected: &str, moved: usize) {
 }
 
 #[test]
-fn codes_find_their_items() {
+fn codes_resolve_to_their_items() {
     check_codes("1:4011", "4011=1 #1=1 4012=- #2=-", 0);
     check_codes("1:4011,4012,4006381333931", "4006381333931=1 4012=1", 0);
-    // A code that is taken off an item finds nothing; its own number always finds it.
+    // A removed code resolves to nothing, but an item's own id always resolves to it.
     check_codes("1:4011,4012 1:4012", "4011=- 4012=1 #1=1", 0);
     check_codes("1:4011 1:", "4011=- #1=1", 0);
     check_codes("1:4011 1:4011", "4011=1", 0);
-    // The newer item has a code that two claim, and a person is told.
+    // If two items claim a code, the newer one gets it and an exception is raised.
     check_codes("1:4011 2:4011", "4011=2 #1=1 #2=2", 1);
     check_codes("1:4011 2:4011 1:4011", "4011=1", 2);
-    // Taking the code off its old item later does not take it from the new one.
+    // Removing the code from the old item later does not affect the new item.
     check_codes("1:4011 2:4011 1:", "4011=2", 1);
-    // Handed over in good order nothing is reported.
+    // No exception is raised if the code is removed before it is reassigned.
     check_codes("1:4011 1: 2:4011", "4011=2", 0);
 }
 
@@ -217,7 +216,7 @@ fn promotions_are_kept_for_carts_that_pinned_them() {
 }
 
 #[test]
-fn a_promotion_file_holds_until_the_next_one() {
+fn a_promotion_file_applies_until_it_is_replaced() {
     let mut shop = shop();
     shop.change(vec![Record::Promotions("first".to_owned())]);
     shop.change(vec![]);
@@ -312,8 +311,8 @@ fn the_catalog_is_read_page_by_page() {
 }
 
 #[test]
-fn recalls_are_made_and_lifted() {
-    let mut shop = Shop::with_lanes("a");
+fn recalls_can_be_issued_and_lifted() {
+    let mut shop = TestStore::with_lanes("a");
     let recall = |all_lots: bool, lots: &[&str]| {
         Record::Recall(catalog::Recall {
             item: "1".into(),

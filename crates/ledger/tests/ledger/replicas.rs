@@ -1,15 +1,15 @@
-//! Lanes that apply the same log have the same state, to the hash.
+//! Tests that lanes that apply the same log reach the same state hash.
 
 use catalog::Record;
 use expect_test::expect;
 use ledger::{
-    Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, Tables, hashes_at, stored_hash,
+    Entry, Fact, HASHES_KEPT, Outcome, Proposal, Row, Table, Tables, hash_history, stored_hash,
 };
 use proptest::prelude::*;
 
-use crate::shop::{DAY, Journal, Shop, creation, invite, item};
+use crate::fixtures::{DAY, Journal, TestStore, creation, invite, item};
 
-/// A day in the life of a store: everything that the log can hold.
+/// Returns a sample log with a variety of commands.
 fn history() -> Vec<Proposal> {
     let mut commands = creation("abc");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
@@ -37,15 +37,15 @@ fn history() -> Vec<Proposal> {
     commands
 }
 
-fn rows(shop: &Shop, left_out: &[Table]) -> Vec<(Table, Vec<Row>)> {
-    let kept = Table::ALL.iter().filter(|table| !left_out.contains(table));
-    kept.map(|table| (*table, shop.tables.scan(*table, &[], usize::MAX).unwrap()))
+fn rows(store: &TestStore, excluded: &[Table]) -> Vec<(Table, Vec<Row>)> {
+    let kept = Table::ALL.iter().filter(|table| !excluded.contains(table));
+    kept.map(|table| (*table, store.tables.scan(*table, &[], usize::MAX).unwrap()))
         .collect()
 }
 
 #[test]
 fn two_replicas_have_the_same_hash_at_every_index() {
-    let (mut one, mut two) = (Shop::default(), Shop::default());
+    let (mut one, mut two) = (TestStore::default(), TestStore::default());
     let mut outcomes: Vec<Outcome> = Vec::new();
     for command in history() {
         outcomes.push(one.apply(&command));
@@ -54,70 +54,71 @@ fn two_replicas_have_the_same_hash_at_every_index() {
         assert_eq!(two.apply(command), outcome);
     }
     assert_eq!(one.tables, two.tables);
-    let hashes = hashes_at(&one.tables).unwrap();
+    let hashes = hash_history(&one.tables).unwrap();
     assert_eq!(hashes.len(), history().len());
-    assert_eq!(hashes, hashes_at(&two.tables).unwrap());
+    assert_eq!(hashes, hash_history(&two.tables).unwrap());
     assert_eq!(hashes[&one.index], stored_hash(&one.tables).unwrap());
 }
 
 #[test]
-fn a_replica_that_misses_a_command_is_found_out() {
+fn detects_a_replica_that_missed_a_command() {
     let history = history();
-    let mut whole = Shop::default();
+    let mut whole = TestStore::default();
     history.iter().for_each(|command| {
         whole.apply(command);
     });
     let expected = stored_hash(&whole.tables).unwrap();
     for missed in 0..history.len() {
-        let mut lame = Shop::default();
+        let mut incomplete = TestStore::default();
         for (number, command) in history.iter().enumerate() {
             if number == missed {
-                lame.index += 1;
+                incomplete.index += 1;
             } else {
-                lame.apply(command);
+                incomplete.apply(command);
             }
         }
-        let same = stored_hash(&lame.tables).unwrap() == expected;
+        let same = stored_hash(&incomplete.tables).unwrap() == expected;
         // A refused command changes nothing, so missing it changes nothing either.
         let refused = history[missed] == Proposal::HqCursor { cursor: 99 };
         assert_eq!(same, refused, "without {:?}", history[missed]);
     }
 }
 
-/// A changed hash here means that this release and the ones before it do not agree about the state
-/// that the same log gives: lanes of both would report each other as wrong. That must be meant.
+/// If this hash changes, this release computes a different state from the same log than earlier releases do,
+/// and their lanes would report each other as diverged. Update it only if that is intended.
 #[test]
-fn this_history_gives_this_state() {
-    let mut shop = Shop::default();
+fn the_state_hash_of_a_fixed_log_is_stable() {
+    let mut store = TestStore::default();
     for command in history() {
-        shop.apply(&command);
+        store.apply(&command);
     }
     expect!["960613137dce8a22930cc7061021b2c828496c018f5985a0938d8bfb735dc102"]
-        .assert_eq(&stored_hash(&shop.tables).unwrap().to_string());
+        .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 
 #[test]
 fn only_the_latest_hashes_are_kept() {
-    let mut shop = Shop::with_lanes("a");
-    shop.index = 10 * HASHES_KEPT;
+    let mut store = TestStore::with_lanes("a");
+    store.index = 10 * HASHES_KEPT;
     for _ in 0..HASHES_KEPT + 5 {
-        shop.apply(&Proposal::HqCursor { cursor: 0 });
+        store.apply(&Proposal::HqCursor { cursor: 0 });
     }
-    let hashes = hashes_at(&shop.tables).unwrap();
+    let hashes = hash_history(&store.tables).unwrap();
     let newest: Vec<u64> = hashes
         .keys()
         .rev()
         .take(HASHES_KEPT as usize)
         .copied()
         .collect();
-    assert_eq!(newest.first(), Some(&shop.index));
-    assert_eq!(newest.last(), Some(&(shop.index - HASHES_KEPT + 1)));
-    // The one of the first index lies before the jump that this test made.
+    assert_eq!(newest.first(), Some(&store.index));
+    assert_eq!(newest.last(), Some(&(store.index - HASHES_KEPT + 1)));
+    // The hash of the first index also remains, because this test skipped the index that would have removed
+    // it.
     assert_eq!(hashes.len() as u64, HASHES_KEPT + 1);
 }
 
 proptest! {
-    /// How offers are cut into commands leaves no trace in the state but the index.
+    /// The way entries are split into commands affects only the hash history, not the rest of the state.
     #[test]
     fn batching_does_not_matter(cuts in prop::collection::vec(any::<bool>(), 12)) {
         let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
@@ -126,9 +127,9 @@ proptest! {
                 [a.sell(DAY, &[("1", 1000, 100 + n)]), b.sell(DAY, &[("2", 250, 30 + n)])]
             })
             .collect();
-        let mut whole = Shop::with_lanes("ab");
+        let mut whole = TestStore::with_lanes("ab");
         whole.apply(&Proposal::Ingest { entries: entries.clone() });
-        let mut parts = Shop::with_lanes("ab");
+        let mut parts = TestStore::with_lanes("ab");
         let mut pending = Vec::new();
         for (entry, cut) in entries.into_iter().zip(cuts) {
             pending.push(entry);

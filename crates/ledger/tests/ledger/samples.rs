@@ -1,22 +1,23 @@
-//! One of everything that lanes write down, with all that it can say.
+//! Samples of every kind of journal entry, with all fields set.
 
 use catalog::{
-    Attributes, BookVersion, CustomerField, EmployeeId, KitPart, Least, Marks, PartReturns,
-    Purchase, PurchaseRule, Purchases, Role, TaxPart, TaxRounding, Tier,
+    Attributes, BookVersion, CustomerField, EmployeeId, KitPart, MinimumPurchase, PartialReturns,
+    Purchase, PurchaseRule, Purchases, Role, TaxPart, TaxRounding, Tier, UnitDetails,
 };
 use ledger::{Entry, EntryBody, EntryHash, Fact, Hlc};
 use money::{Money, Quantity, Rate, Unit};
 use promotions::PricedUnits;
 use sale::{
-    BusinessDay, CardAnswer, CardApproval, CardAsk, CardPaid, CardSource, CardStored,
-    CardTransaction, CardWork, Cart, CartDiscount, CartId, CartPhase, CashMovement,
-    CustomerSnapshot, DocumentKind, Event, HandOff, HandedCoupon, LaneAtClose, LaneStands, Line,
-    LineDetail, LineTotal, NoReceiptReturn, OverrideReason, PartTotal, Pile, PointsTotal, PostVoid,
-    PromotionTotal, PurchaseHistory, Receipt, Refund, ReturnOf, Returner, SavedDocument, Signature,
-    Signed, Signing, SoldAt, StockWork, Tally, TaxDetail, TaxRules, TaxTotal, Tender, Terms,
+    BusinessDay, CardApproval, CardOperation, CardPayment, CardRequest, CardResponse,
+    CardTenderRef, CardTransaction, Cart, CartDiscount, CartId, CartPhase, CashMovement,
+    CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, Event, LaneAtClose, LaneDayStatus,
+    Line, LineDetail, LineTotal, OfflineCardPayment, OverrideReason, PointsTotal, PostVoid,
+    PresentedCoupon, PromotionTotal, PurchaseHistory, Receipt, Refund, ReturnOrigin, Returner,
+    SaleSite, SavedDocument, Signature, SignatureLink, SigningEvent, StockOperation, Tally,
+    TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, UnreceiptedReturn,
 };
 
-use crate::shop::{DAY, STORE, at, lane, line, line_total, receipt, usd};
+use crate::fixtures::{DAY, STORE, at, lane, line, line_total, receipt, usd};
 
 fn cart() -> CartId {
     CartId {
@@ -44,61 +45,61 @@ fn reason(text: &str) -> OverrideReason {
     }
 }
 
-pub fn scarce_things() -> Vec<sale::Scarce> {
-    use sale::Scarce;
+pub fn limited_resources() -> Vec<sale::LimitedResource> {
+    use sale::LimitedResource;
     let text = str::to_owned;
     vec![
-        Scarce::Offer {
+        LimitedResource::Offer {
             promotion: text("tv"),
             day: Some(day()),
             customer: Some("700".into()),
             limit: 50,
         },
-        Scarce::Coupon(text("SAVE:17")),
-        Scarce::Voucher(text("V-1")),
-        Scarce::GiftCard(text("G-1")),
-        Scarce::CreditNote(text("C1-1")),
-        Scarce::Points("700".into()),
-        Scarce::Account("700".into()),
-        Scarce::Refund(text("1-000042")),
-        Scarce::Unreceipted {
+        LimitedResource::Coupon(text("SAVE:17")),
+        LimitedResource::Voucher(text("V-1")),
+        LimitedResource::GiftCard(text("G-1")),
+        LimitedResource::StoreCredit(text("C1-1")),
+        LimitedResource::Points("700".into()),
+        LimitedResource::Account("700".into()),
+        LimitedResource::Refund(text("1-000042")),
+        LimitedResource::Unreceipted {
             day: day(),
             person: text("700"),
         },
-        Scarce::Serial {
+        LimitedResource::Serial {
             item: "tv".into(),
             serial: text("SN-1"),
         },
-        Scarce::Stock("tv".into()),
-        Scarce::OfflineCards,
-        Scarce::Slip(text("S1-1")),
-        Scarce::OpenSale {
+        LimitedResource::Stock("tv".into()),
+        LimitedResource::OfflineCards,
+        LimitedResource::SuspendedSale(text("S1-1")),
+        LimitedResource::OpenSale {
             lane: lane('b'),
-            handover: cart().handover(0),
+            takeover_id: cart().takeover_id(0),
             steps: 7,
         },
     ]
 }
 
 pub fn shares() -> Vec<sale::Share> {
-    let share = |(number, what)| sale::Share {
+    let share = |(number, resource)| sale::Share {
         id: sale::ShareId {
             started: 300,
             number,
         },
-        right: sale::Right { what, units: 2 },
+        reservation: sale::Reservation { resource, units: 2 },
     };
-    (1..).zip(scarce_things()).map(share).collect()
+    (1..).zip(limited_resources()).map(share).collect()
 }
 
 fn demands() -> Vec<sale::Demand> {
-    vec![sale::Demand::new(scarce_things().remove(0), 2, 400)]
+    vec![sale::Demand::new(limited_resources().remove(0), 2, 400)]
 }
 
-fn rights_held() -> Event {
-    Event::RightsHeld {
+fn reservations_held() -> Event {
+    Event::ReservationsHeld {
         cart: cart(),
-        rights: vec![shares().remove(0).right],
+        reservations: vec![shares().remove(0).reservation],
         drawn: shares(),
         risk: Some(Box::new(sale::Risk {
             taken: demands(),
@@ -109,23 +110,23 @@ fn rights_held() -> Event {
     }
 }
 
-/// All that can decide on a price besides the lines.
+/// Returns terms with every pricing input other than the lines.
 fn terms() -> Terms {
     let words = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
-    let discount = |off| CartDiscount {
+    let discount = |value| CartDiscount {
         line: Some(1),
-        off,
+        value,
         reason: "dented tin".to_owned(),
         by: by(),
         role: Role::Supervisor,
     };
     let offs = [
-        HandOff::Percent(Rate::from_percent(5)),
-        HandOff::Amount(usd(50)),
+        DiscountValue::Percent(Rate::from_percent(5)),
+        DiscountValue::Amount(usd(50)),
     ];
     Terms {
-        food_stamps: Vec::new(),
-        place: SoldAt {
+        ebt_by_line: Vec::new(),
+        place: SaleSite {
             store: "12".to_owned(),
             store_groups: words(&["north"]),
             lane: 3,
@@ -136,9 +137,9 @@ fn terms() -> Terms {
                 manufacturer_coupons_reduce_tax: true,
                 exempt_from_included: true,
             },
-            part_returns: PartReturns::KeepBenefit,
+            part_returns: PartialReturns::KeepBenefit,
         },
-        standing: CustomerSnapshot {
+        customer_snapshot: CustomerSnapshot {
             groups: words(&["club"]),
             employee: true,
             contracts: words(&["acme"]),
@@ -155,7 +156,7 @@ fn terms() -> Terms {
                     },
                 )]
                 .into(),
-                given: [("tv".to_owned(), 1)].into(),
+                redemptions: [("tv".to_owned(), 1)].into(),
             },
             bought: [("milk".into(), 3)].into(),
             exemption: Some("EX-17".to_owned()),
@@ -163,42 +164,48 @@ fn terms() -> Terms {
         coupons: coupons(),
         discounts: offs.map(discount).into(),
         tender: Some("account".to_owned()),
-        rights: [("tv".to_owned(), 2)].into(),
+        remaining_uses: [("tv".to_owned(), 2)].into(),
         as_of: Some(at()),
     }
 }
 
-fn coupons() -> Vec<HandedCoupon> {
-    let purchase = |least| Purchase {
-        least,
+fn coupons() -> Vec<PresentedCoupon> {
+    let purchase = |minimum| Purchase {
+        minimum,
         company: "0036000".to_owned(),
         family: "110".to_owned(),
     };
-    let asks = |rule, others: &[Least]| {
+    let requirements = |rule, others: &[MinimumPurchase]| {
         Some(Box::new(Purchases {
             rule,
-            first: purchase(Least::Units(2)),
+            first: purchase(MinimumPurchase::Units(2)),
             others: others.iter().copied().map(purchase).collect(),
         }))
     };
-    let coupon = |asks| HandedCoupon {
+    let coupon = |requirements| PresentedCoupon {
         code: "SPRING".to_owned(),
         serial: Some("1-000007".to_owned()),
-        asks,
+        requirements,
     };
     vec![
         coupon(None),
-        coupon(asks(PurchaseRule::Any, &[])),
-        coupon(asks(
+        coupon(requirements(PurchaseRule::Any, &[])),
+        coupon(requirements(
             PurchaseRule::All,
-            &[Least::Grams(454), Least::Spend(500)],
+            &[MinimumPurchase::Grams(454), MinimumPurchase::Spend(500)],
         )),
-        coupon(asks(PurchaseRule::FirstAndOther, &[Least::Sale(2500)])),
-        coupon(asks(PurchaseRule::Other, &[Least::CashierLooks])),
+        coupon(requirements(
+            PurchaseRule::FirstAndOther,
+            &[MinimumPurchase::Sale(2500)],
+        )),
+        coupon(requirements(
+            PurchaseRule::Other,
+            &[MinimumPurchase::CashierCheck],
+        )),
     ]
 }
 
-/// A line that has what few have.
+/// Returns a line with its optional fields set.
 fn full_line() -> Line {
     let mut line = line(1, "ham", 455, usd(899));
     line.deposit = Some(usd(25));
@@ -211,7 +218,7 @@ fn full_line() -> Line {
     }];
     line.detail = LineDetail {
         free_gift: true,
-        marks: Marks {
+        marks: UnitDetails {
             lot: Some("L7".to_owned()),
             serial: Some("S1".to_owned()),
             best_before: Some("2026-12-01".to_owned()),
@@ -231,14 +238,14 @@ fn full_line() -> Line {
         gift_card: None,
         attributes: Attributes::parse("organic=yes size=xl").unwrap(),
         fee: true,
-        holds: Some(Quantity::grams(754)),
+        package_quantity: Some(Quantity::grams(754)),
         by_lot: true,
         account: None,
     };
     line
 }
 
-/// Lines of each kind that is no plain sale of goods.
+/// Returns one line of each kind other than a plain sale.
 fn special_lines() -> Vec<Line> {
     let with = |number, change: fn(&mut LineDetail)| {
         let mut line = line(number, "tea", 1000, usd(400));
@@ -247,7 +254,7 @@ fn special_lines() -> Vec<Line> {
     };
     let back = |number, gift: bool, from: Option<Returner>| {
         let mut line = line(number, "tea", 1000, usd(400));
-        line.detail.returned = Some(Box::new(ReturnOf {
+        line.detail.returned = Some(Box::new(ReturnOrigin {
             receipt: from.as_ref().map_or("1-000001", |_| "").to_owned(),
             line: 2,
             before_milli: 1000,
@@ -255,7 +262,7 @@ fn special_lines() -> Vec<Line> {
             reason: "does not fit".to_owned(),
             restock: !gift,
             gift,
-            unreceipted: from.map(|from| Box::new(NoReceiptReturn { from, by: by() })),
+            unreceipted: from.map(|from| Box::new(UnreceiptedReturn { from, by: by() })),
         }));
         line
     };
@@ -279,7 +286,7 @@ pub fn returners() -> [Returner; 3] {
     [
         Returner::Customer { customer },
         Returner::Document { note },
-        Returner::Empties,
+        Returner::BottleReturn,
     ]
 }
 
@@ -298,7 +305,7 @@ pub fn tenders() -> Vec<Tender> {
             face: usd(1000),
             amount,
         },
-        Tender::Cheque {
+        Tender::Check {
             number: number(),
             amount,
         },
@@ -313,27 +320,27 @@ pub fn tenders() -> Vec<Tender> {
         Tender::GiftCard {
             number: number(),
             amount,
-            left: usd(2104),
+            balance: usd(2104),
         },
         Tender::Points {
             customer: "700".into(),
             points: 300,
             amount,
-            left: 40,
+            balance: 40,
         },
-        Tender::FoodStamps {
+        Tender::Ebt {
             amount,
             lines: vec![(1, amount)],
         },
         Tender::Card {
             amount: usd(200),
-            card: Box::new(card_paid()),
+            card: Box::new(card_payment()),
         },
     ]
 }
 
-fn card_paid() -> CardPaid {
-    CardPaid {
+fn card_payment() -> CardPayment {
+    CardPayment {
         route: None,
         number: 7,
         terminal: "POI-1".to_owned(),
@@ -342,8 +349,8 @@ fn card_paid() -> CardPaid {
     }
 }
 
-fn card_source() -> CardSource {
-    CardSource {
+fn card_source() -> CardTenderRef {
+    CardTenderRef {
         receipt: "1-000001".to_owned(),
         tender: 1,
     }
@@ -374,95 +381,97 @@ fn card_approval() -> CardApproval {
     }
 }
 
-pub fn card_works() -> [CardWork; 3] {
+pub fn card_operations() -> [CardOperation; 3] {
     let (amount, tip) = (usd(200), Some(usd(30)));
     [
-        CardWork::Pay { amount, tip },
-        CardWork::Refund {
+        CardOperation::Pay { amount, tip },
+        CardOperation::Refund {
             amount,
             tip,
-            of: card_source(),
+            source: card_source(),
             original: card_transaction(),
             charged_at: Some("POI-2".to_owned()),
         },
-        CardWork::Reverse {
+        CardOperation::Reverse {
             amount,
             original: card_transaction(),
             tender: Some(1),
-            of: Some(card_source()),
+            source: Some(card_source()),
         },
     ]
 }
 
-pub fn card_answers() -> [CardAnswer; 3] {
+pub fn card_responses() -> [CardResponse; 3] {
     let reason = || "no answer".to_owned();
     [
-        CardAnswer::Approved {
+        CardResponse::Approved {
             approval: Box::new(card_approval()),
         },
-        CardAnswer::Declined { reason: reason() },
-        CardAnswer::Doubtful { reason: reason() },
+        CardResponse::Declined { reason: reason() },
+        CardResponse::Unknown { reason: reason() },
     ]
 }
 
 fn card_events() -> Vec<Event> {
-    let ask = |work| {
-        Box::new(CardAsk {
+    let ask = |operation| {
+        Box::new(CardRequest {
             route: Some("L1/POI-1@10.0.0.20:10000".to_owned()),
-            inherited: Some(sale::InheritedAsk {
+            inherited: Some(sale::InheritedCardRequest {
                 number: 5,
-                handover: cart().handover(0),
+                takeover_id: cart().takeover_id(0),
             }),
             number: 7,
             cart: cart(),
             terminal: "POI-1".to_owned(),
-            work,
+            operation,
             by: "101".into(),
             at: at(),
         })
     };
-    let [pay, ..] = card_works();
-    let asked = card_works().map(|work| Event::CardAsked { ask: ask(work) });
-    let answered = card_answers().map(|answer| Event::CardAnswered {
-        ask: ask(pay.clone()),
-        late: matches!(answer, CardAnswer::Declined { .. }),
-        answer,
+    let [pay, ..] = card_operations();
+    let asked = card_operations().map(|operation| Event::CardRequested {
+        request: ask(operation),
+    });
+    let answered = card_responses().map(|response| Event::CardResponded {
+        request: ask(pay.clone()),
+        late: matches!(response, CardResponse::Declined { .. }),
+        response,
         at: at(),
     });
-    let [approved, ..] = card_answers();
+    let [approved, ..] = card_responses();
     let others = [
-        Event::CardCancelled {
+        Event::CardCanceled {
             number: 7,
             by: by(),
             at: at(),
         },
-        Event::CardLeft {
-            ask: ask(pay),
-            doubt: "no answer".to_owned(),
+        Event::CardDeferred {
+            request: ask(pay),
+            unknown_reason: "no answer".to_owned(),
             reason: "closing time".to_owned(),
             by: by(),
             at: at(),
         },
         Event::CardCharged {
-            stored: Box::new(CardStored {
-                of: card_source(),
-                card: card_paid(),
+            payment: Box::new(OfflineCardPayment {
+                source: card_source(),
+                card: card_payment(),
                 at: at(),
-                told: true,
+                reported: true,
             }),
-            answer: approved,
+            response: approved,
             at: at(),
         },
     ];
     asked.into_iter().chain(answered).chain(others).collect()
 }
 
-/// A sale with all that one can have.
+/// Returns a cart with all fields set.
 pub fn full_cart(phase: CartPhase) -> Cart {
     Cart {
         offers: demands(),
-        rights: vec![shares().remove(0).right],
-        turn: 1,
+        reservations: vec![shares().remove(0).reservation],
+        takeovers: 1,
         id: cart(),
         book: BookVersion(7),
         day: day(),
@@ -475,14 +484,14 @@ pub fn full_cart(phase: CartPhase) -> Cart {
         tenders: tenders(),
         notes: vec!["for Grace".to_owned()],
         terms: terms(),
-        kept: Some(Box::new(SavedDocument {
+        document: Some(Box::new(SavedDocument {
             kind: DocumentKind::Order,
             until: Some(day()),
             due: usd(409),
             totals: Box::new(full_receipt().totals),
         })),
-        slip_secret: Some("9XW2M4TB".to_owned()),
-        refund_otherwise: Some(Box::new(reason("the card is lost"))),
+        ticket_secret: Some("9XW2M4TB".to_owned()),
+        refund_override: Some(Box::new(reason("the card is lost"))),
         voids: Some(Box::new(voids())),
     }
 }
@@ -492,14 +501,14 @@ fn voids() -> PostVoid {
         duplicate_of: Some("2-000007".to_owned()),
         receipt: "1-000001".to_owned(),
         reason: reason("the wrong customer"),
-        frees: vec!["SPRING:7".to_owned()],
+        released: vec!["SPRING:7".to_owned()],
         coupons: coupons().into_iter().take(1).collect(),
     }
 }
 
-/// A receipt with all that one can have.
+/// Returns a receipt with all fields set.
 fn full_receipt() -> Receipt {
-    let part = PartTotal {
+    let part = TaxPartTotal {
         name: "State".to_owned(),
         rate: Rate::from_percent(4),
         taxable: usd(198),
@@ -522,7 +531,7 @@ fn full_receipt() -> Receipt {
         tax: usd(8),
         promotions: vec![promotion.clone()],
         tax_detail: TaxDetail {
-            food_stamps: None,
+            ebt_paid: None,
             coupons_taxed: true,
             exempt: true,
             deposit_taxed: true,
@@ -565,9 +574,9 @@ fn full_receipt() -> Receipt {
         tender: 2,
         amount: usd(470),
     }];
-    detail.refund_otherwise = Some(reason("the card is lost"));
+    detail.refund_override = Some(reason("the card is lost"));
     detail.voids = Some(Box::new(voids()));
-    detail.signature = Some(Signature::Due);
+    detail.signature = Some(Signature::Pending);
     receipt
 }
 
@@ -578,7 +587,7 @@ fn completed(receipt: Receipt) -> Event {
     }
 }
 
-/// A sale from its opening to its receipt.
+/// Returns the events of a sale, from opening the cart to the receipt.
 fn sale_events() -> Vec<Event> {
     let cart = cart();
     let mut events = vec![
@@ -619,7 +628,7 @@ fn sale_events() -> Vec<Event> {
             years: 21,
             by: "101".into(),
         },
-        Event::Noted {
+        Event::NoteAdded {
             cart,
             line: Some(1),
             text: "gift".to_owned(),
@@ -629,7 +638,7 @@ fn sale_events() -> Vec<Event> {
             customer: "700".into(),
             name: "Grace".to_owned(),
             tier: Tier::Gold,
-            standing: Box::new(terms().standing),
+            customer_snapshot: Box::new(terms().customer_snapshot),
         },
         Event::CustomerUnset { cart },
     ];
@@ -646,7 +655,7 @@ fn sale_events() -> Vec<Event> {
     events.extend(tenders().into_iter().map(tendered));
     events.extend([
         Event::TenderVoided { cart, number: 2 },
-        Event::TendersReturned { cart },
+        Event::TendersCanceled { cart },
         completed(receipt(
             cart,
             DAY,
@@ -662,15 +671,15 @@ fn sale_events() -> Vec<Event> {
     events
 }
 
-/// What decides on a price besides the lines.
+/// Returns the events that affect pricing without changing the lines.
 fn price_events() -> Vec<Event> {
     let cart = cart();
     let coupons = coupons().into_iter();
-    let taken = coupons.map(|coupon| Event::CouponTaken { cart, coupon });
+    let taken = coupons.map(|coupon| Event::CouponAdded { cart, coupon });
     let discounts = terms().discounts.into_iter();
-    let given = discounts.map(|discount| Event::DiscountGiven { cart, discount });
+    let given = discounts.map(|discount| Event::DiscountApplied { cart, discount });
     let others = [
-        Event::CouponReturned { cart, number: 1 },
+        Event::CouponRemoved { cart, number: 1 },
         Event::DiscountVoided { cart, number: 1 },
         Event::TenderQuoted {
             cart,
@@ -678,7 +687,7 @@ fn price_events() -> Vec<Event> {
             before: usd(1000),
             due: usd(900),
         },
-        Event::Requoted {
+        Event::Repriced {
             cart,
             book: BookVersion(9),
             prices: [(1, usd(280)), (3, usd(99))].into(),
@@ -686,14 +695,14 @@ fn price_events() -> Vec<Event> {
             due: usd(579),
             as_of: Some(at()),
         },
-        Event::LimitsKnown {
+        Event::LimitsUpdated {
             cart,
-            rights: terms().rights,
+            remaining_uses: terms().remaining_uses,
             offers: demands(),
-            standing: Some(Box::new(terms().standing)),
-            given: [("tv".to_owned(), 1)].into(),
+            customer_snapshot: Some(Box::new(terms().customer_snapshot)),
+            redemptions: [("tv".to_owned(), 1)].into(),
         },
-        Event::RefundOtherwise {
+        Event::RefundMethodOverridden {
             cart,
             reason: reason("the card is lost"),
         },
@@ -701,8 +710,8 @@ fn price_events() -> Vec<Event> {
     taken.chain(given).chain(others).collect()
 }
 
-/// Who works at the lane, who lets them, and sales that are put aside.
-fn desk_events() -> Vec<Event> {
+/// Returns the events for sign-ins, approvals and suspended sales.
+fn session_events() -> Vec<Event> {
     let (name, command) = (|| "Barbara".to_owned(), || "override-price".to_owned());
     let reason = || "the shelf label says so".to_owned();
     let selling = full_cart(CartPhase::Selling);
@@ -726,32 +735,32 @@ fn desk_events() -> Vec<Event> {
             by: by(),
             name: name(),
             role: Role::Supervisor,
-            asked_by: "101".into(),
+            requested_by: "101".into(),
             command: command(),
             at: at(),
             reason: reason(),
             lane: Some(2),
         },
-        Event::Vouched {
+        Event::ApprovedRemotely {
             by: by(),
             name: name(),
             role: Role::Supervisor,
             lane: 1,
-            asked_by: "101".into(),
+            requested_by: "101".into(),
             command: command(),
             reason: reason(),
             at: at(),
         },
         Event::Suspended {
-            slip: "S1-1".to_owned(),
+            ticket: "S1-1".to_owned(),
             open: Box::new(selling),
             by: by(),
             at: at(),
         },
         Event::Resumed {
-            slip: "S1-1".to_owned(),
+            ticket: "S1-1".to_owned(),
             open: Box::new(paying.clone()),
-            from: Some(sale::TakenFrom {
+            from: Some(sale::TakeoverSource {
                 lane: lane('b'),
                 number: 2,
                 steps: 7,
@@ -765,11 +774,11 @@ fn desk_events() -> Vec<Event> {
             to: 2,
             at: at(),
         },
-        rights_held(),
+        reservations_held(),
     ]
 }
 
-/// Business days, drawers and reports.
+/// Returns the events for business days, drawers and reports.
 fn day_events() -> Vec<Event> {
     let (by, at) = (by, at());
     let mut report = Tally::default();
@@ -786,7 +795,7 @@ fn day_events() -> Vec<Event> {
         by: by(),
         at,
     });
-    let euros = Pile {
+    let euros = DrawerCount {
         pieces: vec![(eur(1000), 1)],
         counted: eur(1000),
         expected: eur(1500),
@@ -813,7 +822,7 @@ fn day_events() -> Vec<Event> {
             at,
         },
         Event::TenderDropped {
-            of: "EUR".to_owned(),
+            kind: "EUR".to_owned(),
             amount: eur(1000),
             by: by(),
             at,
@@ -834,7 +843,7 @@ fn day_events() -> Vec<Event> {
         },
         Event::DayClosed {
             day: day(),
-            unshared_receipts: 3,
+            unreplicated_receipts: 3,
             by: by(),
             at,
         },
@@ -843,9 +852,9 @@ fn day_events() -> Vec<Event> {
             lanes: vec![LaneAtClose {
                 number: 2,
                 name: "Lane 2".to_owned(),
-                stands: LaneStands::Missing,
+                status: LaneDayStatus::Missing,
             }],
-            unshared_receipts: 3,
+            unreplicated_receipts: 3,
             by: by(),
             at,
         },
@@ -854,26 +863,26 @@ fn day_events() -> Vec<Event> {
     events
 }
 
-pub fn stock_works() -> [StockWork; 5] {
+pub fn stock_operations() -> [StockOperation; 5] {
     let word = || "12".to_owned();
     [
-        StockWork::Receive {
+        StockOperation::Receive {
             reference: Some(word()),
         },
-        StockWork::Count,
-        StockWork::Adjust { reason: word() },
-        StockWork::TransferIn { from: word() },
-        StockWork::TransferOut { to: word() },
+        StockOperation::Count,
+        StockOperation::Adjust { reason: word() },
+        StockOperation::TransferIn { from: word() },
+        StockOperation::TransferOut { to: word() },
     ]
 }
 
-pub fn signings() -> [Signing; 3] {
-    let begun = Signing::Begun {
+pub fn signings() -> [SigningEvent; 3] {
+    let begun = SigningEvent::Started {
         signer: "A device".to_owned(),
         key: "a2V5".to_owned(),
         after: 4,
     };
-    let link = Signed {
+    let link = SignatureLink {
         number: 1,
         entry: 7,
         receipt: Some("1-000003".to_owned()),
@@ -881,26 +890,26 @@ pub fn signings() -> [Signing; 3] {
         signature: "c2lnbmVk".to_owned(),
     };
     let link = Box::new(link);
-    [begun, Signing::Signed { link }, Signing::Ended]
+    [begun, SigningEvent::Signed { link }, SigningEvent::Ended]
 }
 
-/// Stock, customers, trainings and signatures.
+/// Returns the events for stock, customers, training and signatures.
 fn other_events() -> Vec<Event> {
     let (by, at) = (by, at());
-    let moved = stock_works().map(|work| Event::StockMoved {
+    let moved = stock_operations().map(|operation| Event::StockMoved {
         item: "milk".into(),
         code: "4006381333931".to_owned(),
-        work,
+        operation,
         milli: -1500,
         before_milli: Some(2000),
         lot: Some("L7".to_owned()),
         by: by(),
         at,
     });
-    let signed = signings().map(|what| Event::Signing { what, at });
+    let signed = signings().map(|event| Event::Signing { event, at });
     let said = CustomerField::ALL.map(|field| (field, format!("{} said", field.name())));
     let others = [
-        Event::CustomerKept {
+        Event::CustomerSaved {
             customer: "700".into(),
             created: true,
             base: [(CustomerField::Name, "Grace H.".to_owned())].into(),
@@ -926,7 +935,7 @@ fn other_events() -> Vec<Event> {
             by: by(),
             at,
         },
-        Event::TrainingBegun { by: by(), at },
+        Event::TrainingStarted { by: by(), at },
         Event::Training {
             event: Box::new(Event::SignedOut { at }),
         },
@@ -935,9 +944,9 @@ fn other_events() -> Vec<Event> {
     moved.into_iter().chain(signed).chain(others).collect()
 }
 
-/// Each event, and each form of it that says something else.
+/// Returns every event, including each distinct form of it.
 pub fn events() -> Vec<Event> {
-    let mut events = desk_events();
+    let mut events = session_events();
     events.extend(sale_events());
     events.extend(card_events());
     events.extend(day_events());
@@ -971,7 +980,7 @@ pub fn facts() -> Vec<Fact> {
             reason: "the disk was full".to_owned(),
             since_ms: 1_795_773_500_000,
         },
-        Fact::CarriedOver { entry },
+        Fact::Salvaged { entry },
     ];
     facts.extend(events.map(|event| Fact::Register {
         event,

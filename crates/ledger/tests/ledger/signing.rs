@@ -1,19 +1,19 @@
-//! What a signing device signs, and where the books find how a receipt was signed.
+//! Tests for the signed text and for locating a receipt's signature.
 
 use ledger::{Entry, Fact, Proposal, text_to_sign};
 use money::Rate;
-use sale::{CartId, Event, Signed, Signing, TaxTotal};
+use sale::{CartId, Event, SignatureLink, SigningEvent, TaxTotal};
 
-use crate::shop::{DAY, Journal, Shop, at, completed, lane, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
 
 fn event_of(entry: &Entry) -> Event {
     match entry.body().unwrap().fact {
         Fact::Register { event, .. } => event,
-        other => panic!("{other:?} happened on no register"),
+        other => panic!("{other:?} is not a register event"),
     }
 }
 
-fn of_register(event: Event) -> Fact {
+fn register_fact(event: Event) -> Fact {
     Fact::Register {
         event,
         request: None,
@@ -21,7 +21,7 @@ fn of_register(event: Event) -> Fact {
 }
 
 #[test]
-fn a_code_says_what_was_sold_and_stands_on_the_one_before() {
+fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
     let mut journal = Journal::of('a');
     let cart = CartId {
         lane: lane('a'),
@@ -45,27 +45,32 @@ fn a_code_says_what_was_sold_and_stands_on_the_one_before() {
         reason: "no money".to_owned(),
         at: at(),
     };
-    let second = journal.write(of_register(voided));
+    let second = journal.write(register_fact(voided));
 
     let text = text_to_sign(&first, &event_of(&first), None).unwrap();
     let begin = "LM1_1_receipt_1-000002_2026-11-27T05:00:00-05:00_USD13.99_7%:0.13,19.5%:1.96_";
     let hashes = text.strip_prefix(begin).expect(&text);
     let (entry, before) = hashes.split_once('_').unwrap();
     assert_eq!((entry.len(), before.len()), (43, 22));
-    let link = Signed {
+    let link = SignatureLink {
         number: 1,
         entry: 1,
         receipt: None,
         text,
         signature: "s".to_owned(),
     };
-    let next = |link: &Signed| text_to_sign(&second, &event_of(&second), Some(link)).unwrap();
+    let next =
+        |link: &SignatureLink| text_to_sign(&second, &event_of(&second), Some(link)).unwrap();
     let text = next(&link);
     let begin = "LM1_2_void_2_2026-11-27T05:00:00-05:00___";
     assert!(text.starts_with(begin), "{text}");
     let mut other = link.clone();
     other.signature = "t".to_owned();
-    assert_ne!(next(&other), text, "it stands on the signature before");
+    assert_ne!(
+        next(&other),
+        text,
+        "the text depends on the previous signature"
+    );
 
     let started = journal.write(Fact::LaneClosed);
     assert_eq!(
@@ -75,30 +80,30 @@ fn a_code_says_what_was_sold_and_stands_on_the_one_before() {
 }
 
 #[test]
-fn the_books_know_where_a_receipt_was_signed() {
-    let mut shop = Shop::with_lanes("a");
+fn records_which_entry_holds_a_signature() {
+    let mut store = TestStore::with_lanes("a");
     let mut journal = Journal::of('a');
     let entry = journal.sell(DAY, &[("milk", 1000, 199)]);
     let signed = |number, receipt: &str| {
-        let link = Box::new(Signed {
+        let link = Box::new(SignatureLink {
             number,
             entry: 1,
             receipt: Some(receipt.to_owned()),
             text: "text".to_owned(),
             signature: "s".to_owned(),
         });
-        let what = Signing::Signed { link };
-        of_register(Event::Signing { what, at: at() })
+        let event = SigningEvent::Signed { link };
+        register_fact(Event::Signing { event, at: at() })
     };
     let entries = vec![
         entry,
         journal.write(signed(1, "1-000001")),
         journal.write(signed(2, "T1-000001")),
     ];
-    let before = shop.view().entries().unwrap();
-    shop.apply(&Proposal::Ingest { entries });
-    let record = shop.view().receipt("1-000001").unwrap().unwrap();
+    let before = store.view().entry_count().unwrap();
+    store.apply(&Proposal::Ingest { entries });
+    let record = store.view().receipt("1-000001").unwrap().unwrap();
     assert_eq!(record.signed, Some(before + 2));
-    assert_eq!(shop.view().receipt("T1-000001").unwrap(), None);
-    assert_eq!(shop.exceptions(), []);
+    assert_eq!(store.view().receipt("T1-000001").unwrap(), None);
+    assert_eq!(store.exceptions(), []);
 }

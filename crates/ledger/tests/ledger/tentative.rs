@@ -1,4 +1,4 @@
-//! What stands in journals and is not applied yet is seen as it will be once it is.
+//! Tests that the tentative state matches the state after the pending entries are committed.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -10,46 +10,46 @@ use ledger::{
 };
 use proptest::prelude::*;
 use sale::{
-    BusinessDay, CardAnswer, Event, HandedCoupon, Receipt, Signed, Signing, StockWork,
-    StoreQueries, Tender, account_key, gift_card_key, points_key, voucher_key,
+    BusinessDay, CardResponse, Event, PresentedCoupon, Receipt, SignatureLink, SigningEvent,
+    StockOperation, StoreQueries, Tender, account_key, gift_card_key, points_key, voucher_key,
 };
 
-use crate::shop::{DAY, Journal, Shop, at, completed, lane, usd};
+use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, usd};
 use crate::{accounts, customers, day, goods, limits, offline, voids};
 
 const LANES: [char; 3] = ['a', 'b', 'c'];
 
-/// The entries that stand at a lane.
+/// The journal entries available on a lane.
 #[derive(Default)]
-struct Held(BTreeMap<(LaneId, Seq), Entry>);
+struct LocalJournals(BTreeMap<(LaneId, Seq), Entry>);
 
-impl Held {
-    fn of(entries: &[Entry]) -> Held {
+impl LocalJournals {
+    fn of(entries: &[Entry]) -> LocalJournals {
         let entries = entries.iter().cloned();
-        Held(entries.map(|e| ((e.lane, e.seq), e)).collect())
+        LocalJournals(entries.map(|e| ((e.lane, e.seq), e)).collect())
     }
 }
 
-impl Journals for Held {
+impl Journals for LocalJournals {
     fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>, TableError> {
         Ok(self.0.get(&(lane, seq)).cloned())
     }
 }
 
-fn of_register(event: Event) -> Fact {
+fn register_fact(event: Event) -> Fact {
     let request = None;
     Fact::Register { event, request }
 }
 
-/// What lane `letter` writes as its entry `seq`: one of all kinds of things that lanes write, about one of
-/// three customers, receipts and so on.
+/// Returns the fact that lane `letter` writes as entry `seq`. `kind` selects the type of fact, and `which`
+/// selects one of three customers, receipts and so on.
 fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
     let id = format!("{letter}-{seq}");
     let from = LANES[which as usize % LANES.len()];
-    let sell = |text: &str| completed(limits::read(&id, text));
+    let sell = |text: &str| completed(limits::parse_receipt(&id, text));
     let customer = |text: &str| customers::fact(text, letter, seq);
     let paid = |tender: Tender| {
-        let mut receipt = limits::read(&id, "1 tv");
+        let mut receipt = limits::parse_receipt(&id, "1 tv");
         receipt.tenders = vec![tender];
         receipt
     };
@@ -61,7 +61,13 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
         4 => return customer(&format!("edit 70{which} email={id}")),
         5 => return customer(&format!("70{which} is 70{}", (which + 1) % 3)),
         6 => return customer(&format!("forget 70{which}")),
-        7 => return accounts::moved(letter, &format!("70{which}"), 500 - 300 * which as i64),
+        7 => {
+            return accounts::account_change(
+                letter,
+                &format!("70{which}"),
+                500 - 300 * which as i64,
+            );
+        }
         8 => {
             let number = format!("C1-{which}");
             let amount = usd(100 - 75 * (seq % 3) as i64);
@@ -69,38 +75,41 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
         }
         9 => {
             let (number, amount) = ("G-1".to_owned(), usd(100 - 75 * which as i64));
-            let left = usd(0);
+            let balance = usd(0);
             let tender = Tender::GiftCard {
                 number,
                 amount,
-                left,
+                balance,
             };
             return completed(paid(tender));
         }
         10 => {
-            let mut receipt = limits::read(&id, "1 tv");
-            receipt.detail.coupons_used = vec![HandedCoupon {
+            let mut receipt = limits::parse_receipt(&id, "1 tv");
+            receipt.detail.coupons_used = vec![PresentedCoupon {
                 code: "SPRING".to_owned(),
                 serial: Some(which.to_string()),
-                asks: None,
+                requirements: None,
             }];
             return completed(receipt);
         }
         11 => return completed(voids::sold()),
         12 => return completed(voids::void()),
-        13 => return completed(goods::given(seq, DAY, goods::grace(), 4000)),
+        13 => return completed(goods::unreceipted_return(seq, DAY, goods::grace(), 4000)),
         14 => return completed(offline::paid_offline()),
         15 => {
-            let stored = offline::paid_offline().cards_stored().next().unwrap();
+            let stored = offline::paid_offline()
+                .offline_card_payments()
+                .next()
+                .unwrap();
             let reason = "no funds".to_owned();
-            let answers = [
+            let query_results = [
                 offline::charge(198),
-                CardAnswer::Declined {
+                CardResponse::Declined {
                     reason: reason.clone(),
                 },
-                CardAnswer::Doubtful { reason },
+                CardResponse::Unknown { reason },
             ];
-            offline::charged(stored, answers[which as usize].clone())
+            offline::charged(stored, query_results[which as usize].clone())
         }
         16 => return day::suspended(letter),
         17 => return day::resumed(letter),
@@ -113,7 +122,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
         20 => Event::StockMoved {
             item: "tv".into(),
             code: "tv".to_owned(),
-            work: StockWork::Receive { reference: None },
+            operation: StockOperation::Receive { reference: None },
             milli: 1000,
             before_milli: None,
             lot: Some(format!("L{which}")),
@@ -121,27 +130,30 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             at: at(),
         },
         21 => {
-            let link = Box::new(Signed {
+            let link = Box::new(SignatureLink {
                 number: seq,
                 entry: seq - 1,
                 receipt: Some(format!("{letter}-{}", seq - 1)),
                 text: "text".to_owned(),
                 signature: id,
             });
-            let what = Signing::Signed { link };
-            Event::Signing { what, at: at() }
+            let what = SigningEvent::Signed { link };
+            Event::Signing {
+                event: what,
+                at: at(),
+            }
         }
         _ => return Fact::LaneClosed,
     };
-    of_register(event)
+    register_fact(event)
 }
 
-/// Every question that a lane asks, with its answer.
-fn answers(store: &StoreView<'_>) -> String {
-    let asked: &dyn StoreQueries = store;
-    let mut told = String::new();
-    let mut tell = |what: &str, answer: &dyn std::fmt::Debug| {
-        writeln!(told, "{what}: {answer:?}").unwrap();
+/// Runs every query that a lane uses and formats the results.
+fn query_results(store: &StoreView<'_>) -> String {
+    let queries: &dyn StoreQueries = store;
+    let mut output = String::new();
+    let mut record = |what: &str, answer: &dyn std::fmt::Debug| {
+        writeln!(output, "{what}: {answer:?}").unwrap();
     };
     let days = ["2026-11-26", DAY, "2026-11-28"].map(|day| BusinessDay(day.to_owned()));
     let customers = ["700", "701", "702"].map(CustomerId::from);
@@ -150,58 +162,58 @@ fn answers(store: &StoreView<'_>) -> String {
         of_lane.chain(["1-000001".to_owned(), "2-000001".to_owned()])
     });
     for id in receipts {
-        tell(&id, &asked.receipt(&id));
+        record(&id, &queries.receipt(&id));
     }
     for day in &days {
-        tell("closed", &asked.store_closed(day));
-        tell("closed how", &store.store_day(day).unwrap());
-        tell("lanes", &asked.lanes(day));
-        tell("sums", &store.tallies(day).unwrap());
-        let given = asked.given(&["tv", "other"], day, Some(&customers[0]));
-        tell("given", &given);
+        record("closed", &queries.store_closed(day));
+        record("closed how", &store.store_day(day).unwrap());
+        record("lanes", &queries.lanes(day));
+        record("sums", &store.tallies(day).unwrap());
+        let given = queries.promotion_uses(&["tv", "other"], day, Some(&customers[0]));
+        record("given", &given);
         let returner = goods::grace().key();
-        tell("unreceipted", &asked.unreceipted_minor(day, &returner));
+        record("unreceipted", &queries.unreceipted_minor(day, &returner));
     }
     for id in &customers {
-        tell("customer", &store.customer_of(id).unwrap());
-        tell("history", &asked.history(id));
-        tell("points", &asked.credit_minor(&points_key(id)));
-        tell("owed", &asked.credit_minor(&account_key(id)));
-        tell("bought", &asked.bought(id, &["tv".into()].into()));
+        record("customer", &store.customer_of(id).unwrap());
+        record("history", &queries.history(id));
+        record("points", &queries.credit_minor(&points_key(id)));
+        record("owed", &queries.credit_minor(&account_key(id)));
+        record("bought", &queries.bought(id, &["tv".into()].into()));
         let newest = store.receipts_of(id, None, 3).unwrap();
         let first = newest.iter().flatten().next();
         let after = first.map(|receipt: &Receipt| receipt.id.as_str());
-        tell("behind", &store.receipts_of(id, after, 9).unwrap());
-        tell("newest", &newest);
+        record("behind", &store.receipts_of(id, after, 9).unwrap());
+        record("newest", &newest);
     }
-    tell("customers", &store.customers_after(None, 9).unwrap());
+    record("customers", &store.customers_after(None, 9).unwrap());
     for number in ["C1-0", "C1-1", "C1-2", &gift_card_key("G-1")] {
-        tell(number, &asked.credit_minor(number));
+        record(number, &queries.credit_minor(number));
     }
     for once in ["SPRING:0", "SPRING:1", "SPRING:2", &voucher_key("V-1")] {
-        tell(once, &asked.coupon_used(once));
+        record(once, &queries.coupon_used(once));
     }
-    tell("S1-1", &asked.suspended("S1-1"));
-    tell("slips", &store.put_aside_after(None, 9).unwrap());
-    tell("stock", &asked.stock_milli(&"tv".into()));
-    tell("lot", &asked.lot_milli(&"tv".into(), "L1"));
-    tell("lots", &store.lots(&"tv".into(), 9).unwrap());
-    tell("stocks", &store.stock_after(None, 9).unwrap());
-    tell("cards", &store.cards_stored().unwrap());
-    tell("totals", &store.totals().unwrap());
+    record("S1-1", &queries.suspended("S1-1"));
+    record("slips", &store.suspended_after(None, 9).unwrap());
+    record("stock", &queries.stock_milli(&"tv".into()));
+    record("lot", &queries.lot_milli(&"tv".into(), "L1"));
+    record("lots", &store.lots(&"tv".into(), 9).unwrap());
+    record("stocks", &store.stock_after(None, 9).unwrap());
+    record("cards", &store.offline_cards().unwrap());
+    record("totals", &store.totals().unwrap());
     store.check().unwrap();
-    told
+    output
 }
 
-fn apply(shop: &mut Shop, entries: &[Entry]) {
+fn apply(store: &mut TestStore, entries: &[Entry]) {
     let entries = entries.to_vec();
-    shop.apply(&Proposal::Ingest { entries });
+    store.apply(&Proposal::Ingest { entries });
 }
 
-fn store() -> Shop {
-    let mut shop = Shop::with_lanes("abc");
-    shop.change(customers::records());
-    shop
+fn store() -> TestStore {
+    let mut store = TestStore::with_lanes("abc");
+    store.change(customers::records());
+    store
 }
 
 fn receipts(entries: &[Entry]) -> u64 {
@@ -209,12 +221,12 @@ fn receipts(entries: &[Entry]) -> u64 {
     entries.iter().filter(completed).count() as u64
 }
 
-fn unshared(tables: &TentativeTables<'_>) -> u64 {
-    tables.unshared_receipts(|_, _| true).unwrap()
+fn unreplicated(tables: &TentativeTables<'_>) -> u64 {
+    tables.unreplicated_receipts(|_, _| true).unwrap()
 }
 
-/// What entries add up to, whatever else they lead to.
-fn sums(store: &StoreView<'_>) -> String {
+/// Formats the balances, stock and totals, which do not depend on the order of entries.
+fn totals(store: &StoreView<'_>) -> String {
     let credit = ["C1-0", "C1-1", "C1-2", &gift_card_key("G-1")];
     let credit = credit.map(|number| store.credit_minor(number).unwrap());
     let stock = (
@@ -227,9 +239,10 @@ fn sums(store: &StoreView<'_>) -> String {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(200))]
 
-    /// However much of it the store has applied, and whenever it was taken.
+    /// This must hold no matter how many entries are already committed or when they were added to the
+    /// tentative state.
     #[test]
-    fn pending_entries_are_seen_as_they_will_be(
+    fn tentative_state_matches_the_committed_state(
         steps in prop::collection::vec((0..3_usize, 0..23_usize, 0..3_u64), 1..30),
         cuts in (0..30_usize, 0..30_usize),
     ) {
@@ -239,56 +252,60 @@ proptest! {
             journals[*lane].write(fact(LANES[*lane], seq, *kind, *which))
         };
         let entries: Vec<Entry> = steps.iter().map(write).collect();
-        let held = Held::of(&entries);
+        let held = LocalJournals::of(&entries);
         let before = store();
         let mut after = before.clone();
         apply(&mut after, &entries);
-        let expected = answers(&after.view());
+        let expected = query_results(&after.view());
         let (applied, taken) = (cuts.0.min(entries.len()), cuts.1.min(entries.len()));
         let pending = receipts(&entries[applied..]);
         let mut shop = before.clone();
         apply(&mut shop, &entries[..applied]);
 
-        // What is pending over what is applied.
+        // Pending entries on top of an up-to-date committed state.
         let mut state = TentativeState::of(&shop.tables).unwrap();
-        state.take(&shop.tables, &held, &entries[applied..]).unwrap();
+        state.apply(&shop.tables, &held, &entries[applied..]).unwrap();
         let tables = state.over(&shop.tables, &held);
-        prop_assert_eq!(answers(&StoreView::new(&tables)), expected.clone());
-        prop_assert_eq!(unshared(&tables), pending);
+        prop_assert_eq!(query_results(&StoreView::new(&tables)), expected.clone());
+        prop_assert_eq!(unreplicated(&tables), pending);
 
-        // The store applies while entries are taken over what it had applied before: each after it was taken …
+        // The committed state advances, but only by entries that are already in the tentative state.
         let mut state = TentativeState::of(&before.tables).unwrap();
         let (first, rest) = entries.split_at(applied.max(taken));
-        state.take(&before.tables, &held, first).unwrap();
-        state.take(&shop.tables, &held, rest).unwrap();
+        state.apply(&before.tables, &held, first).unwrap();
+        state.apply(&shop.tables, &held, rest).unwrap();
         let tables = state.over(&shop.tables, &held);
-        prop_assert_eq!(answers(&StoreView::new(&tables)), expected);
-        prop_assert_eq!(unshared(&tables), pending);
+        prop_assert_eq!(query_results(&StoreView::new(&tables)), expected);
+        prop_assert_eq!(unreplicated(&tables), pending);
 
-        // … or some before.
+        // The committed state advances, possibly by entries that are not yet in the tentative state.
         let mut state = TentativeState::of(&before.tables).unwrap();
         let (first, rest) = entries.split_at(taken);
-        state.take(&before.tables, &held, first).unwrap();
-        state.take(&shop.tables, &held, rest).unwrap();
+        state.apply(&before.tables, &held, first).unwrap();
+        state.apply(&shop.tables, &held, rest).unwrap();
         let tables = state.over(&shop.tables, &held);
-        prop_assert_eq!(sums(&StoreView::new(&tables)), sums(&after.view()));
-        prop_assert_eq!(unshared(&tables), pending);
+        prop_assert_eq!(totals(&StoreView::new(&tables)), totals(&after.view()));
+        prop_assert_eq!(unreplicated(&tables), pending);
     }
 }
 
-/// Folds of a lane's own over its journal had 77 points and one receipt of this customer.
+/// Regression test: when lanes computed this from their own journals, this customer had 77 points and one
+/// receipt.
 #[test]
-fn who_brings_everything_back_and_is_merged_has_the_same_points_and_receipts() {
+fn points_and_receipts_match_after_a_full_return_and_a_merge() {
     let mut a = Journal::of('a');
     let entries = [
         a.write(customers::fact("sell 700", 'a', 1)),
         a.write(customers::fact("sell 701", 'a', 2)),
-        a.write(completed(limits::read("a-3", "back 2 of a-1 for 700"))),
+        a.write(completed(limits::parse_receipt(
+            "a-3",
+            "back 2 of a-1 for 700",
+        ))),
         a.write(customers::fact("700 is 701", 'a', 4)),
     ];
-    let (before, held) = (store(), Held::of(&entries));
+    let (before, held) = (store(), LocalJournals::of(&entries));
     let mut state = TentativeState::of(&before.tables).unwrap();
-    state.take(&before.tables, &held, &entries).unwrap();
+    state.apply(&before.tables, &held, &entries).unwrap();
     let mut after = before.clone();
     apply(&mut after, &entries);
     let check = |store: &StoreView<'_>| {
@@ -305,18 +322,18 @@ fn who_brings_everything_back_and_is_merged_has_the_same_points_and_receipts() {
 }
 
 #[test]
-fn a_conflict_is_an_exception_once_it_is_applied() {
+fn a_conflict_raises_an_exception_only_once_committed() {
     let mut a = Journal::of('a');
     let entries = [a.write(fact('a', 1, 9, 2)), a.write(fact('a', 2, 9, 2))];
     let spent = [3, 4].map(|seq| fact('a', seq, 9, 0));
     let mut spent = spent.map(|fact| a.write(fact)).to_vec();
     spent.splice(..0, entries);
-    let (mut shop, held) = (store(), Held::of(&spent));
+    let (mut shop, held) = (store(), LocalJournals::of(&spent));
     let mut state = TentativeState::of(&shop.tables).unwrap();
-    state.take(&shop.tables, &held, &spent).unwrap();
+    state.apply(&shop.tables, &held, &spent).unwrap();
     let count = |store: &StoreView<'_>| {
         (
-            store.exceptions().unwrap(),
+            store.exception_count().unwrap(),
             store.exception_list().unwrap().len(),
         )
     };
@@ -328,24 +345,24 @@ fn a_conflict_is_an_exception_once_it_is_applied() {
     assert_ne!(count(&shop.view()), (0, 0));
 }
 
-/// A journal that is not the one which the store has of its lane does not count, nor does one of a lane that
-/// the store does not know.
+/// Entries are ignored if their journal has forked from the store's, or if the store does not know their
+/// lane.
 #[test]
-fn a_foreign_branch_is_not_taken() {
+fn ignores_forked_and_unknown_journals() {
     let (mut a, mut copied) = (Journal::of('a'), Journal::of('a'));
     let mut shop = store();
     apply(&mut shop, &[a.sell(DAY, &[("tv", 1000, 100)])]);
     copied.sell(DAY, &[("tv", 2000, 200)]);
     let foreign = copied.sell(DAY, &[("tv", 1000, 100)]);
     let unknown = Journal::of('z').sell(DAY, &[("tv", 1000, 100)]);
-    let held = Held::default();
+    let held = LocalJournals::default();
     let mut state = TentativeState::of(&shop.tables).unwrap();
     assert_eq!(
         (state.next(lane('a')), state.next(lane('z'))),
         (Some(2), None)
     );
     state
-        .take(&shop.tables, &held, &[foreign, unknown])
+        .apply(&shop.tables, &held, &[foreign, unknown])
         .unwrap();
     assert_eq!((state.next(lane('a')), state.next(lane('z'))), (None, None));
     let tables = state.over(&shop.tables, &held);
@@ -353,5 +370,5 @@ fn a_foreign_branch_is_not_taken() {
         StoreView::new(&tables).stock_milli(&"tv".into()).unwrap(),
         -1000
     );
-    assert_eq!(unshared(&tables), 0);
+    assert_eq!(unreplicated(&tables), 0);
 }

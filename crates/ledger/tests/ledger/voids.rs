@@ -1,14 +1,14 @@
-//! Receipts that are taken back as a whole, and what reports make of them, in the store's books.
+//! Tests for voided receipts and how they appear in reports.
 
 use ledger::{Entry, Proposal};
 use sale::{
-    BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnOf, Sales, Sum, Tender,
+    BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnOrigin, Sales, Sum, Tender,
     voucher_key,
 };
 
-use crate::shop::{DAY, Journal, Shop, completed, lane, line_total, receipt, usd};
+use crate::fixtures::{DAY, Journal, TestStore, completed, lane, line_total, receipt, usd};
 
-/// Two milks for 1.98, paid with voucher V-1.
+/// Returns a receipt for two milks totaling 1.98, paid with voucher V-1.
 pub fn sold() -> Receipt {
     let cart = CartId {
         lane: lane('a'),
@@ -30,12 +30,12 @@ fn voucher(minor: i64) -> Tender {
     }
 }
 
-/// What takes it back on another lane.
+/// Returns a receipt from another lane that voids [`sold`].
 pub fn void() -> Receipt {
     let mut void = sold();
     void.id = "2-000001".to_owned();
     void.cart.lane = lane('b');
-    void.lines[0].detail.returned = Some(Box::new(ReturnOf {
+    void.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
         receipt: "1-000001".to_owned(),
         line: 1,
         before_milli: 0,
@@ -56,53 +56,53 @@ pub fn void() -> Receipt {
             by: "102".into(),
             reason: "wrong".to_owned(),
         },
-        frees: vec![voucher_key("V-1")],
+        released: vec![voucher_key("V-1")],
         coupons: Vec::new(),
     }));
     void
 }
 
 #[test]
-fn nothing_is_left_of_a_voided_receipt_whichever_comes_first() {
+fn a_void_fully_reverses_its_receipt_in_either_order() {
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let (sold, void) = (a.write(completed(sold())), b.write(completed(void())));
     let check = |entries: [&Entry; 2]| {
-        let mut shop = Shop::with_lanes("ab");
+        let mut store = TestStore::with_lanes("ab");
         for entry in entries {
             let entries = vec![entry.clone()];
-            shop.apply(&Proposal::Ingest { entries });
+            store.apply(&Proposal::Ingest { entries });
         }
-        let view = shop.view();
+        let view = store.view();
         let record = view.receipt("1-000001").unwrap().unwrap();
         assert_eq!(record.voided_by.as_deref(), Some("2-000001"));
         assert_eq!(view.stock_milli(&"milk".into()).unwrap(), 0);
         assert_eq!(view.coupon_used(&voucher_key("V-1")).unwrap(), None);
-        assert_eq!(shop.exceptions(), []);
+        assert_eq!(store.exceptions(), []);
     };
     check([&sold, &void]);
     check([&void, &sold]);
 }
 
 #[test]
-fn reports_tell_voids_from_sales() {
-    let mut shop = Shop::with_lanes("a");
+fn reports_list_voids_separately_from_sales() {
+    let mut store = TestStore::with_lanes("a");
     let mut a = Journal::of('a');
     let mut back = void();
     back.cart.lane = lane('a');
     for receipt in [sold(), back] {
         let entries = vec![a.write(completed(receipt))];
-        shop.apply(&Proposal::Ingest { entries });
+        store.apply(&Proposal::Ingest { entries });
     }
     let day = BusinessDay(DAY.to_owned());
-    let (_, tally) = &shop.view().tallies(&day).unwrap()[0];
+    let (_, tally) = &store.view().tallies(&day).unwrap()[0];
     let voids = Sum {
         count: 1,
         amount: 198,
     };
-    let told = Sales {
+    let expected = Sales {
         gross: 198,
         voids,
         ..Sales::default()
     };
-    assert_eq!(tally.sales(), told);
+    assert_eq!(tally.sales(), expected);
 }

@@ -1,4 +1,4 @@
-//! What the mesh tests share: lanes with fixed keys on loopback, and bounded waiting.
+//! Helpers for the mesh tests: lanes with fixed keys on loopback, and waits with timeouts.
 
 use std::future::Future;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use bytes::Bytes;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError, Transports};
 use providers::{FrameStream, Incoming, Network, PeerId, Random, StreamClass};
 
-/// Bounds every wait, so that a failing test ends. Far above what anything here takes.
+/// The timeout for every wait, so that a failing test terminates. It is far longer than any step takes.
 const WAIT_MAX: Duration = Duration::from_secs(30);
 
 pub async fn within<T>(what: &str, work: impl Future<Output = T>) -> T {
@@ -39,11 +39,11 @@ pub async fn lane_at(number: u8, port: u16, transports: Transports) -> Arc<Mesh>
         transports,
     };
     let started = within("listening", Mesh::start(key(number), config)).await;
-    started.expect("loopback is there")
+    started.expect("failed to listen on loopback")
 }
 
-/// A lane on a port that nobody is given by chance while the lane is away: below the range from
-/// which the system takes ports, and another one in each process.
+/// Starts a lane on a port that will stay free while the lane restarts. The port is below the ephemeral range
+/// and differs per process.
 pub async fn lane_to_restart(number: u8, transports: Transports) -> Arc<Mesh> {
     const FIRST: u32 = 20_000;
     const COUNT: u32 = 10_000;
@@ -55,14 +55,14 @@ pub async fn lane_to_restart(number: u8, transports: Transports) -> Arc<Mesh> {
         };
         match within("listening", Mesh::start(key(number), config)).await {
             Err(MeshError::PortInUse { .. }) => {}
-            started => return started.expect("loopback is there"),
+            started => return started.expect("failed to listen on loopback"),
         }
     }
     panic!("no port is free");
 }
 
-/// Tells `lane` where `other` is.
-pub fn tell(lane: &Mesh, other: &Mesh) {
+/// Gives `lane` the addresses of `other`.
+pub fn share_addresses(lane: &Mesh, other: &Mesh) {
     for address in other.local_addresses() {
         lane.add_address(&other.local_peer(), &address);
     }
@@ -75,14 +75,14 @@ pub fn set_members(lane: &Mesh, members: &[PeerId]) {
 /// Two lanes of one store that know each other's addresses.
 pub async fn two_lanes(transports: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
     let (one, two) = (lane(1, transports).await, lane(2, transports).await);
-    make_one_store(&one, &two);
+    introduce(&one, &two);
     (one, two)
 }
 
-pub fn make_one_store(one: &Mesh, two: &Mesh) {
+pub fn introduce(one: &Mesh, two: &Mesh) {
     let both = [one.local_peer(), two.local_peer()];
     for (lane, other) in [(one, two), (two, one)] {
-        tell(lane, other);
+        share_addresses(lane, other);
         set_members(lane, &both);
     }
 }
@@ -109,13 +109,13 @@ pub async fn receive(stream: &mut FrameStream) -> Option<Bytes> {
         .expect("the stream is open")
 }
 
-/// The error a stream ends with; frames before it are skipped.
-pub async fn end_of(stream: &mut FrameStream) -> providers::NetworkError {
+/// Reads until the stream fails and returns the error, skipping any frames.
+pub async fn read_until_error(stream: &mut FrameStream) -> providers::NetworkError {
     within("the end of the stream", async {
         loop {
             match stream.source.recv().await {
                 Ok(Some(_)) => {}
-                Ok(None) => panic!("the stream ended in good order"),
+                Ok(None) => panic!("the stream ended cleanly"),
                 Err(error) => return error,
             }
         }
@@ -123,8 +123,8 @@ pub async fn end_of(stream: &mut FrameStream) -> providers::NetworkError {
     .await
 }
 
-/// Waits until `condition` holds. It is asked again and again because nothing announces it.
-pub async fn until(what: &str, condition: impl Fn() -> bool) {
+/// Polls until `condition` holds.
+pub async fn wait_until(what: &str, condition: impl Fn() -> bool) {
     within(what, async {
         while !condition() {
             tokio::time::sleep(Duration::from_millis(5)).await;

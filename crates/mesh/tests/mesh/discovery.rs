@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::common::key;
 use mesh::MdnsDiscovery;
-use providers::{Announcement, Discovery, Found, PeerId};
+use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 
 const FIND_TIME_MAX: Duration = Duration::from_secs(20);
 
@@ -17,8 +17,8 @@ fn announcement(number: u8) -> Announcement {
     }
 }
 
-/// Waits for `peer` among whatever else is announced on this network.
-async fn find(discovery: &MdnsDiscovery, peer: &PeerId) -> Option<Found> {
+/// Waits until `peer` is found, ignoring other announcements on the network.
+async fn find(discovery: &MdnsDiscovery, peer: &PeerId) -> Option<DiscoveredLane> {
     let finding = async {
         loop {
             let found = discovery.next().await.expect("it does not end");
@@ -37,20 +37,23 @@ async fn two_lanes_of_one_machine_find_each_other() {
     let two = MdnsDiscovery::start(second.peer.clone());
     one.announce(first.clone());
     two.announce(second.clone());
-    let (of_two, of_one) = tokio::join!(find(&one, &second.peer), find(&two, &first.peer));
-    let (Some(of_two), Some(of_one)) = (of_two, of_one) else {
-        let reason = one.unavailable().or(two.unavailable());
+    let (found_two, found_one) = tokio::join!(find(&one, &second.peer), find(&two, &first.peer));
+    let (Some(found_two), Some(found_one)) = (found_two, found_one) else {
+        let reason = one.unavailable_reason().or(two.unavailable_reason());
         assert!(
             std::env::var_os("CI").is_none(),
             "lanes were not found by multicast: {reason:?}"
         );
-        eprintln!("not tested: this machine carries no multicast ({reason:?})");
+        eprintln!("skipped: multicast is unavailable on this machine ({reason:?})");
         return;
     };
-    for (found, expected) in [(of_one, first), (of_two, second)] {
+    for (found, expected) in [(found_one, first), (found_two, second)] {
         assert_eq!(found.store, expected.store);
         assert_eq!(found.lane_name, expected.lane_name);
         assert_eq!(found.addresses, expected.addresses);
     }
-    assert_eq!((one.unavailable(), two.unavailable()), (None, None));
+    assert_eq!(
+        (one.unavailable_reason(), two.unavailable_reason()),
+        (None, None)
+    );
 }

@@ -1,6 +1,6 @@
-//! The mesh on real sockets: lanes of one process, on loopback.
+//! Tests the mesh on real loopback sockets, with all lanes in one process.
 
 mod common;
 mod discovery;
 mod network;
-mod strangers;
+mod non_members;

@@ -1,12 +1,12 @@
-//! Lanes of one store: streams, dials, losing each other and meeting again.
+//! Tests for lanes of the same store: streams, dialing, disconnecting and reconnecting.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::{
-    accept, end_of, key, lane, lane_at, lane_to_restart, make_one_store, open, receive, send,
-    set_members, tell, two_lanes, until, within,
+    accept, introduce, key, lane, lane_at, lane_to_restart, open, read_until_error, receive, send,
+    set_members, share_addresses, two_lanes, wait_until, within,
 };
 use bytes::Bytes;
 use mesh::{ListenOn, Mesh, MeshConfig, Transports};
@@ -42,7 +42,7 @@ async fn check_every_class_both_ways(transports: Transports) {
                 assert_eq!((sent, received), (Ok(()), Ok(Some(frame))));
             }
             drop(near);
-            assert_eq!(receive(&mut far.stream).await, None, "closed in good order");
+            assert_eq!(receive(&mut far.stream).await, None, "closed cleanly");
         }
     }
     assert_eq!(one.connected(), BTreeSet::from([two.local_peer()]));
@@ -72,7 +72,7 @@ async fn a_lane_without_quic_and_one_with_both_meet_over_tcp() {
     );
     for (from, to) in [(&both, &tcp), (&tcp, &both)] {
         set_members(from, &[to.local_peer()]);
-        tell(from, to);
+        share_addresses(from, to);
     }
     for (from, to) in [(&both, &tcp), (&tcp, &both)] {
         let mut near = open(from, to, StreamClass::Control).await;
@@ -93,14 +93,14 @@ async fn tcp_is_used_where_quic_does_not_answer() {
     );
     set_members(&one, &[two.local_peer()]);
     set_members(&two, &[one.local_peer()]);
-    // A socket that takes packets and never answers.
+    // A socket that receives packets but never responds.
     let mute = std::net::UdpSocket::bind("127.0.0.1:0").expect("a free port");
     let port = mute.local_addr().expect("bound").port();
     one.add_address(
         &two.local_peer(),
         &format!("/ip4/127.0.0.1/udp/{port}/quic-v1"),
     );
-    tell(&one, &two);
+    share_addresses(&one, &two);
     let mut near = open(&one, &two, StreamClass::Control).await;
     send(&mut near, b"hello").await;
     let mut far = accept(&two).await;
@@ -111,7 +111,7 @@ async fn tcp_is_used_where_quic_does_not_answer() {
 }
 
 #[tokio::test]
-async fn an_address_that_does_not_answer_does_not_stay_in_the_way() {
+async fn an_unresponsive_address_does_not_block_later_dials() {
     let (one, two) = (
         lane(1, Transports::QuicOnly).await,
         lane(2, Transports::QuicOnly).await,
@@ -131,7 +131,7 @@ async fn an_address_that_does_not_answer_does_not_stay_in_the_way() {
     .await;
     let error = opened.err().expect("nobody answers").to_string();
     assert!(error.contains("no answer within"), "{error}");
-    tell(&one, &two);
+    share_addresses(&one, &two);
     let mut near = open(&one, &two, StreamClass::Control).await;
     send(&mut near, b"hello").await;
     let mut far = accept(&two).await;
@@ -142,7 +142,7 @@ async fn an_address_that_does_not_answer_does_not_stay_in_the_way() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn dialling_each_other_at_once_breaks_nothing() {
+async fn simultaneous_dials_break_no_streams() {
     const STREAMS: usize = 8;
     let (one, two) = two_lanes(Transports::QuicThenTcp).await;
     let exchange = async |from: Arc<Mesh>, to: PeerId| {
@@ -166,7 +166,7 @@ async fn dialling_each_other_at_once_breaks_nothing() {
             send(&mut incoming.stream, &frame).await;
             streams.push(incoming.stream);
         }
-        // Held until the other side has read its answer and closed.
+        // Keep the streams open until the other side has read its response and closed them.
         for stream in &mut streams {
             assert_eq!(receive(stream).await, None);
         }
@@ -183,7 +183,7 @@ async fn dialling_each_other_at_once_breaks_nothing() {
 }
 
 #[tokio::test]
-async fn who_is_not_a_member_is_not_dialled() {
+async fn a_non_member_is_not_dialed() {
     let (one, two) = two_lanes(Transports::TcpOnly).await;
     set_members(&one, &[]);
     let check = async |peer: PeerId, class: StreamClass, expected: &str| {
@@ -199,18 +199,13 @@ async fn who_is_not_a_member_is_not_dialled() {
         "not the id of a lane",
     )
     .await;
-    check(
-        key(3).peer_id(),
-        StreamClass::Join,
-        "no address of it is known",
-    )
-    .await;
+    check(key(3).peer_id(), StreamClass::Join, "no address is known").await;
     let gone = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = gone.local_addr().expect("bound").port();
     drop(gone);
     one.add_address(&key(4).peer_id(), &format!("/ip4/127.0.0.1/tcp/{port}"));
     check(key(4).peer_id(), StreamClass::Join, "refused").await;
-    // Somebody else listens where lane 5 is said to be.
+    // A different lane listens at the address given for lane 5.
     for address in two.local_addresses() {
         one.add_address(&key(5).peer_id(), &address);
     }
@@ -230,15 +225,15 @@ async fn removing_a_member_ends_its_streams_at_once() {
         );
 
         set_members(&one, &[]);
-        let expected = "its peer may not talk to this lane any more";
+        let expected = "its peer is no longer allowed to talk to this lane";
         assert_eq!(
-            end_of(&mut near).await,
+            read_until_error(&mut near).await,
             NetworkError::Closed(expected.to_owned())
         );
-        end_of(&mut far.stream).await;
+        read_until_error(&mut far.stream).await;
         let refused = within("a send", near.sink.send(Bytes::from_static(b"more"))).await;
         assert_eq!(refused, Err(NetworkError::Closed(expected.to_owned())));
-        until("nobody is connected", || {
+        wait_until("nobody is connected", || {
             one.connected().is_empty() && two.connected().is_empty()
         })
         .await;
@@ -260,7 +255,7 @@ async fn a_lane_that_was_restarted_is_found_again() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
         let one = lane(1, transports).await;
         let two = lane_to_restart(2, transports).await;
-        make_one_store(&one, &two);
+        introduce(&one, &two);
         let mut near = open(&one, &two, StreamClass::Control).await;
         send(&mut near, b"hello").await;
         accept(&two).await;
@@ -268,8 +263,8 @@ async fn a_lane_that_was_restarted_is_found_again() {
         let port = two.port();
         within("shutdown", two.shutdown()).await;
         assert!(within("the end", two.accept()).await.is_none());
-        end_of(&mut near).await;
-        until("it is gone", || one.connected().is_empty()).await;
+        read_until_error(&mut near).await;
+        wait_until("it is gone", || one.connected().is_empty()).await;
 
         let two = lane_at(2, port, transports).await;
         set_members(&two, &[one.local_peer()]);
@@ -284,7 +279,7 @@ async fn a_lane_that_was_restarted_is_found_again() {
     }
 }
 
-/// Forwards TCP connections to `to` until told to fall silent, and then holds them open.
+/// Forwards TCP connections to `to` until `silent` is set, then keeps them open without forwarding.
 async fn proxy(to: u16, silent: watch::Receiver<bool>) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let port = listener.local_addr().expect("bound").port();
@@ -297,7 +292,7 @@ async fn proxy(to: u16, silent: watch::Receiver<bool>) -> u16 {
                 };
                 tokio::select! {
                     _ = copy_bidirectional(&mut near, &mut far) => {}
-                    _ = told(&mut silent) => std::future::pending().await,
+                    _ = wait_for_silence(&mut silent) => std::future::pending().await,
                 }
             });
         }
@@ -305,7 +300,7 @@ async fn proxy(to: u16, silent: watch::Receiver<bool>) -> u16 {
     port
 }
 
-async fn told(silent: &mut watch::Receiver<bool>) {
+async fn wait_for_silence(silent: &mut watch::Receiver<bool>) {
     if silent.wait_for(|silent| *silent).await.is_err() {
         // The test is over.
         std::future::pending().await
@@ -313,7 +308,7 @@ async fn told(silent: &mut watch::Receiver<bool>) {
 }
 
 #[tokio::test]
-async fn a_peer_that_falls_silent_is_taken_for_dead() {
+async fn a_silent_peer_is_considered_dead() {
     let (one, two) = (
         lane(1, Transports::TcpOnly).await,
         lane(2, Transports::TcpOnly).await,
@@ -333,19 +328,19 @@ async fn a_peer_that_falls_silent_is_taken_for_dead() {
 
     silence.send_replace(true);
     let expected = NetworkError::Closed("its peer does not answer".to_owned());
-    assert_eq!(end_of(&mut near).await, expected);
-    assert_eq!(end_of(&mut far.stream).await, expected);
+    assert_eq!(read_until_error(&mut near).await, expected);
+    assert_eq!(read_until_error(&mut far.stream).await, expected);
     assert_eq!(one.connected(), BTreeSet::new());
 }
 
 #[tokio::test]
-async fn a_cancelled_send_leaves_the_frames_whole() {
+async fn a_canceled_send_does_not_corrupt_frames() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
         let (one, two) = two_lanes(transports).await;
-        let mut near = open(&one, &two, StreamClass::Copies).await;
+        let mut near = open(&one, &two, StreamClass::Replication).await;
         send(&mut near, b"first").await;
         let mut far = accept(&two).await;
-        // Too large for any window, and nobody reads: it gets stuck in the middle.
+        // The frame is larger than any flow control window and nobody is reading, so the send stalls partway.
         let large = Bytes::from(vec![7; FRAME_BYTES_MAX]);
         for _ in 0..4 {
             let stuck =
@@ -375,7 +370,7 @@ async fn a_cancelled_send_leaves_the_frames_whole() {
 }
 
 #[tokio::test]
-async fn a_port_in_use_says_what_to_do() {
+async fn the_port_in_use_error_includes_a_hint() {
     let one = lane(1, Transports::QuicThenTcp).await;
     let config = MeshConfig::new(ListenOn::loopback(one.port()));
     let error = Mesh::start(key(2), config).await.err().expect("in use");
@@ -390,7 +385,7 @@ async fn a_port_in_use_says_what_to_do() {
 }
 
 #[tokio::test]
-async fn addresses_on_every_interface_are_real_ones() {
+async fn a_wildcard_listener_advertises_concrete_addresses() {
     let config = MeshConfig::new(ListenOn::every_interface(0));
     let started = within("listening", Mesh::start(key(1), config)).await;
     let one = started.expect("a free port");

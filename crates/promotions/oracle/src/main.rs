@@ -1,14 +1,14 @@
-//! Holds the engine's best price against the one that HiGHS finds, basket by basket, and both beside
-//! plain greedy:
+//! Compares the engine's best price with the optimum found by HiGHS and with the greedy baseline, basket by
+//! basket:
 //!
 //! ```text
-//! LANEMESH_DATA=FOLDER cargo run --release --manifest-path crates/promotions/oracle/Cargo.toml -- [BASKETS]
+//! LANEMESH_DATA=DIR cargo run --release --manifest-path crates/promotions/oracle/Cargo.toml -- [BASKETS]
 //! ```
 //!
-//! First baskets as they were bought, with 120 mixed promotions; then some of those that `lanemesh bench
-//! promotions` measures with: dense ones, and the pathological set. Ends with 1 where the two differ on a
-//! basket that the engine marks as proven, or where it proves fewer than 99.9 % of the first. Needs cmake
-//! and libclang to build.
+//! It first prices real baskets with 120 mixed promotions, and then some of the dense and pathological
+//! baskets from `lanemesh bench promotions`. It exits with status 1 if the engine and HiGHS disagree on a
+//! basket that the engine marks as proven, or if the engine proves fewer than 99.9% of the real baskets
+//! optimal. Building it requires cmake and libclang.
 
 #[path = "../../tests/oracle/data.rs"]
 mod data;
@@ -20,21 +20,21 @@ use std::time::{Duration, Instant};
 
 use highs::{HighsModelStatus, RowProblem, Sense};
 use money::Currency;
-use promotions::workload::{self, AT};
+use promotions::workload::{self, PRICING_TIME};
 use promotions::{
     Basket, CompiledBook, Shopper, PricingPhase, Pricing, PromotionFile, evaluate, evaluate_greedily,
 };
 
 const PROMOTIONS: usize = 120;
 const BASKETS: usize = 2_000;
-/// Lines, and promotions on them, of the dense baskets, and how many baskets of a kind there are.
+/// The dense workloads, as (lines per basket, promotions).
 const DENSE: [(usize, usize); 3] = [(20, 1_000), (50, 100), (50, 1_000)];
 const DENSE_BASKETS: usize = 20;
-/// How long HiGHS may take for one basket.
+/// The time limit for HiGHS on one basket.
 const SECONDS_MAX: f64 = 60.0;
 
-/// The largest sum, or why there is none.
-fn solved(program: &model::Program) -> Result<i64, HighsModelStatus> {
+/// Returns the optimal objective value, or the solver's status if it found none.
+fn solve(program: &model::Program) -> Result<i64, HighsModelStatus> {
     let mut problem = RowProblem::default();
     let columns: Vec<highs::Col> = program
         .columns
@@ -59,41 +59,42 @@ fn solved(program: &model::Program) -> Result<i64, HighsModelStatus> {
     }
 }
 
-/// What came of baskets of one kind.
+/// Comparison results for one workload.
 #[derive(Default)]
-struct Held {
+struct Comparison {
     baskets: usize,
     equal: usize,
     proven: usize,
     wrong: usize,
-    /// What the engine, greedy and HiGHS take off, in cents.
+    /// The total discount found by the engine, the greedy baseline and HiGHS, in cents.
     off: [i64; 3],
-    /// How long each took.
+    /// The time per basket for the engine, the greedy baseline and HiGHS.
     times: [Vec<Duration>; 3],
 }
 
-/// What competes for units takes this off; the program knows nothing else.
-fn off_units(pricing: &Pricing) -> i64 {
+/// Returns the discount from promotions that compete for units, which are the only ones that the integer
+/// program models.
+fn unit_discounts(pricing: &Pricing) -> i64 {
     let of_units = pricing.applied.iter();
     let of_units = of_units.filter(|applied| applied.phase < PricingPhase::Threshold);
     of_units.map(|applied| applied.amount.minor()).sum()
 }
 
-impl Held {
-    fn hold(&mut self, (file, book): (&PromotionFile, &CompiledBook), basket: &Basket) {
-        let nobody = Shopper::default();
+impl Comparison {
+    fn compare(&mut self, (file, book): (&PromotionFile, &CompiledBook), basket: &Basket) {
+        let anonymous = Shopper::default();
         let started = Instant::now();
-        let pricing = evaluate(book, basket, &nobody, AT);
+        let pricing = evaluate(book, basket, &anonymous, PRICING_TIME);
         self.times[0].push(started.elapsed());
         let started = Instant::now();
-        let greedy = evaluate_greedily(book, basket, &nobody, AT);
+        let greedy = evaluate_greedily(book, basket, &anonymous, PRICING_TIME);
         self.times[1].push(started.elapsed());
         let started = Instant::now();
-        let best = solved(&model::program(file, basket));
+        let best = solve(&model::program(file, basket));
         self.times[2].push(started.elapsed());
-        let got = off_units(&pricing);
+        let got = unit_discounts(&pricing);
         self.off[0] += got;
-        self.off[1] += off_units(&greedy);
+        self.off[1] += unit_discounts(&greedy);
         self.off[2] += best.unwrap_or(0);
         self.baskets += 1;
         self.proven += usize::from(pricing.proven);
@@ -104,7 +105,7 @@ impl Held {
                 println!("basket {number}: {got} of {best}, not marked as proven");
             }
             Err(HighsModelStatus::ReachedTimeLimit) => {
-                println!("basket {number}: {got}, HiGHS has none after {SECONDS_MAX} s");
+                println!("basket {number}: {got}, HiGHS found no optimum within {SECONDS_MAX} s");
             }
             other => {
                 self.wrong += 1;
@@ -115,7 +116,7 @@ impl Held {
     }
 
     fn print(mut self, what: &str) {
-        let Held {
+        let Comparison {
             baskets,
             equal,
             proven,
@@ -141,8 +142,8 @@ impl Held {
 }
 
 fn compiled(text: &str) -> (PromotionFile, CompiledBook) {
-    let file = PromotionFile::parse(text).expect("a made-up file can be read");
-    let book = CompiledBook::compile(&file, Currency::USD).expect("a made-up file can be used");
+    let file = PromotionFile::parse(text).expect("the generated file should parse");
+    let book = CompiledBook::compile(&file, Currency::USD).expect("the generated file should compile");
     (file, book)
 }
 
@@ -151,38 +152,38 @@ fn main() -> ExitCode {
     let store = data::store();
     println!("{}", store.from);
     let (file, book) = compiled(&data::mixed(&store, PROMOTIONS));
-    let mut mixed = Held::default();
+    let mut mixed = Comparison::default();
     for lines in &store.baskets {
         if mixed.baskets >= baskets.unwrap_or(BASKETS) {
             break;
         }
         let basket = workload::basket_of(lines.iter().cloned());
-        let pricing = evaluate(&book, &basket, &Shopper::default(), AT);
+        let pricing = evaluate(&book, &basket, &Shopper::default(), PRICING_TIME);
         if pricing.total().is_zero() && lines.len() < 2 {
             continue;
         }
-        mixed.hold((&file, &book), &basket);
+        mixed.compare((&file, &book), &basket);
     }
     let mut wrong = mixed.wrong;
     let proven = mixed.proven * 1_000 >= mixed.baskets * 999;
     mixed.print(&format!("{PROMOTIONS} mixed promotions"));
-    let (by_id, by_category) = workload::indexed(&store.products);
+    let (by_id, by_category) = workload::index_products(&store.products);
     for (lines, count) in DENSE {
-        let mut dense = Held::default();
-        let baskets = workload::of_size(&store.baskets, lines, DENSE_BASKETS);
+        let mut dense = Comparison::default();
+        let baskets = workload::baskets_of_size(&store.baskets, lines, DENSE_BASKETS);
         for (basket, seed) in baskets.iter().zip(0..) {
-            let text = workload::dense(&by_id, &by_category, basket, (count, seed));
+            let text = workload::dense_book(&by_id, &by_category, basket, (count, seed));
             let (file, book) = compiled(&text);
-            dense.hold((&file, &book), basket);
+            dense.compare((&file, &book), basket);
         }
         wrong += dense.wrong;
         dense.print(&format!("{lines} lines × {count} promotions, dense"));
     }
     let (text, baskets) = workload::pathological(DENSE_BASKETS);
     let (file, book) = compiled(&text);
-    let mut crowded = Held::default();
+    let mut crowded = Comparison::default();
     for basket in &baskets {
-        crowded.hold((&file, &book), basket);
+        crowded.compare((&file, &book), basket);
     }
     wrong += crowded.wrong;
     crowded.print("any 6 of 20 products, 100 bundles");

@@ -6,33 +6,34 @@ use std::sync::Arc;
 use catalog::ItemId;
 use money::{Currency, Money};
 
-use super::dominated::Earlier;
+use super::dominated::DominanceIndex;
 use super::{
-    Act, Amount, Compiled, CompiledBook, Customers, Every, Glance, Needed, SCHEDULES_MAX, Select,
-    What,
+    Action, ActionKind, CompiledAudience, CompiledBook, CompiledMeasure, CompiledPointsBasis,
+    CompiledPromotion, CompiledRequirement, CompiledSelector, PromotionSummary, SCHEDULES_MAX,
 };
 use crate::evaluate::{is_discount, stage_of};
 use crate::solver::{Part, Reward, SetOffer, Shape};
 use crate::time::Schedule;
 use crate::{
-    Across, Audience, FileAmount, FileReward, Gives, Group, Measure, PricingPhase, Promotion,
-    PromotionFile, PromotionFileProblem, Requirement, Rewarded, Selector, Validity, Within,
+    Audience, BenefitKind, CrossGroupStacking, FileAmount, FileReward, Group, GroupStacking,
+    Measure, PricingPhase, Promotion, PromotionFile, PromotionFileProblem, Requirement,
+    RewardedUnits, Selector, Validity,
 };
 
 impl CompiledBook {
-    /// Compiles a file's promotions, with amounts in `currency`, or returns all mistakes: amounts that the
-    /// currency does not have, and groups that do not exist.
+    /// Compiles a file's promotions, interpreting amounts in `currency`. On failure, returns every problem
+    /// found, such as amounts that are invalid in the currency and references to undefined groups.
     pub fn compile(
         file: &PromotionFile,
         currency: Currency,
     ) -> Result<CompiledBook, Vec<PromotionFileProblem>> {
-        let mut maker = Maker {
+        let mut compiler = Compiler {
             currency,
             groups: &file.groups,
-            given: file
+            group_phases: file
                 .groups
                 .iter()
-                .map(|group| Given::of(group, file))
+                .map(|group| GroupPhases::of(group, file))
                 .collect(),
             book: CompiledBook {
                 currency: Some(currency),
@@ -44,58 +45,59 @@ impl CompiledBook {
         };
         for group in &file.groups {
             let list = match group.across {
-                Across::Combine => &mut maker.book.layers,
-                Across::Compete => &mut maker.book.competing,
+                CrossGroupStacking::Combine => &mut compiler.book.layers,
+                CrossGroupStacking::Compete => &mut compiler.book.competing,
             };
             list.push(group.within);
         }
-        let mixed = file.groups.iter().zip(&maker.given);
-        let mixed = mixed.filter(|(_, given)| given.is_mixed());
-        maker.book.mixed = mixed.map(|(group, _)| group.within).collect();
+        let mixed = file.groups.iter().zip(&compiler.group_phases);
+        let mixed = mixed.filter(|(_, group_phases)| group_phases.is_mixed());
+        compiler.book.mixed = mixed.map(|(group, _)| group.within).collect();
         let mut in_order: Vec<&Promotion> = file.promotions.iter().collect();
         in_order.sort_by(|a, b| a.id.cmp(&b.id));
-        let mut earlier = Earlier::default();
+        let mut earlier = DominanceIndex::default();
         for promotion in in_order {
-            let compiled = maker.promotion(promotion);
-            maker.book.note(&compiled);
+            let compiled = compiler.promotion(promotion);
+            compiler.book.record_properties(&compiled);
             let gift = promotion.gift.clone();
-            maker
+            compiler
                 .book
                 .gifts
                 .extend(gift.map(|item| (promotion.id.clone(), item)));
             if promotion.printed_only {
-                maker.book.printed.extend(promotion.coupon.clone());
+                compiler.book.printed.extend(promotion.coupon.clone());
             }
-            maker.book.add(compiled, &mut earlier);
+            compiler.book.add(compiled, &mut earlier);
         }
-        let mut problems = maker.problems;
+        let mut problems = compiler.problems;
         if problems.is_empty() {
-            return Ok(maker.book);
+            return Ok(compiler.book);
         }
         problems.sort_by_key(|problem| problem.line);
         Err(problems)
     }
 
-    /// Prepares answers that a register needs with every command.
-    fn note(&mut self, compiled: &Compiled) {
+    /// Precomputes the book-wide properties that a register queries on every command.
+    fn record_properties(&mut self, compiled: &CompiledPromotion) {
         if let Some(coupon) = &compiled.coupon {
             let counted = self.coupons.entry(coupon.clone()).or_default();
             *counted |= compiled.limits.basket.is_some();
         }
-        for act in &compiled.acts {
-            if let What::NextCoupon { code, .. } = &act.what {
+        for act in &compiled.actions {
+            if let ActionKind::NextCoupon { code, .. } = &act.kind {
                 self.printed.insert(code.clone());
             }
         }
-        self.looks_at_months |= compiled.allowance.is_some() || compiled.who.spent_in.is_some();
-        let who = &compiled.who;
-        self.looks_at_history |= compiled.limits.is_tracked()
+        self.depends_on_months |=
+            compiled.allowance.is_some() || compiled.audience.spent_in.is_some();
+        let who = &compiled.audience;
+        self.depends_on_history |= compiled.limits.is_tracked()
             || who.spent.is_some()
             || who.bought.is_some()
             || who.every_purchases.is_some();
-        self.looks_at_tenders |= compiled.tender.is_some();
-        self.is_limited |= compiled.limits.beyond_basket();
-        self.looks_at_birthdays |= compiled.who.birthday_days.is_some();
+        self.depends_on_tenders |= compiled.tender.is_some();
+        self.has_cross_basket_limits |= compiled.limits.spans_baskets();
+        self.depends_on_birthdays |= compiled.audience.birthday_days.is_some();
         let when = &compiled.schedule.when;
         if *when != Validity::default()
             && self.schedules.len() <= SCHEDULES_MAX
@@ -106,64 +108,65 @@ impl CompiledBook {
     }
 
     /// Adds the next promotion to the book and its index.
-    fn add(&mut self, compiled: Compiled, earlier: &mut Earlier) {
+    fn add(&mut self, compiled: CompiledPromotion, earlier: &mut DominanceIndex) {
         let place = self.promotions.len() as u32;
-        let mut glance = Glance::of(&compiled, self);
+        let mut glance = PromotionSummary::of(&compiled, self);
         self.all.add(place, &compiled, self.names.counts());
-        self.needing
+        self.by_requirement
             .add_needs(place, &compiled, self.names.counts());
-        glance.dominated = earlier.dominate(self, &compiled);
+        glance.dominated = earlier.check_and_insert(self, &compiled);
         if !glance.dominated {
-            self.rivals.add(place, &compiled, self.names.counts());
+            self.undominated.add(place, &compiled, self.names.counts());
         }
-        self.glances.push(glance);
+        self.summaries.push(glance);
         self.promotions.push(compiled);
     }
 }
 
-/// The phase of a group that gives only one of its promotions. They must all compete in the same phase, which
-/// is the first that any of them has.
+/// The phases of a group that applies only one of its promotions. Its promotions must all compete in the same
+/// phase, which is the earliest phase that any of them has.
 #[derive(Clone, Copy, Default)]
-struct Given {
-    /// The first phase of its discounts on units and sets, after base prices.
+struct GroupPhases {
+    /// The earliest phase of the group's unit and set discounts, excluding base prices.
     units: Option<PricingPhase>,
-    /// The first phase of its discounts on totals.
+    /// The earliest phase of the group's total discounts.
     totals: Option<PricingPhase>,
 }
 
-impl Given {
-    /// Empty if the group gives several promotions together.
-    fn of(group: &Group, file: &PromotionFile) -> Given {
-        let mut given = Given::default();
-        if !matches!(group.within, Within::Best | Within::First) {
-            return given;
+impl GroupPhases {
+    /// Computes a group's phases. The result is empty if the group stacks several promotions.
+    fn of(group: &Group, file: &PromotionFile) -> GroupPhases {
+        let mut group_phases = GroupPhases::default();
+        if !matches!(group.within, GroupStacking::Best | GroupStacking::First) {
+            return group_phases;
         }
         let members = file.promotions.iter();
         let members = members.filter(|promotion| promotion.group.as_ref() == Some(&group.id));
         for promotion in members {
-            for give in &promotion.gives {
-                let first = match give.what {
-                    Gives::Total { .. } => &mut given.totals,
-                    _ => &mut given.units,
+            for benefit in &promotion.benefits {
+                let first = match benefit.kind {
+                    BenefitKind::Total { .. } => &mut group_phases.totals,
+                    _ => &mut group_phases.units,
                 };
-                let own = phase(promotion, &give.what);
+                let own = phase(promotion, &benefit.kind);
                 if is_discount(own) {
                     *first = Some(first.map_or(own, |first| first.min(own)));
                 }
             }
         }
-        given
+        group_phases
     }
 
-    /// Whether it has both discounts on units and on totals.
+    /// Whether the group has both unit discounts and total discounts.
     fn is_mixed(&self) -> bool {
         self.units.is_some() && self.totals.is_some()
     }
 
-    /// The phase for a discount that has the phase `own` by itself. Units come before totals.
-    fn phase(&self, own: PricingPhase, what: &Gives) -> PricingPhase {
+    /// Returns the phase in which to apply a discount whose phase outside the group would be `own`. Unit
+    /// discounts come before total discounts.
+    fn phase(&self, own: PricingPhase, what: &BenefitKind) -> PricingPhase {
         let first = match what {
-            Gives::Total { .. } => self.totals,
+            BenefitKind::Total { .. } => self.totals,
             _ => [self.units, self.totals].into_iter().flatten().min(),
         };
         let together = |first: &PricingPhase| stage_of(*first) < stage_of(own);
@@ -174,16 +177,16 @@ impl Given {
     }
 }
 
-struct Maker<'f> {
+struct Compiler<'f> {
     currency: Currency,
     groups: &'f [Group],
-    /// By group.
-    given: Vec<Given>,
+    /// Parallel to `groups`.
+    group_phases: Vec<GroupPhases>,
     book: CompiledBook,
     problems: Vec<PromotionFileProblem>,
 }
 
-impl Maker<'_> {
+impl Compiler<'_> {
     fn problem(&mut self, line: u32, message: String, hint: &str) {
         self.problems.push(PromotionFileProblem {
             line,
@@ -192,13 +195,13 @@ impl Maker<'_> {
         });
     }
 
-    /// An amount over 0, in minor units.
+    /// Parses a positive amount into minor units.
     fn amount(&mut self, amount: &FileAmount) -> i64 {
         match Money::parse(&amount.text, self.currency) {
             Ok(money) if money.minor() > 0 => money.minor(),
             _ => {
                 let message = format!(
-                    "'{}' is not an amount over 0 in {}",
+                    "'{}' is not a positive amount in {}",
                     amount.text, self.currency
                 );
                 let hint = format!(
@@ -211,28 +214,28 @@ impl Maker<'_> {
         }
     }
 
-    fn promotion(&mut self, promotion: &Promotion) -> Compiled {
+    fn promotion(&mut self, promotion: &Promotion) -> CompiledPromotion {
         let group = promotion.group.as_ref();
         let group = self
             .groups
             .iter()
             .position(|known| Some(&known.id) == group);
         let (layer, competing) = self.layer(promotion, group);
-        let given = group.map_or(Given::default(), |at| self.given[at]);
-        let mixed = group.filter(|at| self.given[*at].is_mixed());
+        let group_phases = group.map_or(GroupPhases::default(), |at| self.group_phases[at]);
+        let mixed = group.filter(|at| self.group_phases[*at].is_mixed());
         let schedule = Schedule::new(&promotion.when).unwrap_or_else(|| {
-            let message = "its time zone is not known".to_owned();
-            self.problem(promotion.line, message, "write one such as Europe/Berlin");
+            let message = "unknown time zone".to_owned();
+            self.problem(promotion.line, message, "use a name such as Europe/Berlin");
             Schedule::default()
         });
         let allowance = promotion.limits.allowance.as_ref();
         let allowance = allowance.map(|(amount, period)| (self.amount(amount), *period));
         let cap = promotion.cap.as_ref().map(|cap| self.amount(cap));
-        Compiled {
+        CompiledPromotion {
             id: promotion.id.clone(),
             name: promotion.name.clone(),
             schedule,
-            who: self.customers(&promotion.who),
+            audience: self.customers(&promotion.audience),
             place: promotion.place.clone(),
             coupon: promotion.coupon.clone(),
             tender: promotion.tender.clone(),
@@ -240,39 +243,41 @@ impl Maker<'_> {
             layer,
             competing,
             mixed: mixed.map(|at| {
-                let before = self.given[..at].iter();
-                before.filter(|given| given.is_mixed()).count()
+                let before = self.group_phases[..at].iter();
+                before
+                    .filter(|group_phases| group_phases.is_mixed())
+                    .count()
             }),
             exclusive: promotion.exclusive,
-            of: promotion.of,
+            price_basis: promotion.price_basis,
             limits: promotion.limits.clone(),
             cap: cap.or(allowance.map(|(amount, _)| amount)),
             allowance,
             funded_by: promotion.funded_by.clone(),
-            spread: promotion.spread,
-            over: promotion.over,
+            remainder_rule: promotion.remainder_rule,
+            spread_over: promotion.spread_over,
             needs: self.needs(&promotion.needs),
-            acts: promotion
-                .gives
+            actions: promotion
+                .benefits
                 .iter()
-                .map(|give| Act {
-                    what: self.what(&give.what),
-                    matching: give.matching,
-                    needs: self.needs(&give.needs),
-                    phase: given.phase(phase(promotion, &give.what), &give.what),
+                .map(|benefit| Action {
+                    kind: self.action_kind(&benefit.kind),
+                    matching: benefit.matching,
+                    needs: self.needs(&benefit.needs),
+                    phase: group_phases.phase(phase(promotion, &benefit.kind), &benefit.kind),
                 })
                 .collect(),
         }
     }
 
-    /// Its layer, and its competing group, by the place of its group.
+    /// Returns the promotion's layer and competing group, given the index of its group in the file.
     fn layer(&mut self, promotion: &Promotion, at: Option<usize>) -> (usize, Option<usize>) {
         let Some(name) = &promotion.group else {
             return (0, None);
         };
         let Some(at) = at else {
-            let message = format!("the group '{name}' is not in the file");
-            let hint = "write it under a line [[group]], with its id";
+            let message = format!("the group '{name}' is not defined");
+            let hint = "add a [[group]] section with this id";
             self.problem(promotion.line, message, hint);
             return (0, None);
         };
@@ -281,29 +286,32 @@ impl Maker<'_> {
             .iter()
             .filter(|other| other.across == group.across);
         let place = alike.count();
-        let by_unit = |give: &crate::Give| matches!(give.what, Gives::Unit { .. });
+        let by_unit = |benefit: &crate::Benefit| matches!(benefit.kind, BenefitKind::Unit { .. });
         let combined = match group.within {
-            Within::Add => true,
-            Within::Chain | Within::First => group.across == Across::Compete,
-            Within::Best => false,
+            GroupStacking::Add => true,
+            GroupStacking::Chain | GroupStacking::First => {
+                group.across == CrossGroupStacking::Compete
+            }
+            GroupStacking::Best => false,
         };
         let sets = promotion
-            .gives
+            .benefits
             .iter()
-            .any(|give| !by_unit(give) && !matches!(give.what, Gives::Total { .. }));
+            .any(|benefit| !by_unit(benefit) && !matches!(benefit.kind, BenefitKind::Total { .. }));
         if combined && sets {
-            let message = "only what is given by the unit can be in this group".to_owned();
-            let hint = "put it into a group that combines and is within = \"best\" or \"chain\"";
+            let message = "this group can only contain per-unit discounts".to_owned();
+            let hint =
+                "move it to a group with across = \"combine\" and within = \"best\" or \"chain\"";
             self.problem(promotion.line, message, hint);
         }
         match group.across {
-            Across::Combine => (place + 1, None),
-            Across::Compete => (0, Some(place)),
+            CrossGroupStacking::Combine => (place + 1, None),
+            CrossGroupStacking::Compete => (0, Some(place)),
         }
     }
 
-    fn customers(&mut self, who: &Audience) -> Customers {
-        Customers {
+    fn customers(&mut self, who: &Audience) -> CompiledAudience {
+        CompiledAudience {
             tiers: who.tiers.clone(),
             groups: who.groups.clone(),
             customers: who.customers.clone(),
@@ -318,23 +326,23 @@ impl Maker<'_> {
         }
     }
 
-    fn needs(&mut self, needs: &[Requirement]) -> Vec<Needed> {
+    fn needs(&mut self, needs: &[Requirement]) -> Vec<CompiledRequirement> {
         needs.iter().map(|need| self.need(need)).collect()
     }
 
-    fn need(&mut self, need: &Requirement) -> Needed {
-        Needed {
+    fn need(&mut self, need: &Requirement) -> CompiledRequirement {
+        CompiledRequirement {
             select: self.select(&need.selector),
             amount: match &need.measure {
-                Measure::Units(units) => Amount::Units(*units),
-                Measure::Distinct(items) => Amount::Distinct(*items),
-                Measure::Weight(weight) => Amount::Weight(*weight),
+                Measure::Units(units) => CompiledMeasure::Units(*units),
+                Measure::Distinct(items) => CompiledMeasure::Distinct(*items),
+                Measure::Weight(weight) => CompiledMeasure::Weight(*weight),
                 Measure::Spend {
                     amount,
                     over,
                     of,
                     tax,
-                } => Amount::Spend {
+                } => CompiledMeasure::Spend {
                     minor: self.amount(amount),
                     over: *over,
                     of: *of,
@@ -345,7 +353,7 @@ impl Maker<'_> {
         }
     }
 
-    fn select(&mut self, selector: &Selector) -> Select {
+    fn select(&mut self, selector: &Selector) -> CompiledSelector {
         let bounds = [&selector.price_from, &selector.price_to];
         let bounds = bounds.map(|bound| bound.as_ref().map(|bound| self.amount(bound)));
         let select = self.book.names.select(selector, bounds);
@@ -368,7 +376,8 @@ impl Maker<'_> {
             .collect()
     }
 
-    /// Lowest first, as a file may name them in any order: the last one that is reached is given.
+    /// Compiles the steps and sorts them by threshold, because a file may list them in any order and the last
+    /// step reached is the one applied.
     fn total_steps(&mut self, steps: &[(Option<FileAmount>, FileReward)]) -> Vec<(i64, Reward)> {
         let steps = steps.iter().map(|(from, reward)| {
             let from = from.as_ref().map_or(0, |from| self.amount(from));
@@ -379,13 +388,13 @@ impl Maker<'_> {
         steps
     }
 
-    fn what(&mut self, gives: &Gives) -> What {
+    fn action_kind(&mut self, gives: &BenefitKind) -> ActionKind {
         match gives {
-            Gives::Unit { selector, steps } => What::Unit {
+            BenefitKind::Unit { selector, steps } => ActionKind::Unit {
                 select: self.select(selector),
                 steps: self.steps(steps),
             },
-            Gives::NFor {
+            BenefitKind::NFor {
                 selector,
                 units,
                 price,
@@ -394,7 +403,7 @@ impl Maker<'_> {
                 let parts = vec![(*units, Reward::Nothing, self.select(selector))];
                 set(parts, whole)
             }
-            Gives::OfEvery {
+            BenefitKind::OfEvery {
                 selector,
                 of,
                 units,
@@ -404,36 +413,36 @@ impl Maker<'_> {
                 let reward = self.reward(reward);
                 self.of_every(selector, (*of, *units), reward, *rewarded)
             }
-            Gives::Set { parts, reward } => self.bundle(parts, reward.as_ref()),
-            Gives::Different { selector, tiers } => self.different(selector, tiers),
-            Gives::Total {
+            BenefitKind::Set { parts, reward } => self.bundle(parts, reward.as_ref()),
+            BenefitKind::Different { selector, tiers } => self.different(selector, tiers),
+            BenefitKind::Total {
                 selector,
                 steps,
                 per,
                 tax,
-            } => What::Total {
+            } => ActionKind::Total {
                 select: self.select(selector),
                 steps: self.total_steps(steps),
                 per: per.as_ref().map(|per| self.amount(per)),
                 tax: *tax,
             },
-            Gives::Prices(prices) => self.prices(prices),
-            Gives::Points(points) => What::Points(*points),
-            Gives::PointsPer {
+            BenefitKind::Prices(prices) => self.prices(prices),
+            BenefitKind::Points(points) => ActionKind::Points(*points),
+            BenefitKind::PointsPer {
                 selector,
                 points,
                 every,
             } => self.points_per(selector, *points, every),
-            Gives::PointsTimes { factor, selector } => What::PointsTimes {
+            BenefitKind::PointsTimes { factor, selector } => ActionKind::PointsTimes {
                 factor: *factor,
                 select: (!selector.is_empty()).then(|| self.select(selector)),
             },
-            Gives::NextCoupon {
+            BenefitKind::NextCoupon {
                 code,
                 selector,
                 per,
                 valid_days,
-            } => What::NextCoupon {
+            } => ActionKind::NextCoupon {
                 code: code.clone(),
                 select: self.select(selector),
                 per: per.as_ref().map(|per| self.amount(per)),
@@ -442,36 +451,41 @@ impl Maker<'_> {
         }
     }
 
-    fn prices(&mut self, prices: &BTreeMap<ItemId, Vec<(u32, FileAmount)>>) -> What {
+    fn prices(&mut self, prices: &BTreeMap<ItemId, Vec<(u32, FileAmount)>>) -> ActionKind {
         let prices = prices.iter().map(|(item, breaks)| {
             let breaks = breaks.iter().map(|(units, p)| (*units, self.amount(p)));
             let breaks = breaks.collect();
             (self.book.names.item(&item.0), breaks)
         });
-        What::Prices(prices.collect())
+        ActionKind::Prices(prices.collect())
     }
 
-    fn points_per(&mut self, selector: &Selector, points: i64, every: &crate::Every) -> What {
-        What::PointsPer {
+    fn points_per(
+        &mut self,
+        selector: &Selector,
+        points: i64,
+        every: &crate::PointsBasis,
+    ) -> ActionKind {
+        ActionKind::PointsPer {
             select: self.select(selector),
             points,
             every: match every {
-                crate::Every::Spend(spend) => Every::Spend(self.amount(spend)),
-                crate::Every::Units(units) => Every::Units(i64::from(*units)),
+                crate::PointsBasis::Spend(spend) => CompiledPointsBasis::Spend(self.amount(spend)),
+                crate::PointsBasis::Units(units) => CompiledPointsBasis::Units(i64::from(*units)),
             },
         }
     }
 
-    fn different(&mut self, selector: &Selector, tiers: &[(u32, FileReward)]) -> What {
+    fn different(&mut self, selector: &Selector, tiers: &[(u32, FileReward)]) -> ActionKind {
         let tiers = self.steps(tiers);
-        What::Set {
+        ActionKind::Set {
             offer: unlimited(Shape::Different { tiers }),
             parts: vec![self.select(selector)],
-            of_all: false,
+            cheapest_of_all: false,
         }
     }
 
-    fn bundle(&mut self, parts: &[crate::SetPart], reward: Option<&FileReward>) -> What {
+    fn bundle(&mut self, parts: &[crate::SetPart], reward: Option<&FileReward>) -> ActionKind {
         let whole = reward.map_or(Reward::Nothing, |reward| self.reward(reward));
         let part = |part: &crate::SetPart| {
             let reward = part.reward.as_ref();
@@ -481,21 +495,21 @@ impl Maker<'_> {
         set(parts.iter().map(part).collect(), whole)
     }
 
-    /// The best choice that rewards the most expensive units is also the best of any units, so that is a set of
-    /// parts.
+    /// Compiles an "m of every n" offer. Rewarding the most expensive units is the same as rewarding the best
+    /// choice of any units, so that case compiles to a set with parts.
     fn of_every(
         &mut self,
         selector: &Selector,
         (of, units): (u32, u32),
         reward: Reward,
-        rewarded: Rewarded,
-    ) -> What {
+        rewarded: RewardedUnits,
+    ) -> ActionKind {
         let select = self.select(selector);
-        if rewarded == Rewarded::Cheapest && units < of {
-            return What::Set {
+        if rewarded == RewardedUnits::Cheapest && units < of {
+            return ActionKind::Set {
                 offer: unlimited(Shape::Cheapest { of, units, reward }),
                 parts: vec![select],
-                of_all: false,
+                cheapest_of_all: false,
             };
         }
         let mut parts = vec![(units, reward, select.clone())];
@@ -503,8 +517,11 @@ impl Maker<'_> {
             parts.push((of - units, Reward::Nothing, select));
         }
         let mut what = set(parts, Reward::Nothing);
-        if let What::Set { of_all, .. } = &mut what {
-            *of_all = rewarded == Rewarded::CheapestOfAll;
+        if let ActionKind::Set {
+            cheapest_of_all, ..
+        } = &mut what
+        {
+            *cheapest_of_all = rewarded == RewardedUnits::CheapestOfAll;
         }
         what
     }
@@ -518,36 +535,36 @@ fn unlimited(shape: Shape) -> SetOffer {
     }
 }
 
-fn set(parts: Vec<(u32, Reward, Select)>, whole: Reward) -> What {
+fn set(parts: Vec<(u32, Reward, CompiledSelector)>, whole: Reward) -> ActionKind {
     let (mut shapes, mut selects) = (Vec::new(), Vec::new());
     for (units, reward, select) in parts {
         shapes.push(Part { units, reward });
         selects.push(select);
     }
-    What::Set {
+    ActionKind::Set {
         offer: unlimited(Shape::Parts {
             parts: shapes,
             whole,
         }),
         parts: selects,
-        of_all: false,
+        cheapest_of_all: false,
     }
 }
 
-/// The phase of a discount: as the promotion says, otherwise by its kind.
-pub(crate) fn phase(promotion: &Promotion, what: &Gives) -> PricingPhase {
+/// Returns the phase of a benefit: the phase that the promotion specifies, or else the default for its kind.
+pub(crate) fn phase(promotion: &Promotion, what: &BenefitKind) -> PricingPhase {
     let own = match what {
-        Gives::Prices(_) => PricingPhase::Base,
-        Gives::Unit { .. } => PricingPhase::Line,
-        Gives::NFor { .. }
-        | Gives::OfEvery { .. }
-        | Gives::Set { .. }
-        | Gives::Different { .. } => PricingPhase::MultiBuy,
-        Gives::Total { .. } => PricingPhase::Threshold,
-        Gives::Points(_)
-        | Gives::PointsPer { .. }
-        | Gives::PointsTimes { .. }
-        | Gives::NextCoupon { .. } => {
+        BenefitKind::Prices(_) => PricingPhase::Base,
+        BenefitKind::Unit { .. } => PricingPhase::Line,
+        BenefitKind::NFor { .. }
+        | BenefitKind::OfEvery { .. }
+        | BenefitKind::Set { .. }
+        | BenefitKind::Different { .. } => PricingPhase::MultiBuy,
+        BenefitKind::Total { .. } => PricingPhase::Threshold,
+        BenefitKind::Points(_)
+        | BenefitKind::PointsPer { .. }
+        | BenefitKind::PointsTimes { .. }
+        | BenefitKind::NextCoupon { .. } => {
             return PricingPhase::Points;
         }
     };

@@ -1,36 +1,39 @@
-//! Dominated promotions, which never change a price: an earlier one always gives at least as much, on the same
-//! goods, to the same customers and at the same times.
+//! Finds dominated promotions. A promotion is dominated if an earlier one always gives at least as much on
+//! the same items, to the same customers and at the same times.
 //!
-//! Among equals the earlier is given, so the later can be left out before pricing. Real books have many of
-//! them, because promotions repeat. Explanations still include them.
+//! Ties go to the earlier promotion, so a dominated one never affects a price and can be dropped before
+//! pricing. Real books have many of them, because promotions repeat. Explanations still include them.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
 use indexmap::IndexMap;
 
-use super::select::Folded;
-use super::{Amount, Compiled, CompiledBook, Needed, Select, What};
-use crate::solver::{Reward, make};
-use crate::{PromotionLimits, Within};
+use super::select::FoldedHasher;
+use super::{
+    ActionKind, CompiledBook, CompiledMeasure, CompiledPromotion, CompiledRequirement,
+    CompiledSelector,
+};
+use crate::solver::{Reward, signature};
+use crate::{GroupStacking, PromotionLimits};
 
-/// The most earlier promotions for the same goods that one is compared with.
+/// The maximum number of earlier promotions on the same items to compare a promotion with.
 const COMPARED_MAX: usize = 64;
 
-/// The promotions so far that none dominates, by a hash of their goods.
+/// The undominated promotions seen so far, keyed by a hash of their selectors.
 #[derive(Default)]
-pub(super) struct Earlier {
-    by_goods: IndexMap<u64, Vec<u32>, BuildHasherDefault<Folded>>,
+pub(super) struct DominanceIndex {
+    by_selectors: IndexMap<u64, Vec<u32>, BuildHasherDefault<FoldedHasher>>,
 }
 
-impl Earlier {
-    /// Whether one of them dominates the next promotion of the book. If none does, the next one is remembered.
-    pub fn dominate(&mut self, book: &CompiledBook, next: &Compiled) -> bool {
-        if !is_one_of_many(book, next) {
+impl DominanceIndex {
+    /// Returns whether an earlier promotion dominates `next`. If none does, adds `next` to the index.
+    pub fn check_and_insert(&mut self, book: &CompiledBook, next: &CompiledPromotion) -> bool {
+        if !is_comparable(book, next) {
             return false;
         }
-        let mut hasher = Folded::default();
-        goods(&next.acts[0].what).for_each(|select| select.hash(&mut hasher));
-        let alike = self.by_goods.entry(hasher.finish()).or_default();
+        let mut hasher = FoldedHasher::default();
+        action_selectors(&next.actions[0].kind).for_each(|select| select.hash(&mut hasher));
+        let alike = self.by_selectors.entry(hasher.finish()).or_default();
         let places = alike.iter().map(|place| *place as usize);
         let is_dominated = places
             .take(COMPARED_MAX)
@@ -42,102 +45,107 @@ impl Earlier {
     }
 }
 
-/// The goods that an act applies to.
-pub(crate) fn goods(what: &What) -> impl Iterator<Item = &Select> {
-    let (one, parts) = match what {
-        What::Unit { select, .. } | What::Total { select, .. } | What::PointsPer { select, .. } => {
-            (Some(select), &[][..])
-        }
-        What::Set { parts, .. } => (None, parts.as_slice()),
+/// Returns the selectors of an action.
+pub(crate) fn action_selectors(kind: &ActionKind) -> impl Iterator<Item = &CompiledSelector> {
+    let (one, parts) = match kind {
+        ActionKind::Unit { select, .. }
+        | ActionKind::Total { select, .. }
+        | ActionKind::PointsPer { select, .. } => (Some(select), &[][..]),
+        ActionKind::Set { parts, .. } => (None, parts.as_slice()),
         _ => (None, &[][..]),
     };
     one.into_iter().chain(parts)
 }
 
-/// Whether it gives one thing without any limit, where only the best of several is given.
-fn is_one_of_many(book: &CompiledBook, promotion: &Compiled) -> bool {
-    let [act] = promotion.acts.as_slice() else {
+/// Whether the promotion has a single unlimited action and competes with others so that only the best is
+/// applied.
+fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
+    let [act] = promotion.actions.as_slice() else {
         return false;
     };
     let within = match (promotion.layer, promotion.competing) {
         (0, Some(group)) => book.competing[group],
-        (0, None) if matches!(act.what, What::Total { .. }) => Within::Chain,
-        (0, None) => Within::Best,
+        (0, None) if matches!(act.kind, ActionKind::Total { .. }) => GroupStacking::Chain,
+        (0, None) => GroupStacking::Best,
         (layer, _) => book.layers[layer - 1],
     };
-    within == Within::Best
+    within == GroupStacking::Best
         && act.matching == crate::Matching::Any
         && matches!(
-            act.what,
-            What::Unit { .. } | What::Set { .. } | What::Total { .. }
+            act.kind,
+            ActionKind::Unit { .. } | ActionKind::Set { .. } | ActionKind::Total { .. }
         )
         && promotion.exclusive.is_none()
         && promotion.cap.is_none()
         && promotion.limits == PromotionLimits::default()
 }
 
-/// Whether a promotion always gives at least what a later one does.
-fn dominates(earlier: &Compiled, later: &Compiled) -> bool {
-    let (act, other) = (&earlier.acts[0], &later.acts[0]);
+/// Whether `earlier` always gives at least as much as `later`.
+fn dominates(earlier: &CompiledPromotion, later: &CompiledPromotion) -> bool {
+    let (act, other) = (&earlier.actions[0], &later.actions[0]);
     earlier.layer == later.layer
         && earlier.competing == later.competing
         && earlier.priority == later.priority
-        && earlier.of == later.of
+        && earlier.price_basis == later.price_basis
         && act.phase == other.phase
-        && gives_as_much(&act.what, &other.what)
-        && asks_no_more(&earlier.needs, &later.needs)
-        && asks_no_more(&act.needs, &other.needs)
+        && gives_as_much(&act.kind, &other.kind)
+        && requires_no_more(&earlier.needs, &later.needs)
+        && requires_no_more(&act.needs, &other.needs)
         && earlier.schedule.when == later.schedule.when
-        && earlier.who == later.who
+        && earlier.audience == later.audience
         && earlier.place == later.place
         && earlier.coupon == later.coupon
         && earlier.tender == later.tender
 }
 
-fn gives_as_much(what: &What, other: &What) -> bool {
-    match (what, other) {
+fn gives_as_much(kind: &ActionKind, other: &ActionKind) -> bool {
+    match (kind, other) {
         (
-            What::Unit { select, steps },
-            What::Unit {
-                select: goods,
+            ActionKind::Unit { select, steps },
+            ActionKind::Unit {
+                select: other_selector,
                 steps: others,
             },
-        ) => select == goods && steps_give_as_much(steps, others),
+        ) => select == other_selector && steps_give_as_much(steps, others),
         (
-            What::Total {
+            ActionKind::Total {
                 select,
                 steps,
                 per,
                 tax,
             },
-            What::Total {
-                select: goods,
+            ActionKind::Total {
+                select: other_selector,
                 steps: others,
                 per: every,
                 tax: basis,
             },
-        ) => (select, per, tax) == (goods, every, basis) && steps_give_as_much(steps, others),
+        ) => {
+            (select, per, tax) == (other_selector, every, basis)
+                && steps_give_as_much(steps, others)
+        }
         (
-            What::Set {
+            ActionKind::Set {
                 offer,
                 parts,
-                of_all: false,
+                cheapest_of_all: false,
             },
-            What::Set {
+            ActionKind::Set {
                 offer: other,
-                parts: goods,
-                of_all: false,
+                parts: other_selector,
+                cheapest_of_all: false,
             },
         ) => {
-            let makes = make(offer).zip(make(other));
+            let makes = signature(offer).zip(signature(other));
             let as_much = makes.is_some_and(|(own, other)| own.0 == other.0 && own.1 >= other.1);
-            as_much && parts == goods
+            as_much && parts == other_selector
         }
         _ => false,
     }
 }
 
-/// Whether the same steps give at least as much each.
+/// Whether both lists have the same thresholds, and each reward in `steps` is at least as good as the one in
+/// `others`.
 fn steps_give_as_much<T: PartialEq>(steps: &[(T, Reward)], others: &[(T, Reward)]) -> bool {
     let as_much = |((from, own), (other_from, other)): (&(T, Reward), &(T, Reward))| {
         let as_much = match (own, other) {
@@ -151,25 +159,25 @@ fn steps_give_as_much<T: PartialEq>(steps: &[(T, Reward)], others: &[(T, Reward)
     steps.len() == others.len() && steps.iter().zip(others).all(as_much)
 }
 
-/// Whether the first requirements are met whenever the others are.
-fn asks_no_more(needs: &[Needed], others: &[Needed]) -> bool {
-    let no_more = |(own, other): (&Needed, &Needed)| {
+/// Whether `needs` is satisfied whenever `others` is.
+fn requires_no_more(needs: &[CompiledRequirement], others: &[CompiledRequirement]) -> bool {
+    let no_more = |(own, other): (&CompiledRequirement, &CompiledRequirement)| {
         own.select == other.select
             && own.or == other.or
             && match (own.amount, other.amount) {
-                (Amount::Units(own), Amount::Units(other)) => own <= other,
-                (Amount::Distinct(own), Amount::Distinct(other)) => own <= other,
-                (Amount::Weight(own), Amount::Weight(other)) => {
+                (CompiledMeasure::Units(own), CompiledMeasure::Units(other)) => own <= other,
+                (CompiledMeasure::Distinct(own), CompiledMeasure::Distinct(other)) => own <= other,
+                (CompiledMeasure::Weight(own), CompiledMeasure::Weight(other)) => {
                     own.unit() == other.unit() && own.milli() <= other.milli()
                 }
                 (
-                    Amount::Spend {
+                    CompiledMeasure::Spend {
                         minor,
                         over,
                         of,
                         tax,
                     },
-                    Amount::Spend {
+                    CompiledMeasure::Spend {
                         minor: other,
                         over: other_over,
                         of: other_of,

@@ -1,4 +1,4 @@
-//! The units that a promotion applies to, with numbers instead of names.
+//! Compiled selectors, which match basket lines by interned ids instead of names.
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
@@ -7,24 +7,24 @@ use indexmap::IndexMap;
 
 use crate::{BasketLine, Selector};
 
-/// Numbers by name, in the order in which they came.
-pub(crate) type Numbers<K> = IndexMap<K, u32, BuildHasherDefault<Folded>>;
+/// Maps keys to numeric ids, assigned in insertion order.
+pub(crate) type Interner<K> = IndexMap<K, u32, BuildHasherDefault<FoldedHasher>>;
 
-/// The names that promotions use.
+/// The interned names that a book's promotions refer to.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Names {
-    items: Numbers<String>,
-    departments: Numbers<String>,
-    brands: Numbers<String>,
-    attributes: Numbers<(String, String)>,
+pub(crate) struct NameTable {
+    items: Interner<String>,
+    departments: Interner<String>,
+    brands: Interner<String>,
+    attributes: Interner<(String, String)>,
 }
 
-/// A hash that multiplies eight bytes at a time and folds the product (as wyhash does): fast for short names,
-/// and the same in every run.
+/// A hasher that multiplies eight bytes at a time and folds the product, like wyhash. It is deterministic and
+/// fast for short names.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Folded(u64);
+pub(crate) struct FoldedHasher(u64);
 
-impl Hasher for Folded {
+impl Hasher for FoldedHasher {
     fn finish(&self) -> u64 {
         self.0
     }
@@ -56,7 +56,8 @@ impl Hasher for Folded {
     }
 }
 
-/// A line's names that promotions use, as numbers.
+/// The interned ids of a line's item, department, brand and attributes. Names that no promotion uses are
+/// omitted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct LineKeys {
     pub item: Option<u32>,
@@ -66,51 +67,52 @@ pub(crate) struct LineKeys {
     pub fee: bool,
 }
 
-/// `Selector` in numbers; lists ascending.
+/// A `Selector` with its names interned. All lists are sorted.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Select {
+pub(crate) struct CompiledSelector {
     pub items: Vec<u32>,
     pub departments: Vec<u32>,
     pub brands: Vec<u32>,
     all: bool,
-    /// One of each list.
+    /// A line must have at least one attribute from each list.
     attributes: Vec<Vec<u32>>,
     price_from: Option<i64>,
     price_to: Option<i64>,
     everything: bool,
     fees: bool,
-    /// Only full-priced units, which only the state of a basket knows.
+    /// Whether to match only full-priced units. This depends on the pricing state, so `State::matches` checks
+    /// it.
     pub full_price: bool,
-    except: Option<Box<Select>>,
-    /// What is asked for, where that is one thing.
-    only: Option<Only>,
+    except: Option<Box<CompiledSelector>>,
+    /// A fast path for selectors that have a single criterion.
+    only: Option<SingleCriterion>,
 }
 
-/// One name, or anything but fees.
+/// A selector that matches a single name, or every line except fees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-enum Only {
+enum SingleCriterion {
     Anything,
     Item(u32),
     Department(u32),
     Brand(u32),
 }
 
-fn number<K: Eq + Hash>(names: &mut Numbers<K>, name: K) -> u32 {
+fn intern<K: Eq + Hash>(names: &mut Interner<K>, name: K) -> u32 {
     let next = names.len() as u32;
     *names.entry(name).or_insert(next)
 }
 
-impl Names {
+impl NameTable {
     pub fn item(&mut self, item: &str) -> u32 {
-        number(&mut self.items, item.to_owned())
+        intern(&mut self.items, item.to_owned())
     }
 
-    /// A department's name gets the same number as its id.
+    /// Interns a department, so that its display name and its id map to the same number.
     fn department(&mut self, name: &DepartmentId) -> u32 {
         if let Some(known) = self.departments.get(&name.0) {
             return *known;
         }
-        let id = number(&mut self.departments, DepartmentId::from_name(&name.0).0);
+        let id = intern(&mut self.departments, DepartmentId::from_name(&name.0).0);
         self.departments.insert(name.0.clone(), id);
         id
     }
@@ -119,8 +121,8 @@ impl Names {
         (self.items.len(), self.departments.len(), self.brands.len())
     }
 
-    /// Numbers for a selector's names, new ones where a name is new.
-    pub fn select(&mut self, selector: &Selector, price: [Option<i64>; 2]) -> Select {
+    /// Compiles a selector, interning any new names.
+    pub fn select(&mut self, selector: &Selector, price: [Option<i64>; 2]) -> CompiledSelector {
         let list = |names: &mut dyn Iterator<Item = u32>| {
             let mut list: Vec<u32> = names.collect();
             list.sort_unstable();
@@ -129,17 +131,17 @@ impl Names {
         let items = selector.items.iter();
         let departments = selector.departments.iter();
         let brands = selector.brands.iter();
-        Select {
-            items: list(&mut items.map(|item| number(&mut self.items, item.0.clone()))),
+        CompiledSelector {
+            items: list(&mut items.map(|item| intern(&mut self.items, item.0.clone()))),
             departments: list(&mut departments.map(|name| self.department(name))),
-            brands: list(&mut brands.map(|name| number(&mut self.brands, name.clone()))),
+            brands: list(&mut brands.map(|name| intern(&mut self.brands, name.clone()))),
             all: selector.all,
             attributes: selector
                 .attributes
                 .iter()
                 .map(|(key, values)| {
                     let pairs = values.iter().map(|value| (key.clone(), value.clone()));
-                    list(&mut pairs.map(|pair| number(&mut self.attributes, pair)))
+                    list(&mut pairs.map(|pair| intern(&mut self.attributes, pair)))
                 })
                 .collect(),
             price_from: price[0],
@@ -152,7 +154,7 @@ impl Names {
         }
     }
 
-    pub fn of_line(&self, line: &BasketLine) -> LineKeys {
+    pub fn line_keys(&self, line: &BasketLine) -> LineKeys {
         let brand = line.brand.as_ref();
         let pairs = line.attributes.iter();
         LineKeys {
@@ -172,40 +174,41 @@ impl Names {
     }
 }
 
-impl Select {
-    pub fn with_except(mut self, except: Option<Select>) -> Select {
+impl CompiledSelector {
+    pub fn with_except(mut self, except: Option<CompiledSelector>) -> CompiledSelector {
         self.except = except.map(Box::new);
-        self.only = self.only_one();
+        self.only = self.single_criterion();
         self
     }
 
-    fn only_one(&self) -> Option<Only> {
+    fn single_criterion(&self) -> Option<SingleCriterion> {
         let lists = [&self.items[..], &self.departments[..], &self.brands[..]];
         match lists {
             _ if !self.is_plain() => None,
-            _ if self.everything => Some(Only::Anything),
-            [[], [], []] => Some(Only::Anything),
-            [[item], [], []] => Some(Only::Item(*item)),
-            [[], [department], []] => Some(Only::Department(*department)),
-            [[], [], [brand]] => Some(Only::Brand(*brand)),
+            _ if self.everything => Some(SingleCriterion::Anything),
+            [[], [], []] => Some(SingleCriterion::Anything),
+            [[item], [], []] => Some(SingleCriterion::Item(*item)),
+            [[], [department], []] => Some(SingleCriterion::Department(*department)),
+            [[], [], [brand]] => Some(SingleCriterion::Brand(*brand)),
             _ => None,
         }
     }
 
-    /// Whether a line that costs `price` a unit is selected. Asked very often, and mostly for one name.
+    /// Whether the selector matches a line with the given unit price. This is a hot path, and most selectors
+    /// have a single name.
     #[inline]
-    pub fn takes(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
+    pub fn matches(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
         match self.only {
-            None => self.takes_by_all(line, price),
-            Some(Only::Anything) => !line.fee,
-            Some(Only::Item(item)) => line.item == Some(item) && !line.fee,
-            Some(Only::Department(name)) => line.department == Some(name) && !line.fee,
-            Some(Only::Brand(brand)) => line.brand == Some(brand) && !line.fee,
+            None => self.matches_slow(line, price),
+            Some(SingleCriterion::Anything) => !line.fee,
+            Some(SingleCriterion::Item(item)) => line.item == Some(item) && !line.fee,
+            Some(SingleCriterion::Department(name)) => line.department == Some(name) && !line.fee,
+            Some(SingleCriterion::Brand(brand)) => line.brand == Some(brand) && !line.fee,
         }
     }
 
     #[inline(never)]
-    fn takes_by_all(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
+    fn matches_slow(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
         if line.fee != self.fees
             || self.price_from.is_some_and(|from| price() < from)
             || self.price_to.is_some_and(|to| price() > to)
@@ -244,13 +247,13 @@ impl Select {
                 .is_some_and(|e| e.excludes(line, &price))
     }
 
-    /// `takes` behind a pointer, so that exceptions can have exceptions without new types.
+    /// Calls `matches` through a trait object, so that nested exceptions do not instantiate it recursively.
     fn excludes(&self, line: &LineKeys, price: &dyn Fn() -> i64) -> bool {
-        self.takes(line, price)
+        self.matches(line, price)
     }
 
-    /// Whether it takes every line that is found by it, fees apart: nothing but names is asked for,
-    /// and any of them will do.
+    /// Whether the selector matches every non-fee line that the index finds for it. This holds if it only
+    /// lists names and any one of them is enough.
     pub fn is_plain(&self) -> bool {
         let lists = [&self.items, &self.departments, &self.brands];
         let named = lists.iter().filter(|list| !list.is_empty()).count();
@@ -267,17 +270,17 @@ impl Select {
         self.fees
     }
 
-    /// Whether a line's price decides on whether it is selected.
-    pub fn is_by_price(&self) -> bool {
+    /// Whether matching depends on a line's price.
+    pub fn depends_on_price(&self) -> bool {
         let excepted = self.except.as_ref();
         self.full_price
             || self.price_from.or(self.price_to).is_some()
-            || excepted.is_some_and(|e| e.is_by_price())
+            || excepted.is_some_and(|e| e.depends_on_price())
     }
 
-    /// The lists of names under one of which every line that is selected can be found. Where a line
-    /// must be of all of them, one is enough: that which says most.
-    pub fn found_by(&self) -> [&[u32]; 3] {
+    /// Returns the item, department and brand ids to index this selector under. If a line must match all
+    /// three lists, the most specific nonempty list is enough.
+    pub fn index_keys(&self) -> [&[u32]; 3] {
         let lists = [&self.items[..], &self.departments[..], &self.brands[..]];
         let first = lists.iter().position(|list| !list.is_empty());
         let mut found = lists;
@@ -289,8 +292,8 @@ impl Select {
         found
     }
 
-    /// Whether a line can be found by its item, department or brand.
-    pub fn is_named(&self) -> bool {
+    /// Whether the selector can be indexed by item, department or brand.
+    pub fn is_indexable(&self) -> bool {
         let named = [&self.items, &self.departments, &self.brands];
         !self.everything && named.iter().any(|list| !list.is_empty())
     }

@@ -5,20 +5,20 @@ use std::collections::BTreeSet;
 use catalog::DepartmentId;
 
 use super::{CheckItem, Finding, FindingKind, selectors};
-use crate::{Gives, Promotion, PromotionFile, Requirement, Selector};
+use crate::{BenefitKind, Promotion, PromotionFile, Requirement, Selector};
 
-/// What kind of name it is, and the name.
+/// The kind of name (such as `item` or `brand`) and the name itself.
 type Name = (&'static str, String);
 
-/// The names of a file that no item has matched so far. Items are shown one at a time, so a large catalog need
-/// not be in memory.
+/// The names in a file that no catalog item has matched so far. Items are passed in one at a time, so a large
+/// catalog does not have to fit in memory.
 pub struct UnknownNames<'f> {
     file: &'f PromotionFile,
     unmatched: BTreeSet<Name>,
 }
 
 impl<'f> UnknownNames<'f> {
-    pub fn of(file: &'f PromotionFile) -> Self {
+    pub fn new(file: &'f PromotionFile) -> Self {
         let unmatched = file.promotions.iter().flat_map(names).map(key).collect();
         UnknownNames { file, unmatched }
     }
@@ -27,8 +27,8 @@ impl<'f> UnknownNames<'f> {
         self.unmatched.is_empty()
     }
 
-    /// Crosses off the names that an item matches.
-    pub fn cross_off(&mut self, item: &CheckItem) {
+    /// Marks the item's id, department, brand and attributes as known.
+    pub fn mark_known(&mut self, item: &CheckItem) {
         let own = [
             ("item", item.item.0.clone()),
             ("department", item.department.0.clone()),
@@ -71,16 +71,20 @@ fn attribute(name: &str, value: &str) -> Name {
 fn names(promotion: &Promotion) -> BTreeSet<Name> {
     let mut names = BTreeSet::new();
     add_needs(&mut names, &promotion.needs);
-    for give in &promotion.gives {
+    for give in &promotion.benefits {
         add_needs(&mut names, &give.needs);
-        for selector in selectors(&give.what) {
+        for selector in selectors(&give.kind) {
             add(&mut names, selector);
         }
-        if let Gives::Prices(prices) = &give.what {
+        if let BenefitKind::Prices(prices) = &give.kind {
             names.extend(prices.keys().map(|item| ("item", item.0.clone())));
         }
     }
-    let bought = promotion.who.bought.iter().flat_map(|(_, items)| items);
+    let bought = promotion
+        .audience
+        .bought
+        .iter()
+        .flat_map(|(_, items)| items);
     names.extend(bought.map(|item| ("item", item.0.clone())));
     names
 }

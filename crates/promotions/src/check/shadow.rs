@@ -1,21 +1,21 @@
-//! Finds promotions that another always beats: it is valid whenever they are, covers all of their goods, and
-//! always takes at least as much off.
+//! Finds shadowed promotions. A promotion is shadowed if another one is active whenever it is, covers all of
+//! its items, and always gives at least as large a discount.
 
 use std::collections::BTreeMap;
 
 use catalog::{DepartmentId, ItemId};
 use money::Currency;
 
-use super::{CheckItem, minor, off, taken, takes};
+use super::{CheckItem, matches_item, matching_items, minor, off};
 use crate::book::phase;
 use crate::evaluate::stage_of;
 use crate::{
-    Audience, Choose, FileAmount, FileReward, Gives, Promotion, PromotionFile, PromotionLimits,
-    Rewarded, Selector, Validity, Where, Within,
+    Audience, BenefitKind, FileAmount, FileReward, GroupStacking, LocationFilter, Promotion,
+    PromotionFile, PromotionLimits, RewardedUnits, SelectionPolicy, Selector, Validity,
 };
 
-/// The promotions that can keep others out: those that are off each unit, without any limit. They are
-/// found by the names that they are for.
+/// The promotions that can shadow others (unlimited per-unit discounts), indexed by item, department and
+/// brand.
 pub(super) struct Rivals<'f> {
     file: &'f PromotionFile,
     currency: Currency,
@@ -23,7 +23,7 @@ pub(super) struct Rivals<'f> {
     items: BTreeMap<&'f ItemId, Vec<usize>>,
     departments: BTreeMap<DepartmentId, Vec<usize>>,
     brands: BTreeMap<&'f str, Vec<usize>>,
-    /// What may be for anything.
+    /// Rivals that may apply to any item.
     anywhere: Vec<usize>,
 }
 
@@ -44,14 +44,14 @@ impl<'f> Rivals<'f> {
             brands: BTreeMap::new(),
             anywhere: Vec::new(),
         };
-        if file.choose == Choose::Best {
+        if file.choose == SelectionPolicy::Best {
             file.promotions.iter().for_each(|one| rivals.add(one));
         }
         rivals
     }
 
     fn add(&mut self, promotion: &'f Promotion) {
-        let Some((selector, reward)) = by_unit(promotion) else {
+        let Some((selector, reward)) = per_unit_discount(promotion) else {
             return;
         };
         let unlimited = promotion.exclusive.is_none()
@@ -90,39 +90,43 @@ impl<'f> Rivals<'f> {
         }
     }
 
-    /// The first of the file that keeps a promotion out, by what the lists of their goods say, or by
-    /// what `items` cost.
-    pub fn shadow(&self, promotion: &Promotion, items: &[CheckItem]) -> Option<&'f Promotion> {
-        let [give] = promotion.gives.as_slice() else {
+    /// Returns the first promotion in the file that shadows `promotion`, judging by their selectors or by the
+    /// prices in `items`.
+    pub fn find_shadowing(
+        &self,
+        promotion: &Promotion,
+        items: &[CheckItem],
+    ) -> Option<&'f Promotion> {
+        let [give] = promotion.benefits.as_slice() else {
             return None;
         };
         if promotion.exclusive.is_some() || self.all.is_empty() {
             return None;
         }
-        let selectors = goods(&give.what)?;
+        let selectors = part_items(&give.kind)?;
         let goods: Vec<Vec<&CheckItem>> = selectors
             .iter()
-            .map(|selector| taken(selector, items).collect())
+            .map(|selector| matching_items(selector, items).collect())
             .collect();
-        let keeps_out = |rival: &&Rival<'_>| {
+        let shadows = |rival: &&Rival<'_>| {
             rival.promotion.id != promotion.id
-                && self.competes(rival.promotion, promotion, &give.what)
-                && (wider(rival, promotion) || self.gives_more(rival, promotion, &goods))
+                && self.competes(rival.promotion, promotion, &give.kind)
+                && (broader(rival, promotion) || self.gives_more(rival, promotion, &goods))
         };
-        // Whatever is for all of its goods is for the first of them.
+        // A rival that covers all of the items must cover the first one.
         let first = goods.iter().flatten().next();
         let mut near: Vec<usize> = match first {
-            Some(item) => self.near(item),
+            Some(item) => self.candidates_for(item),
             None => (0..self.all.len()).collect(),
         };
         near.sort_unstable();
         near.dedup();
         let mut near = near.into_iter().map(|at| &self.all[at]);
-        near.find(keeps_out).map(|rival| rival.promotion)
+        near.find(shadows).map(|rival| rival.promotion)
     }
 
-    /// Those that may be for an item.
-    fn near(&self, item: &CheckItem) -> Vec<usize> {
+    /// Returns the rivals that may apply to an item.
+    fn candidates_for(&self, item: &CheckItem) -> Vec<usize> {
         let brand = item.brand.as_deref();
         let lists = [
             self.items.get(&item.item),
@@ -134,48 +138,49 @@ impl<'f> Rivals<'f> {
         lists.into_iter().flatten().flatten().copied().collect()
     }
 
-    /// Whether a rival holds whenever a promotion does, and a unit gets but one of the two.
-    fn competes(&self, rival: &Promotion, promotion: &Promotion, what: &Gives) -> bool {
+    /// Whether the rival is active whenever `promotion` is, and a unit can get only one of the two.
+    fn competes(&self, rival: &Promotion, promotion: &Promotion, what: &BenefitKind) -> bool {
         let one_of = match (&rival.group, &promotion.group) {
             (None, None) => {
-                let of_rival = rival.gives.first().map(|give| phase(rival, &give.what));
+                let of_rival = rival.benefits.first().map(|give| phase(rival, &give.kind));
                 of_rival.map(stage_of) == Some(stage_of(phase(promotion, what)))
             }
             (Some(one), Some(other)) if one == other => {
                 let mut groups = self.file.groups.iter();
-                groups.any(|group| group.id == *one && group.within == Within::Best)
+                groups.any(|group| group.id == *one && group.within == GroupStacking::Best)
             }
             _ => false,
         };
         one_of
-            && rival.of == promotion.of
+            && rival.price_basis == promotion.price_basis
             && rival
                 .needs
                 .iter()
                 .all(|need| promotion.needs.contains(need))
             && (rival.when == Validity::default() || rival.when == promotion.when)
-            && (rival.who == Audience::default() || rival.who == promotion.who)
-            && (rival.place == Where::default() || rival.place == promotion.place)
+            && (rival.audience == Audience::default() || rival.audience == promotion.audience)
+            && (rival.place == LocationFilter::default() || rival.place == promotion.place)
             && (rival.coupon.is_none() || rival.coupon == promotion.coupon)
             && (rival.tender.is_none() || rival.tender == promotion.tender)
     }
 
-    /// Whether a rival takes at least as much off whatever a promotion can be given for: `goods`, part by
-    /// part. Of equals the earlier is given, and a set only where it gains something.
+    /// Whether the rival gives at least as large a discount on all items that `promotion` can apply to, which
+    /// are listed by set part. Ties go to the earlier promotion, and a set is applied only if it saves more.
     fn gives_more(
         &self,
         rival: &Rival<'_>,
         promotion: &Promotion,
-        goods: &[Vec<&CheckItem>],
+        part_items: &[Vec<&CheckItem>],
     ) -> bool {
-        let all_there = goods.iter().all(|goods| !goods.is_empty());
-        let mut every = goods.iter().flatten();
-        if !all_there || !every.all(|item| takes(rival.selector, item)) {
+        let all_there = part_items.iter().all(|part_items| !part_items.is_empty());
+        let mut every = part_items.iter().flatten();
+        if !all_there || !every.all(|item| matches_item(rival.selector, item)) {
             return false;
         }
-        let prices = |part: usize| goods[part].iter().map(|item| item.price.minor());
+        let prices = |part: usize| part_items[part].iter().map(|item| item.price.minor());
         let rival_off = |price: i64| off(rival.reward, price, self.currency);
-        // At least as much off each unit as `units` of `of` units would get together.
+        // Whether the rival's per-unit discount is at least the average discount when `units` out of every
+        // `of` units are rewarded.
         let each = |part: usize, own: &FileReward, (units, of): (u32, u32)| {
             let (units, of) = (i64::from(units), i64::from(of));
             match (rival.reward, own) {
@@ -186,10 +191,10 @@ impl<'f> Rivals<'f> {
                     .all(|price| rival_off(price) * of >= off(own, price, self.currency) * units),
             }
         };
-        // What is left of the dearest of some goods, and what is taken off the cheapest.
+        // For one part, the highest price after the rival's discount, and the rival's smallest discount.
         let left = |part: usize| prices(part).map(|price| price - rival_off(price)).max();
         let least = |part: usize| prices(part).map(rival_off).min();
-        let no_dearer = |units: u32, price: &FileAmount| {
+        let costs_no_more = |units: u32, price: &FileAmount| {
             let left = left(0).unwrap_or(0).saturating_mul(i64::from(units));
             left <= minor(price, self.currency)
         };
@@ -199,27 +204,32 @@ impl<'f> Rivals<'f> {
                 parts.map(|(at, part)| of(at).unwrap_or(0).saturating_mul(i64::from(part.units)));
             units.fold(0, i64::saturating_add)
         };
-        match promotion.gives.first().map(|give| &give.what) {
-            Some(Gives::Unit { steps, .. }) => steps.iter().all(|(_, own)| {
+        match promotion.benefits.first().map(|give| &give.kind) {
+            Some(BenefitKind::Unit { steps, .. }) => steps.iter().all(|(_, own)| {
                 let earlier = rival.promotion.id < promotion.id;
                 each(0, own, (1, 1))
                     && (earlier
                         || prices(0).all(|price| rival_off(price) > off(own, price, self.currency)))
             }),
-            Some(Gives::NFor { units, price, .. }) => no_dearer(*units, price),
-            // The cheapest of some cost no more than all of them on average.
-            Some(Gives::OfEvery {
+            Some(BenefitKind::NFor { units, price, .. }) => costs_no_more(*units, price),
+            // The cheapest units of a set cost no more than the set's average.
+            Some(BenefitKind::OfEvery {
                 of,
                 units,
                 reward: own @ FileReward::Percent(_),
                 rewarded,
                 ..
-            }) => (*rewarded != Rewarded::Dearest || units == of) && each(0, own, (*units, *of)),
-            Some(Gives::Different { tiers, .. }) => tiers.iter().all(|(titles, own)| match own {
-                FileReward::Price(price) => no_dearer(*titles, price),
-                own => each(0, own, (1, 1)),
-            }),
-            Some(Gives::Set { parts, reward }) => match reward {
+            }) => {
+                (*rewarded != RewardedUnits::MostExpensive || units == of)
+                    && each(0, own, (*units, *of))
+            }
+            Some(BenefitKind::Different { tiers, .. }) => {
+                tiers.iter().all(|(titles, own)| match own {
+                    FileReward::Price(price) => costs_no_more(*titles, price),
+                    own => each(0, own, (1, 1)),
+                })
+            }
+            Some(BenefitKind::Set { parts, reward }) => match reward {
                 Some(FileReward::Price(price)) => sum(parts, &left) <= minor(price, self.currency),
                 Some(FileReward::Amount(off)) => sum(parts, &least) >= minor(off, self.currency),
                 Some(percent) => (0..parts.len()).all(|part| each(part, percent, (1, 1))),
@@ -233,23 +243,23 @@ impl<'f> Rivals<'f> {
     }
 }
 
-/// What a promotion is for that wants single units, part by part.
-fn goods(gives: &Gives) -> Option<Vec<&Selector>> {
+/// Returns the selector for each part of a benefit that competes for units, or `None` for other benefits.
+fn part_items(gives: &BenefitKind) -> Option<Vec<&Selector>> {
     match gives {
-        Gives::Unit { .. }
-        | Gives::NFor { .. }
-        | Gives::OfEvery { .. }
-        | Gives::Different { .. }
-        | Gives::Set { .. } => Some(super::selectors(gives)),
+        BenefitKind::Unit { .. }
+        | BenefitKind::NFor { .. }
+        | BenefitKind::OfEvery { .. }
+        | BenefitKind::Different { .. }
+        | BenefitKind::Set { .. } => Some(super::selectors(gives)),
         _ => None,
     }
 }
 
-/// What is off each unit, however many there are.
-fn by_unit(promotion: &Promotion) -> Option<(&Selector, &FileReward)> {
-    match promotion.gives.as_slice() {
-        [give] if give.needs.is_empty() => match &give.what {
-            Gives::Unit { selector, steps } => match steps.as_slice() {
+/// Returns the selector and reward of a promotion that is a plain per-unit discount with no minimum quantity.
+fn per_unit_discount(promotion: &Promotion) -> Option<(&Selector, &FileReward)> {
+    match promotion.benefits.as_slice() {
+        [give] if give.needs.is_empty() => match &give.kind {
+            BenefitKind::Unit { selector, steps } => match steps.as_slice() {
                 [(1, reward)] => Some((selector, reward)),
                 _ => None,
             },
@@ -259,10 +269,11 @@ fn by_unit(promotion: &Promotion) -> Option<(&Selector, &FileReward)> {
     }
 }
 
-/// Whether a rival is for the same goods as far as their lists say, and takes a share off that is no less.
-fn wider(rival: &Rival<'_>, promotion: &Promotion) -> bool {
+/// Whether the rival's selector covers the promotion's and its percentage is at least as high, without
+/// consulting the catalog.
+fn broader(rival: &Rival<'_>, promotion: &Promotion) -> bool {
     let (Some((selector, FileReward::Percent(rate))), FileReward::Percent(more)) =
-        (by_unit(promotion), rival.reward)
+        (per_unit_discount(promotion), rival.reward)
     else {
         return false;
     };
@@ -270,9 +281,9 @@ fn wider(rival: &Rival<'_>, promotion: &Promotion) -> bool {
     first && covers(rival.selector, selector)
 }
 
-/// Whether one selector takes all that another does, as far as their lists say.
-fn covers(wider: &Selector, selector: &Selector) -> bool {
-    if wider == selector {
+/// Whether the first selector matches everything that the second does, without consulting the catalog.
+fn covers(broader: &Selector, selector: &Selector) -> bool {
+    if broader == selector {
         return true;
     }
     let plain = |selector: &Selector| {
@@ -282,13 +293,14 @@ fn covers(wider: &Selector, selector: &Selector) -> bool {
             && selector.price_from.is_none()
             && selector.price_to.is_none()
     };
-    let everything = wider.everything && plain(wider) && wider.except.is_none() && !selector.fees;
+    let everything =
+        broader.everything && plain(broader) && broader.except.is_none() && !selector.fees;
     everything
-        || plain(wider)
+        || plain(broader)
             && plain(selector)
             && !selector.everything
-            && wider.except.is_none()
-            && selector.items.is_subset(&wider.items)
-            && selector.departments.is_subset(&wider.departments)
-            && selector.brands.is_subset(&wider.brands)
+            && broader.except.is_none()
+            && selector.items.is_subset(&broader.items)
+            && selector.departments.is_subset(&broader.departments)
+            && selector.brands.is_subset(&broader.brands)
 }

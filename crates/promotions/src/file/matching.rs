@@ -1,68 +1,68 @@
 //! Reads how the units of a set must relate to each other.
 
-use super::gives::PARTS_MAX;
+use super::benefits::PARTS_MAX;
 use super::reader::{Keys, Reader};
-use crate::{FileReward, Give, Gives, Matching, Requirement, Rewarded, SetPart};
+use crate::{Benefit, BenefitKind, FileReward, Matching, Requirement, RewardedUnits, SetPart};
 
 impl Reader<'_> {
-    pub(super) fn matched(
+    pub(super) fn apply_matching(
         &mut self,
         keys: &mut Keys<'_>,
-        what: Option<Gives>,
+        kind: Option<BenefitKind>,
         needs: &[Requirement],
-    ) -> Option<Vec<Give>> {
+    ) -> Option<Vec<Benefit>> {
         let stated =
-            ["same_item", "equal_or_lesser", "cheapest_only"].map(|key| self.yes(keys, key));
-        let what = what?;
-        let give = |what, matching| Give {
-            what,
+            ["same_item", "equal_or_lesser", "cheapest_only"].map(|key| self.boolean(keys, key));
+        let kind = kind?;
+        let give = |kind, matching| Benefit {
+            kind,
             matching,
             needs: needs.to_vec(),
         };
-        let hint = match (stated, &what) {
-            ([false, false, false], _) => return Some(vec![give(what, Matching::Any)]),
-            ([true, false, false], _) if can_be_one_item(&what) => {
-                return Some(vec![give(what, Matching::SameItem)]);
+        let hint = match (stated, &kind) {
+            ([false, false, false], _) => return Some(vec![give(kind, Matching::Any)]),
+            ([true, false, false], _) if supports_same_item(&kind) => {
+                return Some(vec![give(kind, Matching::SameItem)]);
             }
-            ([false, true, false], Gives::Set { reward: None, .. }) => {
-                return Some(vec![give(what, Matching::EqualOrLesser)]);
+            ([false, true, false], BenefitKind::Set { reward: None, .. }) => {
+                return Some(vec![give(kind, Matching::EqualOrLesser)]);
             }
             (
                 [false, false, true],
-                Gives::Set {
+                BenefitKind::Set {
                     parts,
                     reward: Some(reward),
                 },
             ) if parts.len() < PARTS_MAX => {
                 // The cheapest unit may be in any part.
-                let sets = (0..parts.len()).map(|part| rewarding_one(parts, part, reward));
+                let sets = (0..parts.len()).map(|part| set_rewarding_part(parts, part, reward));
                 return Some(sets.map(|set| give(set, Matching::EqualOrLesser)).collect());
             }
             ([true, false, false], _) => {
-                "same_item goes with n_for, steps, dearest, or cheapest without among"
+                "same_item requires n_for, steps, dearest, or cheapest without among"
             }
             ([false, true, false], _) => {
-                "equal_or_lesser goes with a set in which a part has the discount"
+                "equal_or_lesser requires a set in which a part has the discount"
             }
             ([false, false, true], _) => {
-                "cheapest_only goes with a set of up to 11 parts that has one discount"
+                "cheapest_only requires a set of up to 11 parts that has one discount"
             }
             _ => "write only one of same_item, equal_or_lesser and cheapest_only",
         };
-        self.problem(keys.at, "these keys do not go together", hint);
+        self.problem(keys.at, "these keys cannot be combined", hint);
         None
     }
 }
 
-fn can_be_one_item(what: &Gives) -> bool {
-    match what {
-        Gives::OfEvery { rewarded, .. } => *rewarded != Rewarded::CheapestOfAll,
-        _ => matches!(what, Gives::Unit { .. } | Gives::NFor { .. }),
+fn supports_same_item(kind: &BenefitKind) -> bool {
+    match kind {
+        BenefitKind::OfEvery { rewarded, .. } => *rewarded != RewardedUnits::CheapestOfAll,
+        _ => matches!(kind, BenefitKind::Unit { .. } | BenefitKind::NFor { .. }),
     }
 }
 
-/// The set in which one unit of this part gets the reward.
-fn rewarding_one(parts: &[SetPart], part: usize, reward: &FileReward) -> Gives {
+/// Builds the variant of a set in which one unit of the given part gets the reward.
+fn set_rewarding_part(parts: &[SetPart], part: usize, reward: &FileReward) -> BenefitKind {
     let mut parts = parts.to_vec();
     parts.push(SetPart {
         selector: parts[part].selector.clone(),
@@ -71,7 +71,7 @@ fn rewarding_one(parts: &[SetPart], part: usize, reward: &FileReward) -> Gives {
     });
     parts[part].units -= 1;
     parts.retain(|part| part.units > 0);
-    Gives::Set {
+    BenefitKind::Set {
         parts,
         reward: None,
     }

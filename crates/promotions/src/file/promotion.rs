@@ -1,4 +1,4 @@
-//! Reads promotions, and the settings that a file makes for all of them.
+//! Parses promotions and file-wide settings.
 
 use catalog::{ItemId, Role};
 use money::Rate;
@@ -6,12 +6,12 @@ use money::Rate;
 use super::reader::{Keys, Reader};
 use crate::tree::{Node, Value};
 use crate::{
-    Across, Audience, Choose, Exclusive, FileAmount, FileReward, Give, Gives, Group, MANUFACTURER,
-    Of, Over, Period, PricingPhase, Promotion, PromotionFile, PromotionId, PromotionLimits, Spread,
-    Where, Within,
+    Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, FileReward, Group,
+    GroupStacking, LocationFilter, MANUFACTURER, Period, PriceBasis, PricingPhase, Promotion,
+    PromotionFile, PromotionId, PromotionLimits, RemainderRule, SelectionPolicy, SpreadOver,
 };
 
-/// The most characters of an id, of a name.
+/// The maximum length of an id, in characters.
 pub(super) const ID_CHARS_MAX: usize = 48;
 pub(super) const NAME_CHARS_MAX: usize = 80;
 pub(super) const COUNT_MAX: u32 = 1_000_000_000;
@@ -27,34 +27,34 @@ const PHASES: &[(&str, PricingPhase)] = &[
 impl Reader<'_> {
     pub fn promotion(&mut self, mut keys: Keys<'_>) -> Option<Promotion> {
         let line = self.line(keys.at);
-        let id = self.needed_text(&mut keys, "id", ID_CHARS_MAX);
-        let name = self.needed_text(&mut keys, "name", NAME_CHARS_MAX);
-        let gives = self.gives(&mut keys);
+        let id = self.required_text(&mut keys, "id", ID_CHARS_MAX);
+        let name = self.required_text(&mut keys, "name", NAME_CHARS_MAX);
+        let gives = self.benefits(&mut keys);
         let when = self.when(&mut keys);
         let tiers = self.tiers(&mut keys);
         let mut promotion = Promotion {
             id: PromotionId(String::new()),
             name: String::new(),
             line,
-            gives: gives.unwrap_or_default(),
+            benefits: gives.unwrap_or_default(),
             needs: Vec::new(),
             when,
-            who: Audience {
+            audience: Audience {
                 tiers,
                 ..Audience::default()
             },
-            place: Where::default(),
+            place: LocationFilter::default(),
             coupon: None,
             tender: None,
             phase: None,
             priority: 0,
             group: None,
             exclusive: None,
-            of: None,
+            price_basis: None,
             limits: PromotionLimits::default(),
             cap: None,
-            spread: Spread::default(),
-            over: Over::default(),
+            remainder_rule: RemainderRule::default(),
+            spread_over: SpreadOver::default(),
             funded_by: None,
             printed_only: false,
             gift: None,
@@ -65,15 +65,15 @@ impl Reader<'_> {
         keys.finish(self);
         promotion.id = PromotionId(id?);
         promotion.name = name?;
-        (!promotion.gives.is_empty()).then_some(promotion)
+        (!promotion.benefits.is_empty()).then_some(promotion)
     }
 
-    /// Under which conditions it is given, how often, and beside which others.
+    /// Parses a promotion's conditions, limits and stacking rules.
     fn conditions(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
         promotion.needs = self.needs(keys);
         if let Some(node) = keys.take("who") {
-            let tiers = std::mem::take(&mut promotion.who.tiers);
-            promotion.who = self.who(node, tiers);
+            let tiers = std::mem::take(&mut promotion.audience.tiers);
+            promotion.audience = self.who(node, tiers);
         }
         if let Some(node) = keys.take("where") {
             promotion.place = self.place(node);
@@ -83,21 +83,21 @@ impl Reader<'_> {
                 .and_then(|node| reader.text(node, key, ID_CHARS_MAX))
         };
         promotion.coupon = code(self, "coupon");
-        // As a sale is quoted: `Store Card` is `store-card`.
+        // Normalize to the form used when a sale is priced: `Store Card` becomes `store-card`.
         promotion.tender =
             code(self, "tender").map(|name| name.trim().to_lowercase().replace([' ', '_'], "-"));
         promotion.group = code(self, "group");
-        promotion.phase = self.word(keys, "phase", PHASES);
+        promotion.phase = self.keyword(keys, "phase", PHASES);
         let priority = keys.take("priority");
-        let priority = priority.and_then(|node| self.whole(node, "priority", (-9999, 9999)));
+        let priority = priority.and_then(|node| self.integer(node, "priority", (-9999, 9999)));
         promotion.priority = priority.map_or(0, |priority| priority as i32);
         let exclusive = [
-            ("always", Exclusive::Always),
-            ("if-better", Exclusive::IfBetter),
+            ("always", Exclusivity::Always),
+            ("if-better", Exclusivity::IfBetter),
         ];
-        promotion.exclusive = self.word(keys, "exclusive", &exclusive);
-        promotion.of = self.of(keys);
-        if promotion.coupon.is_some() && promotion.gives.iter().any(is_for_pieces) {
+        promotion.exclusive = self.keyword(keys, "exclusive", &exclusive);
+        promotion.price_basis = self.price_basis(keys);
+        if promotion.coupon.is_some() && promotion.benefits.iter().any(is_once_per_coupon) {
             promotion.limits.basket = Some(1);
         }
         if let Some(node) = keys.take("limit") {
@@ -105,33 +105,39 @@ impl Reader<'_> {
         }
         promotion.cap = keys.take("cap").and_then(|node| self.amount(node));
         let spreads = [
-            ("largest", Spread::LargestRemainder),
-            ("last", Spread::Last),
-            ("first", Spread::First),
+            ("largest", RemainderRule::LargestRemainder),
+            ("last", RemainderRule::Last),
+            ("first", RemainderRule::First),
         ];
-        promotion.spread = self.word(keys, "remainder", &spreads).unwrap_or_default();
-        let overs = [("set", Over::Set), ("reward", Over::Reward)];
-        let over = self.word(keys, "spread_over", &overs);
-        let priced = promotion.gives.iter().any(has_priced_part);
-        promotion.over = over.unwrap_or(if priced { Over::Reward } else { Over::Set });
+        promotion.remainder_rule = self
+            .keyword(keys, "remainder", &spreads)
+            .unwrap_or_default();
+        let overs = [("set", SpreadOver::Set), ("reward", SpreadOver::Reward)];
+        let over = self.keyword(keys, "spread_over", &overs);
+        let priced = promotion.benefits.iter().any(has_priced_part);
+        promotion.spread_over = over.unwrap_or(if priced {
+            SpreadOver::Reward
+        } else {
+            SpreadOver::Set
+        });
     }
 
-    /// Stamp cards, allowances and gifts.
+    /// Parses stamp cards, allowances and gifts.
     fn loyalty(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
         if let Some(node) = keys.take("stamp_card") {
             promotion.limits.stamp_card = self.count(node, "number of stamps", 1000);
-            let per_unit = |give: &Give| matches!(give.what, Gives::Unit { .. });
-            if promotion.gives.len() > 1 || !promotion.gives.iter().all(per_unit) {
+            let per_unit = |benefit: &Benefit| matches!(benefit.kind, BenefitKind::Unit { .. });
+            if promotion.benefits.len() > 1 || !promotion.benefits.iter().all(per_unit) {
                 self.problem(
                     node.at,
                     "a stamp card rewards one piece",
-                    "write percent_off, amount_off or price beside it",
+                    "combine it with percent_off, amount_off or price",
                 );
             }
         }
         promotion.limits.allowance = keys.take("allowance").and_then(|node| self.allowance(node));
-        if self.yes(keys, "add_gift") {
-            promotion.gift = promotion.gives.iter().find_map(free_item);
+        if self.boolean(keys, "add_gift") {
+            promotion.gift = promotion.benefits.iter().find_map(free_item);
             promotion.limits.basket.get_or_insert(1);
             if promotion.gift.is_none() {
                 self.problem(
@@ -147,7 +153,7 @@ impl Reader<'_> {
         let hint = "write allowance = { amount = \"500.00\", per = \"year\" }";
         let mut keys = self.table(node, "this is not an allowance", hint)?;
         let amount = keys.take("amount").and_then(|node| self.amount(node));
-        let allowance = amount.zip(self.word(&mut keys, "per", &Period::WORDS[..3]));
+        let allowance = amount.zip(self.keyword(&mut keys, "per", &Period::KEYWORDS[..3]));
         keys.finish(self);
         if allowance.is_none() {
             self.problem(node.at, "an allowance needs an amount and a period", hint);
@@ -155,7 +161,7 @@ impl Reader<'_> {
         allowance
     }
 
-    /// Who pays for the discount, and who issues its coupon.
+    /// Parses who funds the discount and who issues its coupon.
     fn funding(&mut self, keys: &mut Keys<'_>, promotion: &mut Promotion) {
         let stated = keys
             .take("funded_by")
@@ -167,22 +173,22 @@ impl Reader<'_> {
             Some(_) => stated,
             None => gs1.then(|| MANUFACTURER.to_owned()),
         };
-        promotion.printed_only = self.yes(keys, "printed_only");
+        promotion.printed_only = self.boolean(keys, "printed_only");
         if promotion.printed_only && promotion.coupon.is_none() {
             self.problem(
                 keys.at,
                 "the coupon is missing",
-                "write coupon beside printed_only",
+                "printed_only requires coupon",
             );
         }
     }
 
-    pub(super) fn of(&mut self, keys: &mut Keys<'_>) -> Option<Of> {
-        let words = [("list", Of::List), ("running", Of::Running)];
-        self.word(keys, "of", &words)
+    pub(super) fn price_basis(&mut self, keys: &mut Keys<'_>) -> Option<PriceBasis> {
+        let words = [("list", PriceBasis::List), ("running", PriceBasis::Running)];
+        self.keyword(keys, "of", &words)
     }
 
-    /// `basket` is the limit per basket if none is stated.
+    /// Parses a `limit` table. `basket` is the default per-basket limit.
     fn limits(&mut self, node: &Node, basket: Option<u32>) -> PromotionLimits {
         let hint = "write limit = { basket = 1 }";
         let Some(mut keys) = self.table(node, "this is not a limit", hint) else {
@@ -210,13 +216,16 @@ impl Reader<'_> {
         limits
     }
 
-    /// The settings of a file for all its promotions.
-    pub fn book(&mut self, keys: &mut Keys<'_>, file: &mut PromotionFile) {
-        let words = [("best", Choose::Best), ("priority", Choose::Priority)];
-        file.choose = self.word(keys, "choose", &words).unwrap_or_default();
+    /// Parses the file-wide settings.
+    pub fn file_settings(&mut self, keys: &mut Keys<'_>, file: &mut PromotionFile) {
+        let words = [
+            ("best", SelectionPolicy::Best),
+            ("priority", SelectionPolicy::Priority),
+        ];
+        file.choose = self.keyword(keys, "choose", &words).unwrap_or_default();
         if let Some(node) = keys.take("manual_max") {
             let hint = "write manual_max = { cashier = 5, supervisor = 15, manager = 100 }";
-            if let Some(mut keys) = self.table(node, "these are not limits", hint) {
+            if let Some(mut keys) = self.table(node, "manual_max must be a table", hint) {
                 for (name, role) in [
                     ("cashier", Role::Cashier),
                     ("supervisor", Role::Supervisor),
@@ -229,7 +238,7 @@ impl Reader<'_> {
             }
         }
         if let Some(node) = keys.take("group") {
-            let hint = "write each group under a line [[group]]";
+            let hint = "start each group with a [[group]] line";
             for entry in self.array(node, hint).unwrap_or_default() {
                 if let Some(keys) = self.table(entry, "this is not a group", hint) {
                     file.groups.extend(self.group(keys, &file.groups));
@@ -239,46 +248,55 @@ impl Reader<'_> {
     }
 
     fn group(&mut self, mut keys: Keys<'_>, before: &[Group]) -> Option<Group> {
-        let id = self.needed_text(&mut keys, "id", ID_CHARS_MAX);
+        let id = self.required_text(&mut keys, "id", ID_CHARS_MAX);
         let within = [
-            ("best", Within::Best),
-            ("chain", Within::Chain),
-            ("add", Within::Add),
-            ("first", Within::First),
+            ("best", GroupStacking::Best),
+            ("chain", GroupStacking::Chain),
+            ("add", GroupStacking::Add),
+            ("first", GroupStacking::First),
         ];
-        let within = self.word(&mut keys, "within", &within).unwrap_or_default();
-        let across = [("combine", Across::Combine), ("compete", Across::Compete)];
-        let across = self.word(&mut keys, "across", &across).unwrap_or_default();
+        let within = self
+            .keyword(&mut keys, "within", &within)
+            .unwrap_or_default();
+        let across = [
+            ("combine", CrossGroupStacking::Combine),
+            ("compete", CrossGroupStacking::Compete),
+        ];
+        let across = self
+            .keyword(&mut keys, "across", &across)
+            .unwrap_or_default();
         let at = keys.at;
         keys.finish(self);
         let id = id?;
         if before.iter().any(|group| group.id == id) {
-            let hint = "give each group an id of its own";
-            self.problem(at, format!("the group '{id}' is there already"), hint);
+            let hint = "give each group a unique id";
+            self.problem(at, format!("the group '{id}' is already defined"), hint);
         }
         Some(Group { id, within, across })
     }
 }
 
-/// Whether one coupon is good for one piece or set. It is not for volume discounts or for a percentage off everything.
-fn is_for_pieces(give: &Give) -> bool {
-    match &give.what {
-        Gives::Unit { selector, steps } => match steps[..] {
+/// Whether a coupon for this benefit covers just one piece or set by default. Volume discounts and
+/// percentages off everything are not limited this way.
+fn is_once_per_coupon(benefit: &Benefit) -> bool {
+    match &benefit.kind {
+        BenefitKind::Unit { selector, steps } => match steps[..] {
             [(1, FileReward::Percent(_))] => !selector.everything,
             [(1, _)] => true,
             _ => false,
         },
-        Gives::NFor { .. }
-        | Gives::OfEvery { .. }
-        | Gives::Set { .. }
-        | Gives::Different { .. } => true,
+        BenefitKind::NFor { .. }
+        | BenefitKind::OfEvery { .. }
+        | BenefitKind::Set { .. }
+        | BenefitKind::Different { .. } => true,
         _ => false,
     }
 }
 
-/// "Mustard for 1.00 with sausages" must show the mustard at 1.00.
-fn has_priced_part(give: &Give) -> bool {
-    let Gives::Set { parts, .. } = &give.what else {
+/// Whether a part of the set has a fixed price. The discount must then stay on that part: "mustard for 1.00
+/// with sausages" must show the mustard at 1.00.
+fn has_priced_part(benefit: &Benefit) -> bool {
+    let BenefitKind::Set { parts, .. } = &benefit.kind else {
         return false;
     };
     parts
@@ -286,8 +304,8 @@ fn has_priced_part(give: &Give) -> bool {
         .any(|part| matches!(part.reward, Some(FileReward::Price(_))))
 }
 
-fn free_item(give: &Give) -> Option<ItemId> {
-    let Gives::Unit { selector, steps } = &give.what else {
+fn free_item(benefit: &Benefit) -> Option<ItemId> {
+    let BenefitKind::Unit { selector, steps } = &benefit.kind else {
         return None;
     };
     let free = steps[..] == [(1, FileReward::Percent(Rate::from_percent(100)))];
@@ -298,7 +316,7 @@ fn free_item(give: &Give) -> Option<ItemId> {
         .cloned()
 }
 
-/// Whether a coupon is named by a GS1 company prefix and an offer code (AI 8110 and 8112).
+/// Whether a coupon code consists of a GS1 company prefix and an offer code (AI 8110 and 8112).
 fn is_gs1_offer(code: &str) -> bool {
     code.split_once('-').is_some_and(|(company, offer)| {
         let mut digits = company.bytes().chain(offer.bytes());

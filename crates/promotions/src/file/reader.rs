@@ -1,4 +1,4 @@
-//! Reads single values, and collects mistakes.
+//! Parses individual values and collects errors.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,19 +7,19 @@ use money::Rate;
 use crate::tree::{Node, Value};
 use crate::{FileAmount, PromotionFile, PromotionFileProblem};
 
-/// The most mistakes that are reported.
+/// The maximum number of errors to report.
 const PROBLEMS_MAX: usize = 1_000;
 
-/// Collects mistakes while the file is read. A function that reads a value returns `None` after noting a
-/// mistake.
+/// Collects errors while a file is parsed. A method that parses a value records an error and returns `None`
+/// if the value is invalid.
 pub(super) struct Reader<'i> {
     text: &'i str,
     problems: Vec<PromotionFileProblem>,
-    /// Where each line begins.
+    /// The byte offset at which each line starts.
     lines: Vec<usize>,
 }
 
-/// The digits of a number, as written.
+/// Returns the source text of a number.
 pub(super) fn number_text(node: &Node) -> Option<&str> {
     match &node.value {
         Value::Number(text) => Some(text),
@@ -40,7 +40,7 @@ impl<'i> Reader<'i> {
         }
     }
 
-    /// The result, or all mistakes in the order of the file.
+    /// Returns the parsed file, or all errors in file order.
     pub fn finish(
         mut self,
         file: PromotionFile,
@@ -60,7 +60,7 @@ impl<'i> Reader<'i> {
         u32::try_from(line).unwrap_or(u32::MAX)
     }
 
-    /// Whether a line has curly quotes or guillemets outside its strings, or in a string that never ends.
+    /// Whether a line has curly quotes or guillemets outside its strings, or in an unterminated string.
     pub fn has_typographic_quotes(&self, line: u32) -> bool {
         let text = self.text[self.lines[line as usize - 1]..]
             .lines()
@@ -81,7 +81,7 @@ impl<'i> Reader<'i> {
         }
     }
 
-    /// A number, also in quotes.
+    /// Returns the text of a number, which may be quoted.
     pub fn number(&mut self, node: &Node, hint: &str) -> Option<String> {
         match &node.value {
             Value::Text(text) | Value::Number(text) => Some(text.clone()),
@@ -110,8 +110,8 @@ impl<'i> Reader<'i> {
         }
     }
 
-    /// A whole number from `min` to `max`.
-    pub fn whole(&mut self, node: &Node, what: &str, (min, max): (i64, i64)) -> Option<i64> {
+    /// Parses a whole number from `min` to `max`, inclusive.
+    pub fn integer(&mut self, node: &Node, what: &str, (min, max): (i64, i64)) -> Option<i64> {
         let number = number_text(node).and_then(|text| text.parse().ok());
         let number = number.filter(|number| (min..=max).contains(number));
         if number.is_none() {
@@ -122,29 +122,33 @@ impl<'i> Reader<'i> {
     }
 
     pub fn count(&mut self, node: &Node, what: &str, max: u32) -> Option<u32> {
-        let count = self.whole(node, what, (1, i64::from(max)))?;
+        let count = self.integer(node, what, (1, i64::from(max)))?;
         u32::try_from(count).ok()
     }
 
-    pub fn yes(&mut self, keys: &mut Keys<'_>, key: &'static str) -> bool {
+    pub fn boolean(&mut self, keys: &mut Keys<'_>, key: &'static str) -> bool {
         match keys.take(key).map(|node| (node.at, &node.value)) {
             None => false,
-            Some((_, Value::Bool(yes))) => *yes,
+            Some((_, Value::Bool(value))) => *value,
             Some((at, _)) => {
-                self.problem(at, format!("{key} is yes or no"), "write true or false");
+                self.problem(
+                    at,
+                    format!("{key} must be a boolean"),
+                    "write true or false",
+                );
                 false
             }
         }
     }
 
     pub fn text(&mut self, node: &Node, what: &str, chars_max: usize) -> Option<String> {
-        let sound = |text: &&String| {
+        let is_valid = |text: &&String| {
             !text.trim().is_empty()
                 && text.chars().count() <= chars_max
                 && !text.chars().any(char::is_control)
         };
         let text = match &node.value {
-            Value::Text(text) => Some(text).filter(sound),
+            Value::Text(text) => Some(text).filter(is_valid),
             _ => None,
         };
         if text.is_none() {
@@ -154,7 +158,7 @@ impl<'i> Reader<'i> {
         text.map(|text| text.trim().to_owned())
     }
 
-    pub fn needed_text(
+    pub fn required_text(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
@@ -170,8 +174,8 @@ impl<'i> Reader<'i> {
         }
     }
 
-    /// One of some words.
-    pub fn word<T: Copy>(
+    /// Parses a value that must be one of the given keywords.
+    pub fn keyword<T: Copy>(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
@@ -185,7 +189,7 @@ impl<'i> Reader<'i> {
         if found.is_none() {
             let names: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
             let hint = format!("write one of {}", names.join(", "));
-            self.problem(node.at, format!("{key} cannot be this"), hint);
+            self.problem(node.at, format!("invalid value for {key}"), hint);
         }
         found.map(|(_, value)| *value)
     }
@@ -200,7 +204,7 @@ impl<'i> Reader<'i> {
         }
     }
 
-    /// The keys of a table.
+    /// Returns the keys of a table, or records an error if the node is not a table.
     pub fn table<'v>(&mut self, node: &'v Node, message: &str, hint: &str) -> Option<Keys<'v>> {
         let keys = Keys::of(node);
         if keys.is_none() {
@@ -209,8 +213,8 @@ impl<'i> Reader<'i> {
         keys
     }
 
-    /// The entries of a list, each read by `read`.
-    pub fn several<T>(
+    /// Parses each entry of a list with `read`.
+    pub fn list<T>(
         &mut self,
         keys: &mut Keys<'_>,
         key: &'static str,
@@ -230,7 +234,7 @@ impl<'i> Reader<'i> {
             match read {
                 Some(entry) => entries.push(entry),
                 None => {
-                    let message = format!("this is not one of {key}");
+                    let message = format!("invalid entry in {key}");
                     self.problem(entry.at, message, hint);
                 }
             }
@@ -257,19 +261,19 @@ impl<'i> Reader<'i> {
                     self.problem(
                         entry.at,
                         message,
-                        "write the name, or take it out of the list",
+                        "write the name, or remove it from the list",
                     );
                 }
                 Value::Text(text) => {
                     names.insert(make(text.trim().to_owned()));
                 }
-                _ => self.problem(entry.at, format!("this is not one of {key}"), hint),
+                _ => self.problem(entry.at, format!("invalid entry in {key}"), hint),
             }
         }
         names
     }
 
-    pub fn no_id_twice(&mut self, entries: &[Node]) {
+    pub fn check_unique_ids(&mut self, entries: &[Node]) {
         let mut lines: BTreeMap<&str, u32> = BTreeMap::new();
         for entry in entries {
             let Value::Table(table) = &entry.value else {
@@ -281,8 +285,8 @@ impl<'i> Reader<'i> {
             };
             let id = id.trim();
             if let Some(earlier) = lines.get(id) {
-                let message = format!("the id '{id}' is on line {earlier} already");
-                self.problem(at, message, "give each promotion an id of its own");
+                let message = format!("the id '{id}' is already used on line {earlier}");
+                self.problem(at, message, "give each promotion a unique id");
             } else {
                 lines.insert(id, self.line(at));
             }
@@ -293,13 +297,13 @@ impl<'i> Reader<'i> {
 /// The keys of a table that have not been read yet.
 pub(super) struct Keys<'v> {
     left: BTreeMap<&'v str, (usize, &'v Node)>,
-    asked: Vec<&'static str>,
-    /// Where the table begins.
+    known_keys: Vec<&'static str>,
+    /// The byte offset at which the table starts.
     pub at: usize,
 }
 
 impl<'v> Keys<'v> {
-    /// `None` where the node is no table.
+    /// Returns `None` if the node is not a table.
     pub fn of(node: &'v Node) -> Option<Keys<'v>> {
         let Value::Table(table) = &node.value else {
             return None;
@@ -310,13 +314,13 @@ impl<'v> Keys<'v> {
             .collect();
         Some(Keys {
             left,
-            asked: Vec::new(),
+            known_keys: Vec::new(),
             at: node.at,
         })
     }
 
     pub fn take(&mut self, key: &'static str) -> Option<&'v Node> {
-        self.asked.push(key);
+        self.known_keys.push(key);
         self.left.remove(key).map(|(_, node)| node)
     }
 
@@ -326,7 +330,7 @@ impl<'v> Keys<'v> {
             .is_some_and(|(_, node)| matches!(&node.value, Value::List(list) if list.is_empty()))
     }
 
-    /// Every unread key, for tables whose keys are names. Marks them as read.
+    /// Takes all unread keys. This is for tables whose keys are arbitrary names.
     pub fn rest(&mut self) -> Vec<(&'v str, &'v Node)> {
         let left = std::mem::take(&mut self.left);
         left.into_iter()
@@ -334,30 +338,34 @@ impl<'v> Keys<'v> {
             .collect()
     }
 
-    /// Whether an unread key is a slip for one of these. Reporting the slip then says it all.
-    pub fn has_slip_for(&self, wanted: &[&str]) -> bool {
-        let is_slip = |key: &&str| {
+    /// Whether an unread key looks like a typo for one of `wanted`. If so, reporting the typo is enough.
+    pub fn has_typo_for(&self, wanted: &[&str]) -> bool {
+        let is_typo = |key: &&str| {
             synonym(key, wanted).is_some()
                 || wanted
                     .iter()
-                    .any(|word| distance(key, word) <= word.len() / 5)
+                    .any(|word| edit_distance(key, word) <= word.len() / 5)
         };
-        self.left.keys().any(is_slip)
+        self.left.keys().any(is_typo)
     }
 
     /// Reports every unknown key, with the most similar known one.
     pub fn finish(self, reader: &mut Reader<'_>) {
         for (key, (at, _)) in self.left {
-            let hint = match synonym(key, &self.asked).or_else(|| nearest(key, &self.asked)) {
-                Some(near) => format!("did you mean {near}?"),
-                None => format!("leave it out; understood are {}", self.asked.join(", ")),
-            };
-            reader.problem(at, format!("'{key}' is not understood here"), hint);
+            let hint =
+                match synonym(key, &self.known_keys).or_else(|| nearest(key, &self.known_keys)) {
+                    Some(near) => format!("did you mean {near}?"),
+                    None => format!(
+                        "remove it; the valid keys are {}",
+                        self.known_keys.join(", ")
+                    ),
+                };
+            reader.problem(at, format!("unknown key '{key}'"), hint);
         }
     }
 }
 
-/// Our keys, and the words that people try instead.
+/// Valid keys, each with the words that people commonly write instead.
 const SYNONYMS: [(&str, &str); 16] = [
     (
         "except",
@@ -395,12 +403,12 @@ fn synonym(key: &str, known: &[&str]) -> Option<&'static str> {
 
 fn nearest(key: &str, known: &[&'static str]) -> Option<&'static str> {
     let key = key.to_lowercase();
-    let near = known.iter().min_by_key(|word| distance(&key, word))?;
-    (distance(&key, near) <= near.len() / 2).then_some(near)
+    let near = known.iter().min_by_key(|word| edit_distance(&key, word))?;
+    (edit_distance(&key, near) <= near.len() / 2).then_some(near)
 }
 
-/// How many letters must change to make one word the other (Levenshtein).
-pub(crate) fn distance(a: &str, b: &str) -> usize {
+/// Returns the Levenshtein distance between two words.
+pub(crate) fn edit_distance(a: &str, b: &str) -> usize {
     let b: Vec<char> = b.chars().collect();
     let mut row: Vec<usize> = (0..=b.len()).collect();
     for (i, letter) in a.chars().take(64).enumerate() {

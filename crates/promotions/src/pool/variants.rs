@@ -1,33 +1,35 @@
-//! Offers whose units must match each other become several ordinary offers, one for each item or price in the
-//! basket, so the search needs to know nothing about them. So do limited discounts that floors or weights change.
+//! Splits an entrant into variants that the solver can treat as ordinary offers.
+//!
+//! An offer whose units must match each other becomes one variant for each item or price in the basket. A
+//! limited discount that is affected by floor prices or weights becomes one variant for each discount amount.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Entrant, reward, unit_off};
+use super::{Entrant, reward, unit_discount};
 use crate::Matching;
-use crate::book::{Select, What, goods};
+use crate::book::{ActionKind, CompiledSelector, action_selectors};
 use crate::solver::{Reward, Shape};
 use crate::state::{Cell, State};
 
-/// Which of an offer's goods an entrant stands for.
+/// The subset of an offer's units that an entrant covers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Variant {
     Whole,
-    /// The item of the line at this place.
+    /// Units of the same item as the line at this index.
     Item(usize),
-    /// Rewarded units cost at most this, and the others at least this.
+    /// Rewarded units cost at most this price, and the other units cost at least this price.
     Price(i64),
-    /// Units that get exactly this much off.
-    Off(i64),
+    /// Units whose discount is exactly this amount.
+    Discount(i64),
 }
 
 impl Entrant<'_> {
-    /// Whether a part of the offer takes the units of a cell.
+    /// Whether a part of the offer matches the units of a cell.
     #[inline]
-    pub(super) fn takes(
+    pub(super) fn matches(
         &self,
         state: &State<'_>,
-        (select, part): (&Select, usize),
+        (select, part): (&CompiledSelector, usize),
         cell: &Cell,
     ) -> bool {
         let fits = match self.variant {
@@ -35,51 +37,55 @@ impl Entrant<'_> {
             Variant::Item(line) => state.lines[line].item == state.line(cell).item,
             Variant::Price(price) if self.rewards(part) => cell.now <= price,
             Variant::Price(price) => cell.now >= price,
-            Variant::Off(off) => self.off(state, reward(state, self), cell) == off,
+            Variant::Discount(off) => self.off(state, reward(state, self), cell) == off,
         };
-        fits && state.takes(select, cell) && !(select.full_price && cell.now < cell.listed)
+        fits && state.matches(select, cell) && !(select.full_price && cell.now < cell.original)
     }
 
     fn off(&self, state: &State<'_>, reward: Reward, cell: &Cell) -> i64 {
-        unit_off(state, (self, reward), cell, cell.now)
+        unit_discount(state, (self, reward), cell, cell.now)
     }
 
-    /// The cells from which it can take something.
-    fn open<'s>(&self, state: &'s State<'_>, select: &Select) -> impl Iterator<Item = &'s Cell> {
+    /// Returns the matching cells that can still be discounted.
+    fn open<'s>(
+        &self,
+        state: &'s State<'_>,
+        select: &CompiledSelector,
+    ) -> impl Iterator<Item = &'s Cell> {
         let open = state
             .cells
             .iter()
-            .filter(|cell| !cell.closed && cell.room() > 0);
-        open.filter(move |cell| self.takes(state, (select, 0), cell))
+            .filter(|cell| !cell.closed && cell.headroom() > 0);
+        open.filter(move |cell| self.matches(state, (select, 0), cell))
     }
 
-    /// Whether the search would choose its units by the wrong amounts. The search goes by prices alone, and knows no
-    /// floors, weights or list prices.
-    pub(super) fn is_misjudged(&self, state: &State<'_>) -> bool {
+    /// Whether the solver would compute the wrong discount for some unit. The solver sees only current
+    /// prices, not floors, weights or list prices.
+    pub(super) fn is_mispriced_by_solver(&self, state: &State<'_>) -> bool {
         if !self.is_limited() {
             return false;
         }
-        let What::Unit { select, steps } = &self.act.what else {
+        let ActionKind::Unit { select, steps } = &self.action.kind else {
             return false;
         };
         let differs = |cell: &Cell| {
             let mut rewards = steps.iter().map(|(_, reward)| *reward);
-            rewards.any(|reward| self.off(state, reward, cell) != reward.off(cell.now))
+            rewards.any(|reward| self.off(state, reward, cell) != reward.discount_on(cell.now))
         };
         self.variant == Variant::Whole && self.open(state, select).any(differs)
     }
 
-    /// Splits a misjudged discount into one variant for each amount that a unit gets off. One with steps or a cap stays
-    /// whole, because variants cannot share those.
-    pub(super) fn by_amount(self, state: &State<'_>) -> Vec<Self> {
-        let can_split = !self.glance.stepped && !self.glance.capped;
-        match &self.act.what {
-            What::Unit { select, .. } if can_split && self.is_misjudged(state) => {
+    /// Splits an entrant that the solver would misprice into one variant for each per-unit discount amount.
+    /// An entrant with steps or a cap is not split, because variants cannot share those.
+    pub(super) fn split_by_amount(self, state: &State<'_>) -> Vec<Self> {
+        let can_split = !self.summary.stepped && !self.summary.capped;
+        match &self.action.kind {
+            ActionKind::Unit { select, .. } if can_split && self.is_mispriced_by_solver(state) => {
                 let reward = reward(state, &self);
                 let offs = self
                     .open(state, select)
                     .map(|cell| self.off(state, reward, cell));
-                let variants = BTreeSet::from_iter(offs).into_iter().map(Variant::Off);
+                let variants = BTreeSet::from_iter(offs).into_iter().map(Variant::Discount);
                 variants
                     .map(|variant| Entrant { variant, ..self })
                     .collect()
@@ -89,20 +95,20 @@ impl Entrant<'_> {
     }
 
     fn rewards(&self, part: usize) -> bool {
-        let What::Set { offer, .. } = &self.act.what else {
+        let ActionKind::Set { offer, .. } = &self.action.kind else {
             return false;
         };
         matches!(&*offer.shape, Shape::Parts { parts, .. } if parts[part].reward != Reward::Nothing)
     }
 
     pub fn variants(self, state: &State<'_>) -> Vec<Self> {
-        if self.act.matching == Matching::Any {
+        if self.action.matching == Matching::Any {
             return vec![self];
         }
         let (mut items, mut prices) = (BTreeMap::new(), BTreeMap::new());
-        for (part, select) in goods(&self.act.what).enumerate() {
+        for (part, select) in action_selectors(&self.action.kind).enumerate() {
             for cell in state.selected(select) {
-                if self.act.matching == Matching::SameItem {
+                if self.action.matching == Matching::SameItem {
                     items.insert(&state.line(cell).item, Variant::Item(cell.at));
                 } else if self.rewards(part) {
                     prices.insert(cell.now, Variant::Price(cell.now));

@@ -1,12 +1,13 @@
-//! Volume discounts (`steps`) count only the units that no other offer takes.
+//! Volume discounts (`steps`), which count only the units that no other offer takes.
 //!
-//! The pool is first solved as if every unit counted. That is an upper bound, and the answer for most small baskets.
-//! If a discount ends up with too few units, only the cells connected to it are solved again, by branch and
-//! bound: it either drops a step or is made to take enough units.
+//! The pool is first solved as if every unit counted. This relaxation gives an upper bound, and is already
+//! feasible for most small baskets. If a discount ends up with too few units, the cells connected to it are
+//! solved again by branch and bound: the discount either drops a step or is forced to take enough units.
 //!
-//! Moving a unit to the discount loses at least the difference to its best single discount. So the units that are in no
-//! set and lose least give a good first answer, and the search only considers units that could improve on it. A discount
-//! that another beats on all of its goods is left out before any search.
+//! Moving a unit to the discount loses at least the difference from that unit's best standalone discount. So
+//! the unassigned units with the smallest loss give a good initial solution, and the search considers only
+//! units that could improve on it. A discount that another one beats on all of its items is dropped before
+//! the search.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -14,58 +15,61 @@ use std::sync::Arc;
 
 use super::plan::PlannedSet;
 use super::{
-    Alone, Asked, Choice, Choices, Plan, add_tokens, best_alone, kinds, reached, set_offers,
-    unit_off,
+    Choice, Choices, Plan, PoolInput, StandaloneDiscount, add_tokens, best_standalone, kinds,
+    reached_step, set_offers, unit_discount,
 };
-use crate::book::{CompiledBook, What};
-use crate::solver::{self, Kind, Part, Place, Reward, Search, SetOffer, Shape, Work};
+use crate::book::{ActionKind, CompiledBook};
+use crate::solver::{
+    self, Part, Placement, Reward, SearchStrategy, SetOffer, Shape, UnitKind, WorkBudget,
+};
 use crate::state::State;
 
-/// The most searches in a small region, and in a large one.
+/// The maximum number of solver runs for a small region. `LARGE_SEARCHES_MAX` applies to large regions.
 const SEARCHES_MAX: u32 = 24;
 const LARGE_SEARCHES_MAX: u32 = 8;
-/// A region of up to this many cells is searched in full, and so is any region of a pool that took no more
-/// than `EASY_WORK_MAX`. Otherwise only the sets next to the discount are reconsidered, once.
+/// A region with at most this many cells is searched in full, as is any region of a pool that took at most
+/// `EASY_WORK_MAX` to solve. Otherwise, only the sets adjacent to the discount are reconsidered, once.
 const REGION_CELLS_MAX: usize = 12;
 const EASY_WORK_MAX: u64 = 20_000;
-/// In a large region, a first answer within one part in this many of the bound is hardly ever improved. It is only worth
-/// a proof, and only while the pool has taken less than `PROOF_WORK_MAX`.
-const CLOSE_ENOUGH: i64 = 1_000;
+/// In a large region, an initial solution within `1 / SMALL_GAP_DIVISOR` of the bound is rarely improved. The
+/// search then serves only to prove optimality, and runs only while the pool has used less than
+/// `PROOF_WORK_MAX`.
+const SMALL_GAP_DIVISOR: i64 = 1_000;
 const PROOF_WORK_MAX: u64 = 30_000;
-/// The most units that the search picks for a step.
+/// The maximum number of units that the solver picks individually to reach a step.
 const PICKED_MAX: i64 = 100;
 
-/// A volume discount and the step that it is at.
+/// A volume discount and its current step.
 #[derive(Clone)]
-pub(super) struct Volume<'a> {
+pub(super) struct VolumeDiscount<'a> {
     entrant: usize,
     /// The steps that are still possible; the last is the current one.
     steps: &'a [(u32, Reward)],
     cells: Vec<usize>,
-    /// The cells that could improve on the first answer: the loss per unit and the cell, smallest loss first.
-    near: Vec<(i64, usize)>,
-    /// Whether it has no limit and adds up with nothing.
+    /// The cells that could improve on the initial solution, as (loss per unit, cell), smallest loss first.
+    candidate_cells: Vec<(i64, usize)>,
+    /// Whether the discount has no limit and does not stack with any other.
     plain: bool,
     claim: Claim,
 }
 
-/// How a discount is made to reach its step.
+/// The constraint that forces a discount to reach its step.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Claim {
     None,
-    /// No other offer gets any of its units.
+    /// No other offer may take any of the discount's units.
     All,
-    /// The search picks enough units, each in a set that earns a bonus.
+    /// The solver picks enough units, each modeled as a set that earns a bonus.
     Enough,
 }
 
-impl Volume<'_> {
+impl VolumeDiscount<'_> {
     fn needed(&self) -> i64 {
         self.steps.last().map_or(0, |(units, _)| i64::from(*units))
     }
 
     fn reward(&self) -> Reward {
-        reached(self.steps, i64::MAX)
+        reached_step(self.steps, i64::MAX)
     }
 
     fn step_down(&mut self) {
@@ -76,15 +80,15 @@ impl Volume<'_> {
         self.cells.iter().map(|cell| state.cells[*cell].count).sum()
     }
 
-    /// Whether its units can be picked one by one.
-    fn is_picked(&self) -> bool {
+    /// Whether the solver can pick the discount's units individually.
+    fn can_pick_units(&self) -> bool {
         self.plain && self.needed() <= PICKED_MAX
     }
 
-    /// The least that it loses to have enough units; `None` if too few are near.
-    fn least_loss(&self, state: &State<'_>) -> Option<i64> {
+    /// Returns the minimum loss needed to reach the step, or `None` if there are too few candidate units.
+    fn min_loss(&self, state: &State<'_>) -> Option<i64> {
         let (mut missing, mut sum) = (self.needed(), 0);
-        for (loss, cell) in &self.near {
+        for (loss, cell) in &self.candidate_cells {
             let taken = missing.min(state.cells[*cell].count);
             (missing, sum) = (missing - taken, sum + loss * taken);
         }
@@ -92,7 +96,7 @@ impl Volume<'_> {
     }
 }
 
-/// What stays the same while a pool is solved.
+/// The data that does not change while a pool is solved.
 pub(super) struct Pool<'a> {
     pub book: &'a CompiledBook,
     pub state: &'a State<'a>,
@@ -102,68 +106,74 @@ pub(super) struct Pool<'a> {
 }
 
 impl Pool<'_> {
-    /// Finds the volume discounts, and sets each to the highest step that can pay off. Also answers the single
-    /// discount of each cell at those steps.
-    pub fn volumes<'a>(&self, asked: &mut Asked<'a>) -> (Vec<Volume<'a>>, Vec<Alone>) {
-        let mut volumes = self.found(asked);
+    /// Finds the volume discounts and sets each to the highest step that can pay off. Also returns each
+    /// cell's standalone discount at those steps.
+    pub fn volumes<'a>(
+        &self,
+        input: &mut PoolInput<'a>,
+    ) -> (Vec<VolumeDiscount<'a>>, Vec<StandaloneDiscount>) {
+        let mut volumes = self.find_volumes(input);
         for volume in &volumes {
-            asked.rewards[volume.entrant] = Reward::Nothing;
+            input.rewards[volume.entrant] = Reward::Nothing;
         }
         let cells = 0..self.state.cells.len();
-        let mut alone = Vec::from_iter(cells.map(|cell| self.alone(asked, self.choices, cell)));
+        let mut standalone =
+            Vec::from_iter(cells.map(|cell| self.standalone(input, self.choices, cell)));
         for volume in &mut volumes {
-            while volume.needed() > 1 && !self.can_pay_off(asked, &alone, volume) {
+            while volume.needed() > 1 && !self.can_pay_off(input, &standalone, volume) {
                 volume.step_down();
             }
         }
-        // The last first, so that of two that give the same the earlier stays.
+        // Iterate in reverse, so that the earlier of two equal discounts is kept.
         for at in (0..volumes.len()).rev() {
             while (0..volumes.len())
-                .any(|other| other != at && self.dominates(asked, &volumes[other], &volumes[at]))
+                .any(|other| other != at && self.dominates(input, &volumes[other], &volumes[at]))
             {
                 volumes[at].step_down();
             }
         }
-        set_rewards(asked, &volumes);
-        let mut may_change = vec![false; alone.len()];
+        set_rewards(input, &volumes);
+        let mut may_change = vec![false; standalone.len()];
         for volume in volumes.iter().filter(|volume| volume.needed() > 0) {
             let own = (volume.entrant, volume.reward());
-            let promotion = asked.entrants[volume.entrant].promotion;
+            let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                let (off, so_far) = (self.off(asked, own, cell), alone[cell].sum());
+                let (off, so_far) = (self.off(input, own, cell), standalone[cell].sum());
                 match volume.plain && off != so_far {
-                    true if off > so_far => alone[cell] = Alone::One((promotion, off)),
+                    true if off > so_far => {
+                        standalone[cell] = StandaloneDiscount::One((promotion, off))
+                    }
                     true => {}
                     false => may_change[cell] = true,
                 }
             }
         }
-        for cell in (0..alone.len()).filter(|cell| may_change[*cell]) {
-            alone[cell] = self.alone(asked, self.choices, cell);
+        for cell in (0..standalone.len()).filter(|cell| may_change[*cell]) {
+            standalone[cell] = self.standalone(input, self.choices, cell);
         }
         volumes.retain(|volume| volume.needed() > 1);
-        (volumes, alone)
+        (volumes, standalone)
     }
 
-    /// The volume discounts that reach a step if every unit counts, with their cells.
-    fn found<'a>(&self, asked: &Asked<'a>) -> Vec<Volume<'a>> {
+    /// Returns the volume discounts that reach a step if every unit counts, with their cells.
+    fn find_volumes<'a>(&self, input: &PoolInput<'a>) -> Vec<VolumeDiscount<'a>> {
         let (mut volumes, mut selects) = (Vec::new(), Vec::new());
-        let mut place_of = vec![None; asked.entrants.len()];
-        for (at, entrant) in asked.entrants.iter().enumerate() {
-            if entrant.glance.stepped
-                && asked.rewards[at] != Reward::Nothing
-                && let What::Unit { select, steps } = &entrant.act.what
+        let mut place_of = vec![None; input.entrants.len()];
+        for (at, entrant) in input.entrants.iter().enumerate() {
+            if entrant.summary.stepped
+                && input.rewards[at] != Reward::Nothing
+                && let ActionKind::Unit { select, steps } = &entrant.action.kind
             {
                 place_of[at] = Some(volumes.len());
                 selects.push((entrant, select));
-                volumes.push(Volume {
+                volumes.push(VolumeDiscount {
                     entrant: at,
                     steps,
                     cells: Vec::new(),
-                    near: Vec::new(),
-                    plain: entrant.glance.one_act
+                    candidate_cells: Vec::new(),
+                    plain: entrant.summary.has_one_action
                         && !entrant.is_limited()
-                        && self.book.combined_in(entrant.compiled).is_none(),
+                        && self.book.stacking_group(entrant.compiled).is_none(),
                     claim: Claim::None,
                 });
             }
@@ -171,16 +181,22 @@ impl Pool<'_> {
         let has_limited = selects.iter().any(|(entrant, _)| entrant.is_limited());
         let open = self.state.cells.iter().enumerate();
         for (number, cell) in open.filter(|(_, cell)| !cell.closed && !selects.is_empty()) {
-            let Choice { alone, places, .. } = self.choices.of(number);
+            let Choice {
+                standalone, places, ..
+            } = self.choices.of(number);
             let limited = places.iter().take_while(|_| has_limited);
             let limited = limited.map(|place| &self.owners[place.offer]);
-            for at in alone.iter().chain(limited).filter_map(|at| place_of[*at]) {
+            for at in standalone
+                .iter()
+                .chain(limited)
+                .filter_map(|at| place_of[*at])
+            {
                 volumes[at].cells.push(number);
             }
-            // A unit at its floor can get nothing, and still counts.
-            if cell.room() == 0 {
+            // A unit at its floor price gets no discount but still counts toward the step.
+            if cell.headroom() == 0 {
                 for (volume, (entrant, select)) in volumes.iter_mut().zip(&selects) {
-                    let counts = entrant.takes(self.state, (select, 0), cell);
+                    let counts = entrant.matches(self.state, (select, 0), cell);
                     volume.cells.extend(counts.then_some(number));
                 }
             }
@@ -188,15 +204,22 @@ impl Pool<'_> {
         volumes
     }
 
-    /// Whether some choice of enough units gets more from it than from their single discounts.
-    fn can_pay_off(&self, asked: &Asked<'_>, alone: &[Alone], volume: &Volume<'_>) -> bool {
+    /// Whether some selection of enough units saves more with this discount than with their standalone
+    /// discounts.
+    fn can_pay_off(
+        &self,
+        input: &PoolInput<'_>,
+        standalone: &[StandaloneDiscount],
+        volume: &VolumeDiscount<'_>,
+    ) -> bool {
         let mut missing = volume.needed();
         if volume.units(self.state) < missing {
             return false;
         }
         let (mut sum, mut losses) = (0, Vec::with_capacity(volume.cells.len()));
         for &cell in &volume.cells {
-            let gain = self.off(asked, (volume.entrant, volume.reward()), cell) - alone[cell].sum();
+            let gain =
+                self.off(input, (volume.entrant, volume.reward()), cell) - standalone[cell].sum();
             let count = self.state.cells[cell].count;
             match gain >= 0 {
                 true => (sum, missing) = (sum + gain * count, missing - count),
@@ -213,9 +236,14 @@ impl Pool<'_> {
         sum >= 0
     }
 
-    /// Whether all units of the second discount could always go to the first, and get at least as much.
-    fn dominates(&self, asked: &Asked<'_>, volume: &Volume<'_>, other: &Volume<'_>) -> bool {
-        let off = |of: &Volume<'_>, cell| self.off(asked, (of.entrant, of.reward()), cell);
+    /// Whether every unit of `other` could always go to `volume` instead and get at least the same discount.
+    fn dominates(
+        &self,
+        input: &PoolInput<'_>,
+        volume: &VolumeDiscount<'_>,
+        other: &VolumeDiscount<'_>,
+    ) -> bool {
+        let off = |of: &VolumeDiscount<'_>, cell| self.off(input, (of.entrant, of.reward()), cell);
         let gives_as_much = |&cell: &usize| {
             volume.cells.binary_search(&cell).is_ok() && off(volume, cell) >= off(other, cell)
         };
@@ -225,32 +253,43 @@ impl Pool<'_> {
             && other.cells.iter().all(gives_as_much)
     }
 
-    fn off(&self, asked: &Asked<'_>, (at, reward): (usize, Reward), cell: usize) -> i64 {
+    fn off(&self, input: &PoolInput<'_>, (at, reward): (usize, Reward), cell: usize) -> i64 {
         let cell = &self.state.cells[cell];
-        unit_off(self.state, (&asked.entrants[at], reward), cell, cell.now)
+        unit_discount(self.state, (&input.entrants[at], reward), cell, cell.now)
     }
 
-    pub fn alone(&self, asked: &Asked<'_>, choices: &Choices, cell: usize) -> Alone {
-        best_alone(self.book, self.state, asked, &choices.of(cell).alone, cell)
+    pub fn standalone(
+        &self,
+        input: &PoolInput<'_>,
+        choices: &Choices,
+        cell: usize,
+    ) -> StandaloneDiscount {
+        best_standalone(
+            self.book,
+            self.state,
+            input,
+            &choices.of(cell).standalone,
+            cell,
+        )
     }
 
-    /// How many units a plan leaves the discount too few, if it gives it.
+    /// Returns how many more units the discount needs to reach its step, or 0 if the plan does not use it.
     fn missing(
         &self,
-        asked: &Asked<'_>,
-        (plan, loose): (&Plan, &[i64]),
-        volume: &Volume<'_>,
+        input: &PoolInput<'_>,
+        (plan, unassigned): (&Plan, &[i64]),
+        volume: &VolumeDiscount<'_>,
     ) -> i64 {
-        let promotion = asked.entrants[volume.entrant].promotion;
+        let promotion = input.entrants[volume.entrant].promotion;
         let own_sets = plan.sets.iter().filter(|set| set.entrant == volume.entrant);
         let mut units = own_sets.count() as i64;
         let mut given = units > 0;
         for &cell in &volume.cells {
-            let offs = plan.alone[cell].offs();
-            let own = plan.alone[cell].is_of(promotion);
-            given |= own && loose[cell] > 0;
+            let offs = plan.standalone[cell].discounts();
+            let own = plan.standalone[cell].includes(promotion);
+            given |= own && unassigned[cell] > 0;
             if own || offs.is_empty() {
-                units += loose[cell];
+                units += unassigned[cell];
             }
         }
         if given {
@@ -260,37 +299,46 @@ impl Pool<'_> {
         }
     }
 
-    fn first_short(&self, asked: &Asked<'_>, plan: &Plan, volumes: &[Volume<'_>]) -> Option<usize> {
-        let loose = if volumes.is_empty() {
+    fn first_infeasible(
+        &self,
+        input: &PoolInput<'_>,
+        plan: &Plan,
+        volumes: &[VolumeDiscount<'_>],
+    ) -> Option<usize> {
+        let unassigned = if volumes.is_empty() {
             Vec::new()
         } else {
-            plan.loose(self.state)
+            plan.unassigned(self.state)
         };
         volumes
             .iter()
-            .position(|volume| self.missing(asked, (plan, &loose), volume) > 0)
+            .position(|volume| self.missing(input, (plan, &unassigned), volume) > 0)
     }
 
-    /// Of the discounts with too few units, the one that is worth most to the plan: deciding it first shortens the search
-    /// most. One that is still short after claiming its units comes before all others.
-    fn costliest_short(
+    /// Selects the discount to branch on. Among those with too few units, this is the one worth most to the
+    /// plan, because deciding it first shortens the search most. A discount that is still short after
+    /// claiming its units takes precedence.
+    fn select_branch(
         &self,
-        asked: &Asked<'_>,
+        input: &PoolInput<'_>,
         plan: &Plan,
-        volumes: &[Volume<'_>],
+        volumes: &[VolumeDiscount<'_>],
     ) -> Option<usize> {
-        let loose = plan.loose(self.state);
-        let loss = |volume: &Volume<'_>, cell: usize| {
-            let mut others = self.choices.of(cell).alone.to_vec();
+        let unassigned = plan.unassigned(self.state);
+        let loss = |volume: &VolumeDiscount<'_>, cell: usize| {
+            let mut others = self.choices.of(cell).standalone.to_vec();
             others.retain(|at| *at != volume.entrant);
-            let without = best_alone(self.book, self.state, asked, &others, cell);
-            (plan.alone[cell].sum() - without.sum()) * loose[cell]
+            let without = best_standalone(self.book, self.state, input, &others, cell);
+            (plan.standalone[cell].sum() - without.sum()) * unassigned[cell]
         };
         let volumes = volumes.iter().enumerate();
-        let short = volumes.filter(|(_, volume)| self.missing(asked, (plan, &loose), volume) > 0);
+        let short =
+            volumes.filter(|(_, volume)| self.missing(input, (plan, &unassigned), volume) > 0);
         let costliest = short.min_by_key(|(_, volume)| {
-            let promotion = asked.entrants[volume.entrant].promotion;
-            let is_given = |cell: &&usize| loose[**cell] > 0 && plan.alone[**cell].is_of(promotion);
+            let promotion = input.entrants[volume.entrant].promotion;
+            let is_given = |cell: &&usize| {
+                unassigned[**cell] > 0 && plan.standalone[**cell].includes(promotion)
+            };
             let given = volume.cells.iter().filter(is_given);
             let loss: i64 = given.map(|cell| loss(volume, *cell)).sum();
             (volume.claim == Claim::None, Reverse(loss))
@@ -298,46 +346,58 @@ impl Pool<'_> {
         costliest.map(|(at, _)| at)
     }
 
-    /// What a unit of each of its cells gets less from a discount than alone, where that is `below` a limit; least first.
+    /// For each of a discount's cells, computes how much less a unit saves with it than with its standalone
+    /// discount. Returns the losses under `below`, smallest first.
     fn losses(
         &self,
-        asked: &Asked<'_>,
+        input: &PoolInput<'_>,
         plan: &Plan,
-        volume: &Volume<'_>,
+        volume: &VolumeDiscount<'_>,
         below: i64,
     ) -> Vec<(i64, usize)> {
-        let own = |cell| self.off(asked, (volume.entrant, volume.reward()), cell);
+        let own = |cell| self.off(input, (volume.entrant, volume.reward()), cell);
         let mut losses = Vec::from_iter(
             volume
                 .cells
                 .iter()
-                .map(|&cell| (plan.alone[cell].sum() - own(cell), cell)),
+                .map(|&cell| (plan.standalone[cell].sum() - own(cell), cell)),
         );
         losses.retain(|(loss, _)| *loss < below);
         losses.sort_unstable();
         losses
     }
 
-    /// The plan in which a discount also gets the units in no set that lose least by it, if there are enough.
-    fn filled(&self, asked: &Asked<'_>, plan: &Plan, volume: &Volume<'_>) -> Option<Plan> {
-        let (loose, promotion) = (
-            plan.loose(self.state),
-            asked.entrants[volume.entrant].promotion,
+    /// Returns a plan in which the discount also takes the unassigned units with the smallest loss, or `None`
+    /// if there are too few.
+    fn fill_step(
+        &self,
+        input: &PoolInput<'_>,
+        plan: &Plan,
+        volume: &VolumeDiscount<'_>,
+    ) -> Option<Plan> {
+        let (unassigned, promotion) = (
+            plan.unassigned(self.state),
+            input.entrants[volume.entrant].promotion,
         );
-        let (mut missing, mut plan) = (self.missing(asked, (plan, &loose), volume), plan.clone());
-        for (_, cell) in self.losses(asked, &plan, volume, i64::MAX) {
-            let alone = &plan.alone[cell];
-            if !alone.is_of(promotion)
-                && !alone.offs().is_empty()
+        let (mut missing, mut plan) = (
+            self.missing(input, (plan, &unassigned), volume),
+            plan.clone(),
+        );
+        for (_, cell) in self.losses(input, &plan, volume, i64::MAX) {
+            let standalone = &plan.standalone[cell];
+            if !standalone.includes(promotion)
+                && !standalone.discounts().is_empty()
                 && self.state.cells[cell].is_piece
             {
                 let set = PlannedSet {
                     entrant: volume.entrant,
                     units: vec![(cell, 0)],
                 };
-                plan.sets
-                    .extend(std::iter::repeat_n(set, missing.min(loose[cell]) as usize));
-                missing -= missing.min(loose[cell]);
+                plan.sets.extend(std::iter::repeat_n(
+                    set,
+                    missing.min(unassigned[cell]) as usize,
+                ));
+                missing -= missing.min(unassigned[cell]);
             }
             if missing == 0 {
                 return Some(plan);
@@ -346,38 +406,39 @@ impl Pool<'_> {
         None
     }
 
-    /// Changes a plan until every discount in it has enough units. `spent` is the work that the plan took.
+    /// Repairs a plan until every volume discount in it has enough units. `spent` is the work that it took to
+    /// compute the plan.
     pub fn enforce(
         &self,
-        asked: &mut Asked<'_>,
+        input: &mut PoolInput<'_>,
         plan: &mut Plan,
-        mut volumes: Vec<Volume<'_>>,
-        (work, spent): (&mut Work, u64),
+        mut volumes: Vec<VolumeDiscount<'_>>,
+        (work, spent): (&mut WorkBudget, u64),
     ) {
-        while let Some(short) = self.first_short(asked, plan, &volumes) {
-            let mut region = self.region(asked, plan, (&volumes, short), |_| true);
+        while let Some(short) = self.first_infeasible(input, plan, &volumes) {
+            let mut region = self.region(input, plan, (&volumes, short), |_| true);
             let cells = region.iter().filter(|inside| **inside).count();
             let whole = cells <= REGION_CELLS_MAX || plan.proven && spent <= EASY_WORK_MAX;
             if !whole {
                 let limited = |entrant: &super::Entrant<'_>| {
-                    entrant.times_max.is_some() || entrant.glance.capped
+                    entrant.times_max.is_some() || entrant.summary.capped
                 };
-                region = self.region(asked, plan, (&volumes, short), limited);
+                region = self.region(input, plan, (&volumes, short), limited);
             }
             let mut inside: Vec<_> = volumes
                 .extract_if(.., |volume| region[volume.cells[0]])
                 .collect();
-            let bound = plan.value(self.state, asked);
-            let best = self.first_answer(asked, plan.clone(), inside.clone());
+            let bound = plan.value(self.state, input);
+            let best = self.initial_solution(input, plan.clone(), inside.clone());
             for volume in &mut inside {
-                let below = if volume.is_picked() {
+                let below = if volume.can_pick_units() {
                     bound - best.value
                 } else {
                     i64::MAX
                 };
-                volume.near = self.losses(asked, plan, volume, below);
+                volume.candidate_cells = self.losses(input, plan, volume, below);
             }
-            let is_close = bound - best.value <= bound / CLOSE_ENOUGH;
+            let is_close = bound - best.value <= bound / SMALL_GAP_DIVISOR;
             let (searches_left, work_max) = match (whole, is_close) {
                 _ if cells <= REGION_CELLS_MAX => (SEARCHES_MAX, u64::MAX),
                 (true, false) => (LARGE_SEARCHES_MAX, u64::MAX),
@@ -385,23 +446,23 @@ impl Pool<'_> {
                 (false, false) => (1, u64::MAX),
                 (false, true) => (0, 0),
             };
-            let mut repair = Repair {
+            let mut repair = BranchAndBound {
                 pool: self,
                 region,
                 bound,
                 best,
-                work: work.at_most(work_max),
+                work: work.sub_budget(work_max),
                 searches_left,
                 exact: whole,
             };
-            if self.state.search == Search::Best {
-                repair.branch(asked, plan.clone(), inside);
+            if self.state.search == SearchStrategy::Best {
+                repair.branch(input, plan.clone(), inside);
             } else {
                 repair.exact = false;
             }
             work.spend(repair.work.spent());
             let proven = plan.proven && (repair.exact || repair.best.value >= bound);
-            set_rewards(asked, &repair.best.volumes);
+            set_rewards(input, &repair.best.volumes);
             *plan = Plan {
                 proven,
                 ..repair.best.plan
@@ -409,49 +470,51 @@ impl Pool<'_> {
         }
     }
 
-    /// A valid answer without a search: each discount with too few units drops a step or is filled, whichever is better.
-    fn first_answer<'v>(
+    /// Finds a feasible solution without searching. Each discount with too few units either drops a step or
+    /// takes more units, whichever is better.
+    fn initial_solution<'v>(
         &self,
-        asked: &mut Asked<'_>,
+        input: &mut PoolInput<'_>,
         mut plan: Plan,
-        mut volumes: Vec<Volume<'v>>,
-    ) -> Answer<'v> {
-        while let Some(short) = self.first_short(asked, &plan, &volumes) {
+        mut volumes: Vec<VolumeDiscount<'v>>,
+    ) -> Solution<'v> {
+        while let Some(short) = self.first_infeasible(input, &plan, &volumes) {
             let volume = &mut volumes[short];
-            let is_tried = volume.is_picked() && self.state.search == Search::Best;
+            let is_tried = volume.can_pick_units() && self.state.search == SearchStrategy::Best;
             let filled = is_tried
-                .then(|| self.filled(asked, &plan, volume))
+                .then(|| self.fill_step(input, &plan, volume))
                 .flatten();
-            let filled = filled.map(|plan| (plan.value(self.state, asked), plan, volume.steps));
+            let filled = filled.map(|plan| (plan.value(self.state, input), plan, volume.steps));
             volume.step_down();
-            asked.rewards[volume.entrant] = volume.reward();
+            input.rewards[volume.entrant] = volume.reward();
             plan.sets.retain(|set| set.entrant != volume.entrant);
-            let promotion = asked.entrants[volume.entrant].promotion;
+            let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                if !volume.plain || plan.alone[cell].is_of(promotion) {
-                    plan.alone[cell] = self.alone(asked, self.choices, cell);
+                if !volume.plain || plan.standalone[cell].includes(promotion) {
+                    plan.standalone[cell] = self.standalone(input, self.choices, cell);
                 }
             }
             if let Some((_, better, steps)) =
-                filled.filter(|(value, ..)| *value > plan.value(self.state, asked))
+                filled.filter(|(value, ..)| *value > plan.value(self.state, input))
             {
                 (plan, volume.steps) = (better, steps);
-                asked.rewards[volume.entrant] = volume.reward();
+                input.rewards[volume.entrant] = volume.reward();
             }
         }
-        Answer {
-            value: plan.value(self.state, asked),
+        Solution {
+            value: plan.value(self.state, input),
             plan,
             volumes,
         }
     }
 
-    /// The cells connected to a discount through chosen sets, volume discounts, and the offers that `links`.
+    /// Returns the cells connected to a discount through chosen sets, volume discounts, and the offers for
+    /// which `links` returns true.
     fn region(
         &self,
-        asked: &Asked<'_>,
+        input: &PoolInput<'_>,
         plan: &Plan,
-        (volumes, start): (&[Volume<'_>], usize),
+        (volumes, start): (&[VolumeDiscount<'_>], usize),
         links: impl Fn(&super::Entrant<'_>) -> bool,
     ) -> Vec<bool> {
         fn root(parents: &mut [usize], mut cell: usize) -> usize {
@@ -468,14 +531,14 @@ impl Pool<'_> {
             parents[a] = root(&mut parents, b);
         };
         let mut first = vec![None; self.owners.len()];
-        let mut linked = vec![None; self.choices.different.len()];
+        let mut linked = vec![None; self.choices.distinct.len()];
         for (cell, &choice) in self.choices.of_cell.iter().enumerate() {
             if let Some(alike) = linked[choice] {
                 join(cell, alike);
                 continue;
             }
             for place in self.choices.of(cell).places.iter() {
-                if links(&asked.entrants[self.owners[place.offer]]) {
+                if links(&input.entrants[self.owners[place.offer]]) {
                     join(cell, *first[place.offer].get_or_insert(cell));
                     linked[choice] = Some(cell);
                 }
@@ -499,66 +562,69 @@ impl Pool<'_> {
     }
 }
 
-fn set_rewards(asked: &mut Asked<'_>, volumes: &[Volume<'_>]) {
+fn set_rewards(input: &mut PoolInput<'_>, volumes: &[VolumeDiscount<'_>]) {
     for volume in volumes {
-        asked.rewards[volume.entrant] = volume.reward();
+        input.rewards[volume.entrant] = volume.reward();
     }
 }
 
-/// A plan in which every discount of the region has enough units.
-struct Answer<'v> {
+/// A feasible plan, in which every discount in the region has enough units.
+struct Solution<'v> {
     value: i64,
     plan: Plan,
-    volumes: Vec<Volume<'v>>,
+    volumes: Vec<VolumeDiscount<'v>>,
 }
 
-/// The branch and bound over one region.
-struct Repair<'a, 'v> {
+/// The branch-and-bound search over one region.
+struct BranchAndBound<'a, 'v> {
     pool: &'a Pool<'a>,
-    /// By cell.
+    /// Whether each cell is in the region.
     region: Vec<bool>,
-    /// The value of the plan in which every unit counts.
+    /// The upper bound: the value of the relaxed plan in which every unit counts.
     bound: i64,
-    best: Answer<'v>,
-    work: Work,
+    best: Solution<'v>,
+    work: WorkBudget,
     searches_left: u32,
     exact: bool,
 }
 
-impl<'v> Repair<'_, 'v> {
-    fn branch(&mut self, asked: &mut Asked<'_>, plan: Plan, volumes: Vec<Volume<'v>>) {
-        set_rewards(asked, &volumes);
-        let value = plan.value(self.pool.state, asked);
+impl<'v> BranchAndBound<'_, 'v> {
+    fn branch(&mut self, input: &mut PoolInput<'_>, plan: Plan, volumes: Vec<VolumeDiscount<'v>>) {
+        set_rewards(input, &volumes);
+        let value = plan.value(self.pool.state, input);
         if value <= self.best.value {
             return;
         }
-        let Some(short) = self.pool.costliest_short(asked, &plan, &volumes) else {
-            self.best = Answer {
+        let Some(short) = self.pool.select_branch(input, &plan, &volumes) else {
+            self.best = Solution {
                 value,
                 plan,
                 volumes,
             };
             return;
         };
-        // Even the bonus did not get it enough units, so no better plan does.
+        // If the discount is short even with the bonus, no better plan gives it enough units.
         if volumes[short].claim != Claim::None {
             return;
         }
-        // A plan that is worth the bound is usually the first one, which `enforce` has mended already.
+        // A plan whose value equals the bound is usually the initial one, which `enforce` has already
+        // repaired.
         if value < self.bound {
-            let mended = self.pool.first_answer(asked, plan.clone(), volumes.clone());
-            if mended.value > self.best.value {
-                self.best = mended;
+            let repaired = self
+                .pool
+                .initial_solution(input, plan.clone(), volumes.clone());
+            if repaired.value > self.best.value {
+                self.best = repaired;
             }
-            set_rewards(asked, &volumes);
+            set_rewards(input, &volumes);
         }
         let (mut claimed, mut lower) = (volumes.clone(), volumes);
         let volume = &claimed[short];
-        let least = volume.least_loss(self.pool.state);
-        let can_gain =
-            !volume.is_picked() || least.is_some_and(|loss| self.bound - loss > self.best.value);
+        let least = volume.min_loss(self.pool.state);
+        let can_gain = !volume.can_pick_units()
+            || least.is_some_and(|loss| self.bound - loss > self.best.value);
         if can_gain {
-            claimed[short].claim = self.claim(asked, &claimed[short]);
+            claimed[short].claim = self.claim(input, &claimed[short]);
         }
         lower[short].step_down();
         for volumes in can_gain.then_some(claimed).into_iter().chain([lower]) {
@@ -570,31 +636,32 @@ impl<'v> Repair<'_, 'v> {
                 return;
             }
             self.searches_left -= 1;
-            set_rewards(asked, &volumes);
-            let next = self.solve(asked, plan.clone(), &volumes);
-            self.branch(asked, next, volumes);
+            set_rewards(input, &volumes);
+            let next = self.solve(input, plan.clone(), &volumes);
+            self.branch(input, next, volumes);
         }
     }
 
-    fn claim(&mut self, asked: &Asked<'_>, volume: &Volume<'_>) -> Claim {
+    fn claim(&mut self, input: &PoolInput<'_>, volume: &VolumeDiscount<'_>) -> Claim {
         let (state, reward) = (self.pool.state, volume.reward());
         if volume.needed() == volume.units(state) {
             return Claim::All;
         }
-        if !volume.is_picked() {
+        if !volume.can_pick_units() {
             self.exact = false;
             return Claim::All;
         }
-        // The search knows nothing of weights and floors.
-        self.exact &= volume.near.iter().all(|&(_, cell)| {
-            self.pool.off(asked, (volume.entrant, reward), cell)
-                == reward.off(state.cells[cell].now)
+        // The solver ignores weights and floor prices.
+        self.exact &= volume.candidate_cells.iter().all(|&(_, cell)| {
+            self.pool.off(input, (volume.entrant, reward), cell)
+                == reward.discount_on(state.cells[cell].now)
         });
         Claim::Enough
     }
 
-    /// What the cells of the region can get under these claims. Offers for `Claim::Enough` follow all others.
-    fn choices(&self, asked: &Asked<'_>, volumes: &[Volume<'_>]) -> Choices {
+    /// Returns the discounts available to the region's cells under these claims. Offers for `Claim::Enough`
+    /// are numbered after all others.
+    fn choices(&self, input: &PoolInput<'_>, volumes: &[VolumeDiscount<'_>]) -> Choices {
         let pool = self.pool;
         let mut choices = pool.choices.clone();
         for (of_cell, inside) in choices.of_cell.iter_mut().zip(&self.region) {
@@ -602,53 +669,61 @@ impl<'v> Repair<'_, 'v> {
         }
         let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
         for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
-            for &(_, cell) in &volume.near {
-                let Choice { alone, places } = choices.of(cell).clone();
+            for &(_, cell) in &volume.candidate_cells {
+                let Choice { standalone, places } = choices.of(cell).clone();
                 let places = places
                     .iter()
                     .copied()
-                    .chain([Place { offer, part: 0 }])
+                    .chain([Placement { offer, part: 0 }])
                     .collect();
-                choices.set(cell, Choice { alone, places });
+                choices.set(cell, Choice { standalone, places });
             }
         }
         for volume in with(Claim::All) {
             let side = |at: usize| {
-                let entrant = &asked.entrants[at];
+                let entrant = &input.entrants[at];
                 pool.book
-                    .combined_in(entrant.compiled)
+                    .stacking_group(entrant.compiled)
                     .ok_or(entrant.promotion)
             };
-            let is_beside = |at: &usize| side(*at) == side(volume.entrant);
-            let is_own = |place: &Place| pool.owners.get(place.offer) == Some(&volume.entrant);
+            let stacks_with = |at: &usize| side(*at) == side(volume.entrant);
+            let is_own = |place: &Placement| pool.owners.get(place.offer) == Some(&volume.entrant);
             for &cell in &volume.cells {
-                let Choice { alone, places } = pool.choices.of(cell);
-                let alone = alone.iter().copied().filter(is_beside).collect();
+                let Choice { standalone, places } = pool.choices.of(cell);
+                let standalone = standalone.iter().copied().filter(stacks_with).collect();
                 let places = places.iter().copied().filter(is_own).collect();
-                choices.set(cell, Choice { alone, places });
+                choices.set(cell, Choice { standalone, places });
             }
         }
         choices
     }
 
     /// Solves the region again and keeps the rest of the plan.
-    fn solve(&mut self, asked: &Asked<'_>, mut plan: Plan, volumes: &[Volume<'_>]) -> Plan {
+    fn solve(
+        &mut self,
+        input: &PoolInput<'_>,
+        mut plan: Plan,
+        volumes: &[VolumeDiscount<'_>],
+    ) -> Plan {
         let state = self.pool.state;
-        let choices = self.choices(asked, volumes);
-        // Discounts only ever drop, so one that a cell does not get changes nothing there.
+        let choices = self.choices(input, volumes);
+        // Discounts only decrease, so a cell that does not use this one is unaffected.
         for volume in volumes {
-            let promotion = asked.entrants[volume.entrant].promotion;
+            let promotion = input.entrants[volume.entrant].promotion;
             for &cell in volume.cells.iter().filter(|cell| self.region[**cell]) {
-                if volume.claim == Claim::All || !volume.plain || plan.alone[cell].is_of(promotion)
+                if volume.claim == Claim::All
+                    || !volume.plain
+                    || plan.standalone[cell].includes(promotion)
                 {
-                    plan.alone[cell] = self.pool.alone(asked, &choices, cell);
+                    plan.standalone[cell] = self.pool.standalone(input, &choices, cell);
                 }
             }
         }
-        let (mut offers, mut owners) = set_offers(state, asked);
-        let (mut kinds, mut members) = kinds(state, &choices, &plan.alone, &offers);
-        add_tokens(asked, &owners, &mut kinds, &mut members);
-        // Each unit that is picked earns a bonus: an imaginary free unit, worth more than a better plan can lose.
+        let (mut offers, mut owners) = set_offers(state, input);
+        let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
+        add_tokens(input, &owners, &mut kinds, &mut members);
+        // Each picked unit earns a bonus, modeled as a dummy free unit that is worth more than any better
+        // plan can lose.
         let bonus = (self.bound - self.best.value).max(0) + 1;
         let mut bonuses = 0;
         for volume in volumes
@@ -657,19 +732,19 @@ impl<'v> Repair<'_, 'v> {
         {
             let at = kinds.partition_point(|kind| kind.value > bonus);
             let title = kinds.iter().map(|kind| kind.title + 1).max().unwrap_or(0);
-            let places = [Place {
+            let placements = [Placement {
                 offer: offers.len(),
                 part: 1,
             }]
             .into();
             kinds.insert(
                 at,
-                Kind {
+                UnitKind {
                     value: bonus,
-                    alone: 0,
+                    standalone: 0,
                     count: volume.needed() as u32,
                     title,
-                    places,
+                    placements,
                 },
             );
             members.of_kind.insert(at, 0..0);
@@ -687,10 +762,15 @@ impl<'v> Repair<'_, 'v> {
             owners.push(volume.entrant);
         }
         plan.sets.retain(|set| !self.region[set.units[0].0]);
-        let beat = self.best.value + bonuses - plan.value(state, asked);
-        let chosen = solver::choose(kinds, &offers, (Search::Best, beat), &mut self.work);
+        let cutoff = self.best.value + bonuses - plan.value(state, input);
+        let chosen = solver::choose(
+            kinds,
+            &offers,
+            (SearchStrategy::Best, cutoff),
+            &mut self.work,
+        );
         self.exact &= chosen.proven;
-        plan.add(asked, &chosen.sets, &owners, members);
+        plan.add(input, &chosen.sets, &owners, members);
         plan
     }
 }

@@ -1,133 +1,153 @@
-//! The best sets where bundles, cheapest-free and sets of different titles compete.
+//! A label-setting algorithm for competing bundles, cheapest-free offers and distinct-item sets.
 //!
-//! Units are assigned one after the other, the most expensive first. A label is the state after some units, as
-//! far as it matters for the rest: how full the open set of each offer is. Of two labels with the same state
-//! only the one with the larger gain is kept, so there are as many labels as states, not as ways to reach them.
-//! All labels of one step are made before those of the next (dynamic programming), and the best label at the
-//! end is optimal.
+//! Units are assigned one at a time, most expensive first. A label is a partial solution, reduced to the
+//! state that affects later decisions: how full each offer's open set is. Of two labels with the same state,
+//! only the one with the larger gain is kept, so the number of labels is bounded by the number of states
+//! rather than paths. All labels of one step are generated before those of the next (dynamic programming),
+//! and the best final label is optimal.
 //!
-//! A label that cannot beat the best known solution is dropped. Prices on units and on places in a set bound
-//! what the remaining units can add (LP duality): a unit adds at most its largest gain above the price of a
-//! place, and the places of a set together cost no more than the set. The bound is in exact fractions of a
-//! minor unit.
+//! A label that cannot beat the incumbent (the best known solution) is pruned. Dual prices on units and set
+//! positions bound the gain of the remaining units (LP duality): a unit adds at most its largest gain above a
+//! position's price, and the positions of a set together cost no more than the set. The bound uses exact
+//! fixed-point arithmetic.
 //!
-//! Units of cheapest-free sets can be taken in the order of their price: filling the sets from the most
-//! expensive unit down is never worse (by an exchange of two units between two sets).
+//! The units of cheapest-free sets can be taken in price order. By an exchange argument, filling the sets
+//! from the most expensive unit down is never worse.
 //!
-//! If many offers compete, whole sets are listed and chosen instead: all that gain something (`list`, `pack`),
-//! or, if there are too many, all that the bound allows (`instance::packing`). Only what remains undecided goes
-//! through the labels.
+//! If many offers compete, whole sets are enumerated and selected instead: either all sets with a positive
+//! gain (`enumerate`, `set_packing`) or, if there are too many, all that the bound allows
+//! (`instance::packing`). Label setting handles only the cases that remain undecided.
 //!
-//! The budget counts steps. A step with too many labels keeps the most promising ones, and the result is then
-//! not proven.
+//! The budget counts steps. If a step has too many labels, only the most promising are kept (beam search),
+//! and the result is not proven optimal.
 
 mod instance;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::alone::{self, Stock};
-use super::dominant::{Worth, narrow};
-use super::pack::{self, Packed};
+use super::presolve::{OfferBounds, reduce};
+use super::set_packing::{self, PackingResult};
+use super::single_offer::{self, Supply};
 use super::{
-    ChosenSet, Kind, Place, Places, SetOffer, Work, components, equal_offer, is_equal, list,
+    ChosenSet, Placement, Placements, SetOffer, UnitKind, WorkBudget, as_n_for_price, components,
+    enumerate, is_plain_n_for_price,
 };
-use super::{shared, titles};
-use instance::{Choice, Digest, FINE, Instance};
+use super::{distinct_items, lagrangian};
+use instance::{Choice, Digest, Instance, SCALE};
 
-/// Where so many offers compete, all sets are listed first.
-const MANY: usize = 9;
-/// Instances in which one label costs no more work than this are looked at unit by unit before anything is known.
-const TINY: u64 = 300;
-/// Those in which it costs no more than this are, even where whole sets do not get anywhere.
-const QUICK: u64 = 3_000;
-/// How often what was found betters the prices of the bound.
-const BETTER_MAX: usize = 3;
-/// The most work for one offer alone.
-const ALONE_WORK_MAX: u64 = 40_000;
-/// The most work for a better rounding, where nothing else can be better.
+/// If at least this many offers compete, try enumerating all sets first.
+const ENUMERATION_OFFERS_MIN: usize = 9;
+/// If one label's path through an instance takes at most this much work, run label setting right away,
+/// without an incumbent.
+const DIRECT_SEARCH_WORK_MAX: u64 = 300;
+/// If one label's path takes at most this much work, run label setting even when set packing is intractable.
+const FALLBACK_SEARCH_WORK_MAX: u64 = 3_000;
+/// The maximum number of times that a better incumbent is used to refine the dual prices.
+const DUAL_REFINEMENTS_MAX: usize = 3;
+/// The work limit for solving a single offer.
+const SINGLE_OFFER_WORK_MAX: u64 = 40_000;
+/// The work limit for a search in which only rounding can still improve the result.
 const ROUNDING_WORK_MAX: u64 = 50_000;
-/// What a search for one offer costs before it begins.
+/// The fixed setup work of a search for one offer.
 const INSTANCE_WORK: u64 = 100;
-/// So many units, times those of a set, are few: a search for one offer would find the best.
-const FEW: u64 = 2_000;
-/// The most offers that are looked at alone after the first was taken.
+/// If units × set size is at most this, a single-offer search would find the optimum, so its gain can be
+/// computed directly.
+const CLOSED_FORM_SIZE_MAX: u64 = 2_000;
+/// The maximum number of offers that the greedy heuristic evaluates after taking the first.
 const GREEDY_TRIES_MAX: usize = 200;
-/// Labels kept in each step of the first search, which finds what the second must beat.
-const NARROW: usize = 12;
-/// Labels kept in each step of a search for one offer.
-const WIDE: usize = 4_096;
-/// Labels kept in each step of the searches after the first, as far as the budget goes: what one
-/// finds lets the next leave more out.
-const WIDTHS: [usize; 4] = [64, 512, 4_096, 16_384];
-/// Instances in which one label costs more work than this are not looked at unit by unit at all.
-const MIDDLING: u64 = 40_000;
-/// The most work of finding the prices of the bound: at first, and where sets alone did not decide.
-const FIRST_PRICES_WORK_MAX: u64 = 15_000;
-const PRICES_WORK_MAX: u64 = 60_000;
-/// What a place costs when instances are made anew.
-const PLACE_WORK: u64 = 4;
-/// No label.
-const NONE: u32 = u32::MAX;
-/// How often places that cannot lead to something better are looked for.
-const ROUNDS_MAX: u32 = 3;
+/// The beam width of the first search, which finds an incumbent for later searches to beat.
+const INITIAL_BEAM_WIDTH: usize = 12;
+/// The beam width of a search for one offer.
+const SINGLE_OFFER_BEAM_WIDTH: usize = 4_096;
+/// The beam widths of the later searches, as far as the budget allows. Each result lets the next search prune
+/// more.
+const BEAM_WIDTHS: [usize; 4] = [64, 512, 4_096, 16_384];
+/// If one label's path takes more work than this, the initial beam search is skipped.
+const INITIAL_BEAM_WORK_MAX: u64 = 40_000;
+/// The work limit for the initial dual prices. `DUAL_WORK_MAX` applies if set packing did not settle the
+/// instance.
+const INITIAL_DUAL_WORK_MAX: u64 = 15_000;
+const DUAL_WORK_MAX: u64 = 60_000;
+/// The work per placement of rebuilding the instances.
+const PLACEMENT_WORK: u64 = 4;
+/// Marks an empty slot in the label hash table.
+const EMPTY_SLOT: u32 = u32::MAX;
+/// The maximum number of rounds of reduced-cost fixing.
+const FIXING_ROUNDS_MAX: u32 = 3;
 
-/// The sets that gain the most, and whether that is sure. Spends from `work`, and from
-/// `simple` what one offer after the other takes. It need not look for a gain of `beat` or less.
+/// Returns the sets with the largest gain, and whether they are proven optimal. The exact search spends from
+/// `work` and the greedy heuristic from `greedy_work`. Solutions with a gain of `cutoff` or less may be
+/// ignored.
 pub(super) fn solve(
-    (kinds, worth): (&[Kind], &Worth),
+    (kinds, offer_bounds): (&[UnitKind], &OfferBounds),
     offers: &[SetOffer],
-    (component, beat): (&[usize], i64),
-    [work, simple]: [&mut Work; 2],
+    (component, cutoff): (&[usize], i64),
+    [work, greedy_work]: [&mut WorkBudget; 2],
 ) -> (Vec<ChosenSet>, bool) {
     if work.left() == 0 {
-        return (greedy((kinds, worth), offers, component, simple).1, false);
+        return (
+            greedy((kinds, offer_bounds), offers, component, greedy_work).1,
+            false,
+        );
     }
     let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
     if let [only] = component {
-        let takers = &worth.takers[*only];
-        let (_, sets) = titles::simple((kinds, &counts), (*only, offers), takers, work);
-        if titles::are_all((kinds, &counts), &offers[*only], takers, &sets) {
-            let mut little = work.at_most(ROUNDING_WORK_MAX);
-            let units = (kinds, &counts[..], worth);
-            let found = unit_by_unit(units, offers, (component, beat), [&mut little, simple]);
+        let eligible = &offer_bounds.eligible[*only];
+        let (_, sets) =
+            distinct_items::greedy_sets((kinds, &counts), (*only, offers), eligible, work);
+        if distinct_items::is_optimal_up_to_rounding(
+            (kinds, &counts),
+            &offers[*only],
+            eligible,
+            &sets,
+        ) {
+            let mut little = work.sub_budget(ROUNDING_WORK_MAX);
+            let units = (kinds, &counts[..], offer_bounds);
+            let found = solve_by_labels(
+                units,
+                offers,
+                (component, cutoff),
+                [&mut little, greedy_work],
+            );
             work.spend(little.spent());
             return found;
         }
-        let stock = Stock::new(kinds, &counts);
-        let found = alone::best(stock, (*only, &offers[*only]), takers, work);
+        let supply = Supply::new(kinds, &counts);
+        let found = single_offer::best(supply, (*only, &offers[*only]), eligible, work);
         if let Some((_, sets)) = found {
             return (sets, true);
         }
     }
-    if component.len() >= MANY
-        && let Some(packed) = listed((kinds, worth), offers, (component, beat), work)
+    if component.len() >= ENUMERATION_OFFERS_MIN
+        && let Some(packed) =
+            solve_by_enumeration((kinds, offer_bounds), offers, (component, cutoff), work)
     {
         if packed.proven {
             return (packed.sets, true);
         }
-        let greedy = greedy((kinds, worth), offers, component, simple);
+        let greedy = greedy((kinds, offer_bounds), offers, component, greedy_work);
         let better = greedy.0 > packed.gain;
         return (if better { greedy.1 } else { packed.sets }, false);
     }
-    unit_by_unit(
-        (kinds, &counts, worth),
+    solve_by_labels(
+        (kinds, &counts, offer_bounds),
         offers,
-        (component, beat),
-        [work, simple],
+        (component, cutoff),
+        [work, greedy_work],
     )
 }
 
-/// Like `solve`, if there was no faster way.
-fn unit_by_unit(
-    (kinds, counts, worth): (&[Kind], &[u32], &Worth),
+/// The general case of `solve`, used when no faster method applies.
+fn solve_by_labels(
+    (kinds, counts, offer_bounds): (&[UnitKind], &[u32], &OfferBounds),
     offers: &[SetOffer],
-    (component, beat): (&[usize], i64),
-    [work, simple]: [&mut Work; 2],
+    (component, cutoff): (&[usize], i64),
+    [work, greedy_work]: [&mut WorkBudget; 2],
 ) -> (Vec<ChosenSet>, bool) {
     let every: Vec<usize>;
     let among = match component {
-        [only] => &worth.takers[*only],
+        [only] => &offer_bounds.eligible[*only],
         _ => {
             every = (0..kinds.len()).collect();
             &every
@@ -136,114 +156,126 @@ fn unit_by_unit(
     let new_instance = || Instance::new(kinds, counts, offers, (component, among));
     let mut instance = new_instance();
     let mut labels = Labels::default();
-    if instance.work_from(0) <= TINY {
-        let first = search(&instance, NARROW, work, 0, &mut labels);
-        if !first.cut {
-            return (instance.sets(&first.choices), instance.is_whole());
+    if instance.work_from(0) <= DIRECT_SEARCH_WORK_MAX {
+        let first = beam_search(&instance, INITIAL_BEAM_WIDTH, work, 0, &mut labels);
+        if !first.truncated {
+            return (instance.sets(&first.choices), instance.is_complete());
         }
     }
-    // A known solution gives good prices, which guide the search. Often they prove at once that nothing gains
-    // more.
-    let (mut known, mut sets) = greedy((kinds, worth), offers, component, simple);
-    known = known.max(beat);
-    if component.len() < MANY
-        && let Some(found) = shared::best((kinds, counts, worth), offers, component, known, work)
+    // An incumbent yields good dual prices, which guide the search and often prove optimality right away.
+    let (mut incumbent, mut sets) = greedy((kinds, offer_bounds), offers, component, greedy_work);
+    incumbent = incumbent.max(cutoff);
+    if component.len() < ENUMERATION_OFFERS_MIN
+        && let Some(found) = lagrangian::best(
+            (kinds, counts, offer_bounds),
+            offers,
+            component,
+            incumbent,
+            work,
+        )
     {
         if let Some((gain, better)) = found.better {
-            (known, sets) = (gain, better);
+            (incumbent, sets) = (gain, better);
         }
         if found.proven {
             return (sets, true);
         }
     }
-    for round in 0..BETTER_MAX {
+    for round in 0..DUAL_REFINEMENTS_MAX {
         if round > 0 {
             instance = new_instance();
         }
-        let before = known;
-        work.spend(instance.improve(i128::from(known) * FINE, FIRST_PRICES_WORK_MAX));
-        let packed = instance.pack(offers, known, work);
+        let before = incumbent;
+        work.spend(instance.optimize_duals(i128::from(incumbent) * SCALE, INITIAL_DUAL_WORK_MAX));
+        let packed = instance.pack(offers, incumbent, work);
         if let Some((gain, better)) = packed.better {
-            (known, sets) = (gain, better);
+            (incumbent, sets) = (gain, better);
         }
-        if packed.proven || packed.hopeless && instance.work_from(0) > QUICK {
+        if packed.proven || packed.intractable && instance.work_from(0) > FALLBACK_SEARCH_WORK_MAX {
             return (sets, packed.proven);
         }
-        if instance.work_from(0) > MIDDLING {
+        if instance.work_from(0) > INITIAL_BEAM_WORK_MAX {
             break;
         }
-        let found = search(&instance, NARROW, work, known, &mut labels);
-        if found.gain > known {
-            known = found.gain;
+        let found = beam_search(&instance, INITIAL_BEAM_WIDTH, work, incumbent, &mut labels);
+        if found.gain > incumbent {
+            incumbent = found.gain;
             sets = instance.sets(&found.choices);
         }
-        if !found.cut {
-            return (sets, instance.is_whole());
+        if !found.truncated {
+            return (sets, instance.is_complete());
         }
-        if known == before {
+        if incumbent == before {
             break;
         }
     }
-    widened(&instance, (kinds, component), offers, (known, sets), work)
+    iterative_widening(
+        &instance,
+        (kinds, component),
+        offers,
+        (incumbent, sets),
+        work,
+    )
 }
 
-/// Searches again and again, each time with more labels and with less to look at. `known` is what `sets` gain,
-/// the best that was found so far.
-fn widened(
+/// Repeats the search with increasing beam widths on a shrinking problem. `sets` is the best solution so far,
+/// and `incumbent` is its gain.
+fn iterative_widening(
     instance: &Instance,
-    (kinds, component): (&[Kind], &[usize]),
+    (kinds, component): (&[UnitKind], &[usize]),
     offers: &[SetOffer],
-    (mut known, mut sets): (i64, Vec<ChosenSet>),
-    work: &mut Work,
+    (mut incumbent, mut sets): (i64, Vec<ChosenSet>),
+    work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
     let mut left = kinds.to_vec();
-    let of_instance = |place: &Place| component.binary_search(&place.offer).is_ok();
-    // A kind is in the offers of one component only.
+    let of_instance = |place: &Placement| component.binary_search(&place.offer).is_ok();
+    // A kind belongs to the offers of only one component.
     for kind in left
         .iter_mut()
-        .filter(|kind| !kind.places.iter().any(of_instance))
+        .filter(|kind| !kind.placements.iter().any(of_instance))
     {
-        kind.places = Places::default();
+        kind.placements = Placements::default();
     }
-    for width in WIDTHS {
-        instance.leave_out(i128::from(known) * FINE, &mut left);
-        let (found, sure) = better(left.clone(), offers, (known, width), work);
+    for width in BEAM_WIDTHS {
+        instance.fix_by_reduced_cost(i128::from(incumbent) * SCALE, &mut left);
+        let (found, is_optimal) = improve(left.clone(), offers, (incumbent, width), work);
         if let Some((gain, better)) = found {
-            known = gain;
+            incumbent = gain;
             sets = better;
         }
-        if sure || work.left() == 0 {
-            return (sets, sure && instance.is_whole());
+        if is_optimal || work.left() == 0 {
+            return (sets, is_optimal && instance.is_complete());
         }
     }
     (sets, false)
 }
 
-/// The best choice among all sets that gain something; `None` where they are too many to be listed.
-fn listed(
-    (kinds, worth): (&[Kind], &Worth),
+/// Enumerates all sets with a positive gain and solves the set packing problem. Returns `None` if there are
+/// too many sets.
+fn solve_by_enumeration(
+    (kinds, offer_bounds): (&[UnitKind], &OfferBounds),
     offers: &[SetOffer],
-    (component, beat): (&[usize], i64),
-    work: &mut Work,
-) -> Option<Packed> {
-    let mut sets = list::sets((kinds, worth), offers, component, work)?;
+    (component, cutoff): (&[usize], i64),
+    work: &mut WorkBudget,
+) -> Option<PackingResult> {
+    let mut sets = enumerate::sets((kinds, offer_bounds), offers, component, work)?;
     sets.add_cliques();
-    pack::choose(&sets, beat, work)
+    set_packing::choose(&sets, cutoff, work)
 }
 
-/// The instances that are left once every place is left out that cannot lead to a gain over `wanted`;
-/// `None` where nothing can.
-fn narrowed(
-    mut kinds: Vec<Kind>,
+/// Removes every placement that cannot lead to a gain above `wanted` (reduced-cost fixing), and returns the
+/// remaining instances. Returns `None` if no such gain is possible.
+fn reduce_instances(
+    mut kinds: Vec<UnitKind>,
     offers: &[SetOffer],
     wanted: i128,
-    work: &mut Work,
+    work: &mut WorkBudget,
 ) -> Option<Vec<Instance>> {
     let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
     let mut rounds = 0;
     loop {
         rounds += 1;
-        narrow(&mut kinds, offers);
+        reduce(&mut kinds, offers);
         let parts = components(&kinds, offers.len());
         let every: Vec<usize> = (0..kinds.len()).collect();
         let instance = |part: &Vec<usize>| Instance::new(&kinds, &counts, offers, (part, &every));
@@ -251,44 +283,44 @@ fn narrowed(
         work.spend(
             kinds
                 .iter()
-                .map(|kind| PLACE_WORK * kind.places.len() as u64)
+                .map(|kind| PLACEMENT_WORK * kind.placements.len() as u64)
                 .sum(),
         );
         for at in 0..instances.len() {
-            let known = wanted - bound_but(&instances, at);
-            work.spend(instances[at].improve(known, PRICES_WORK_MAX));
+            let incumbent = wanted - bound_excluding(&instances, at);
+            work.spend(instances[at].optimize_duals(incumbent, DUAL_WORK_MAX));
         }
-        if instances.iter().map(Instance::bound).sum::<i128>() < wanted + FINE {
+        if instances.iter().map(Instance::bound).sum::<i128>() < wanted + SCALE {
             return None;
         }
         let mut fewer = false;
         for at in 0..instances.len() {
-            let known = wanted - bound_but(&instances, at);
-            fewer |= instances[at].leave_out(known, &mut kinds);
+            let incumbent = wanted - bound_excluding(&instances, at);
+            fewer |= instances[at].fix_by_reduced_cost(incumbent, &mut kinds);
         }
-        if !fewer || rounds == ROUNDS_MAX || work.left() == 0 {
+        if !fewer || rounds == FIXING_ROUNDS_MAX || work.left() == 0 {
             return Some(instances);
         }
     }
 }
 
-/// Sets that gain more than `known` and what they gain, and whether it is sure that there are none
-/// better than those, or than `known` where there are none.
-fn better(
-    kinds: Vec<Kind>,
+/// Searches for a solution that gains more than `incumbent`. Returns the gain and sets if it finds one, and
+/// whether the best known solution is now proven optimal.
+fn improve(
+    kinds: Vec<UnitKind>,
     offers: &[SetOffer],
-    (known, width): (i64, usize),
-    work: &mut Work,
+    (incumbent, width): (i64, usize),
+    work: &mut WorkBudget,
 ) -> (Option<(i64, Vec<ChosenSet>)>, bool) {
-    let places: usize = kinds.iter().map(|kind| kind.places.len()).sum();
-    if PLACE_WORK * places as u64 > work.left() {
+    let places: usize = kinds.iter().map(|kind| kind.placements.len()).sum();
+    if PLACEMENT_WORK * places as u64 > work.left() {
         return (None, false);
     }
-    let wanted = i128::from(known) * FINE;
-    let Some(mut instances) = narrowed(kinds, offers, wanted, work) else {
+    let wanted = i128::from(incumbent) * SCALE;
+    let Some(mut instances) = reduce_instances(kinds, offers, wanted, work) else {
         return (None, true);
     };
-    // The smallest first: what it turns out to gain tells more about what the others must.
+    // Solve the smallest instance first, because its exact gain tightens the target for the others.
     instances.sort_by_key(|instance| instance.work_from(0));
     if instances
         .iter()
@@ -298,32 +330,35 @@ fn better(
     {
         return (None, false);
     }
-    let (mut sets, mut gained, mut sure) = (Vec::new(), 0, true);
+    let (mut sets, mut gained, mut is_optimal) = (Vec::new(), 0, true);
     let mut bounds: Vec<i128> = instances.iter().map(Instance::bound).collect();
     let mut labels = Labels::default();
     for (at, instance) in instances.iter().enumerate() {
         let others: i128 = bounds.iter().sum::<i128>() - bounds[at];
-        let known = (wanted - others).div_euclid(FINE);
-        let known = i64::try_from(known).unwrap_or(i64::MIN);
-        let found = search(instance, width, work, known, &mut labels);
+        let incumbent = (wanted - others).div_euclid(SCALE);
+        let incumbent = i64::try_from(incumbent).unwrap_or(i64::MIN);
+        let found = beam_search(instance, width, work, incumbent, &mut labels);
         if found.choices.is_empty() {
-            return (None, !found.cut && instances.iter().all(Instance::is_whole));
+            return (
+                None,
+                !found.truncated && instances.iter().all(Instance::is_complete),
+            );
         }
-        if !found.cut {
-            bounds[at] = i128::from(found.gain) * FINE;
+        if !found.truncated {
+            bounds[at] = i128::from(found.gain) * SCALE;
         }
-        sure &= !found.cut && instance.is_whole();
+        is_optimal &= !found.truncated && instance.is_complete();
         gained += found.gain;
         sets.extend(instance.sets(&found.choices));
     }
     let sums: i128 = bounds.iter().sum();
-    let sure =
-        sure || sums < i128::from(gained + 1) * FINE && instances.iter().all(Instance::is_whole);
-    ((gained > known).then_some((gained, sets)), sure)
+    let is_optimal = is_optimal
+        || sums < i128::from(gained + 1) * SCALE && instances.iter().all(Instance::is_complete);
+    ((gained > incumbent).then_some((gained, sets)), is_optimal)
 }
 
-/// What all instances but one gain at most.
-fn bound_but(instances: &[Instance], at: usize) -> i128 {
+/// Returns the sum of the upper bounds of all instances except the one at `at`.
+fn bound_excluding(instances: &[Instance], at: usize) -> i128 {
     let others = instances
         .iter()
         .enumerate()
@@ -331,54 +366,68 @@ fn bound_but(instances: &[Instance], at: usize) -> i128 {
     others.map(|(_, instance)| instance.bound()).sum()
 }
 
-/// Takes the offer that gains most on the units that are left, as long as one gains: so at least
-/// what every offer gains alone. An offer never gains more for fewer units being left, so what it
-/// gained before, or can gain at most, says when it need not be looked at.
+/// Repeatedly takes the offer with the largest positive gain on the remaining units, so the result is at
+/// least as good as any single offer. An offer's gain never increases as units are used up, so its previous
+/// gain or upper bound shows when it can be skipped (lazy greedy).
 pub(super) fn greedy(
-    (kinds, worth): (&[Kind], &Worth),
+    (kinds, offer_bounds): (&[UnitKind], &OfferBounds),
     offers: &[SetOffer],
     component: &[usize],
-    work: &mut Work,
+    work: &mut WorkBudget,
 ) -> (i64, Vec<ChosenSet>) {
     let mut left: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-    let mut hopes: BTreeSet<(Reverse<i64>, usize)> = component
+    let mut upper_bounds: BTreeSet<(Reverse<i64>, usize)> = component
         .iter()
-        .map(|&offer| (Reverse(worth.most[offer]), offer))
+        .map(|&offer| (Reverse(offer_bounds.gain_max[offer]), offer))
         .collect();
     let mut taken: (i64, Vec<ChosenSet>) = (0, Vec::new());
     let (mut tries, mut labels) = (0, Labels::default());
-    while let Some((Reverse(hope), offer)) = hopes.pop_first() {
-        if hope <= 0 || tries >= GREEDY_TRIES_MAX || work.left() == 0 {
+    while let Some((Reverse(upper_bound), offer)) = upper_bounds.pop_first() {
+        if upper_bound <= 0 || tries >= GREEDY_TRIES_MAX || work.left() == 0 {
             break;
         }
         tries += usize::from(!taken.1.is_empty());
-        let next = hopes.first().map_or(0, |(Reverse(hope), _)| *hope);
-        let quick = for_a_price(kinds, &left, &offers[offer], &worth.takers[offer]);
+        let next = upper_bounds
+            .first()
+            .map_or(0, |(Reverse(upper_bound), _)| *upper_bound);
+        let quick = n_for_price_gain(kinds, &left, &offers[offer], &offer_bounds.eligible[offer]);
         if let Some(gain) = quick.filter(|gain| *gain < next) {
             work.spend(INSTANCE_WORK);
-            hopes.insert((Reverse(gain), offer));
+            upper_bounds.insert((Reverse(gain), offer));
             continue;
         }
-        let takers = &worth.takers[offer];
-        let stock = Stock::new(kinds, &left);
-        let found = alone::best(stock, (offer, &offers[offer]), takers, work);
+        let eligible = &offer_bounds.eligible[offer];
+        let supply = Supply::new(kinds, &left);
+        let found = single_offer::best(supply, (offer, &offers[offer]), eligible, work);
         let (gain, sets) = found.unwrap_or_else(|| {
-            let simple = titles::simple((kinds, &left), (offer, offers), takers, work);
-            if titles::are_all((kinds, &left), &offers[offer], takers, &simple.1) {
+            let heuristic =
+                distinct_items::greedy_sets((kinds, &left), (offer, offers), eligible, work);
+            if distinct_items::is_optimal_up_to_rounding(
+                (kinds, &left),
+                &offers[offer],
+                eligible,
+                &heuristic.1,
+            ) {
                 work.spend(INSTANCE_WORK);
-                return simple;
+                return heuristic;
             }
-            let instance = Instance::new(kinds, &left, offers, (&[offer], takers));
-            let mut own = work.at_most(ALONE_WORK_MAX);
-            let found = search(&instance, WIDE, &mut own, simple.0, &mut labels);
+            let instance = Instance::new(kinds, &left, offers, (&[offer], eligible));
+            let mut own = work.sub_budget(SINGLE_OFFER_WORK_MAX);
+            let found = beam_search(
+                &instance,
+                SINGLE_OFFER_BEAM_WIDTH,
+                &mut own,
+                heuristic.0,
+                &mut labels,
+            );
             work.spend(own.spent() + INSTANCE_WORK);
-            match found.gain > simple.0 {
+            match found.gain > heuristic.0 {
                 true => (found.gain, instance.sets(&found.choices)),
-                false => simple,
+                false => heuristic,
             }
         });
         if gain < next {
-            hopes.insert((Reverse(gain), offer));
+            upper_bounds.insert((Reverse(gain), offer));
             continue;
         }
         for (kind, _) in sets.iter().flat_map(|set: &ChosenSet| &set.units) {
@@ -390,16 +439,21 @@ pub(super) fn greedy(
     taken
 }
 
-/// What an offer of any so many for a price gains alone, which needs no search where there are few units;
-/// `None` for others.
-fn for_a_price(kinds: &[Kind], left: &[u32], offer: &SetOffer, takers: &[usize]) -> Option<i64> {
-    let priced = equal_offer(offer).filter(|_| is_equal(offer))?;
-    let there: u64 = takers.iter().map(|at| u64::from(left[*at])).sum();
-    if there.saturating_mul(u64::from(priced.units)) > FEW {
+/// Computes the gain of a small "any n for a price" offer directly. Returns `None` for other offers, or if
+/// there are too many units.
+fn n_for_price_gain(
+    kinds: &[UnitKind],
+    left: &[u32],
+    offer: &SetOffer,
+    eligible: &[usize],
+) -> Option<i64> {
+    let priced = as_n_for_price(offer).filter(|_| is_plain_n_for_price(offer))?;
+    let available: u64 = eligible.iter().map(|at| u64::from(left[*at])).sum();
+    if available.saturating_mul(u64::from(priced.units)) > CLOSED_FORM_SIZE_MAX {
         return None;
     }
-    let units = takers.iter().flat_map(|at| {
-        let net = kinds[*at].value - kinds[*at].alone;
+    let units = eligible.iter().flat_map(|at| {
+        let net = kinds[*at].value - kinds[*at].standalone;
         std::iter::repeat_n(net, left[*at] as usize)
     });
     let mut units: Vec<i64> = units.collect();
@@ -409,72 +463,72 @@ fn for_a_price(kinds: &[Kind], left: &[u32], offer: &SetOffer, takers: &[usize])
     Some(gains.take_while(|gain| *gain > 0).sum())
 }
 
-struct Found {
-    /// What the choices gain; that of `known` where nothing better was found.
+struct SearchResult {
+    /// The gain of `choices`, or the incumbent's gain if nothing better was found.
     gain: i64,
-    /// One for each step; empty where nothing better was found.
+    /// The choice made at each step. Empty if nothing better was found.
     choices: Vec<Choice>,
-    /// Whether labels were dropped that might have become better.
-    cut: bool,
+    /// Whether the beam dropped labels that might have led to a better solution.
+    truncated: bool,
 }
 
-/// The labels of one step, as they are made; kept from search to search for the room they have.
+/// The labels generated in one step. The buffers are reused between searches.
 #[derive(Default)]
 struct Labels {
-    /// Their states one after the other.
+    /// The labels' states, concatenated.
     states: Vec<i64>,
-    made: Vec<Made>,
-    /// Places in `kept` by hash, to find labels that are the same.
+    generated: Vec<Label>,
+    /// A hash table of indexes into `kept`, used to find labels with the same state.
     table: Vec<u32>,
-    /// Those that go on, the best hope first: that, less than nothing, and the place in `made`.
+    /// The surviving labels, as (negated upper bound, index in `generated`), best first.
     kept: Vec<(i64, u32)>,
-    /// A state before a choice, and the choices there are, kept to be used again.
+    /// Scratch buffers for the parent state and its available choices.
     before: Vec<i64>,
     choices: Vec<Choice>,
 }
 
 #[derive(Clone, Copy)]
-struct Made {
+struct Label {
     digest: Digest,
     gain: i64,
-    hope: i64,
-    /// What it comes to when every unit to come is skipped; `None` where a set is not complete.
-    if_ended: Option<i64>,
+    upper_bound: i64,
+    /// The gain if all remaining units are skipped, or `None` if a set is incomplete.
+    final_gain: Option<i64>,
     parent: u32,
     choice: Choice,
 }
 
-/// Finds the choices that gain more than `known`, keeping at most `width` labels a step, and no
-/// more than the budget allows for the steps to come.
-fn search(
+/// Runs a beam search for a solution that gains more than `incumbent`. Each step keeps at most `width`
+/// labels, or fewer if the budget for the remaining steps requires it.
+fn beam_search(
     instance: &Instance,
     width: usize,
-    work: &mut Work,
-    known: i64,
+    work: &mut WorkBudget,
+    incumbent: i64,
     next: &mut Labels,
-) -> Found {
+) -> SearchResult {
     let size = instance.state_size();
-    let mut found = Found {
-        gain: known,
+    let mut found = SearchResult {
+        gain: incumbent,
         choices: Vec::new(),
-        cut: false,
+        truncated: false,
     };
-    // The labels of all steps, and where those of each begin.
+    // The labels of all steps, and the offset at which each step starts, for backtracking.
     let mut history: Vec<(u32, Choice)> = Vec::with_capacity(4 * instance.steps().len());
     let mut begins: Vec<usize> = Vec::with_capacity(instance.steps().len());
     let (mut states, start) = instance.start();
     let mut heads = vec![(0_i64, start)];
     for step in 0..instance.steps().len() {
-        make_labels(instance, step, (&states, &heads), known, next);
-        work.spend(next.made.len() as u64 * instance.label_work());
+        extend_labels(instance, step, (&states, &heads), incumbent, next);
+        work.spend(next.generated.len() as u64 * instance.label_work());
         let affordable = work.left() / instance.work_from(step + 1).max(1);
         let affordable = usize::try_from(affordable).unwrap_or(width);
-        found.cut |= keep_best(next, size, width.min(affordable).max(1));
+        found.truncated |= prune_labels(next, size, width.min(affordable).max(1));
         states.clear();
         heads.clear();
         begins.push(history.len());
         for (_, at) in &next.kept {
-            let (label, from) = (&next.made[*at as usize], *at as usize * size);
+            let (label, from) = (&next.generated[*at as usize], *at as usize * size);
             states.extend_from_slice(&next.states[from..from + size]);
             heads.push((label.gain, label.digest));
             history.push((label.parent, label.choice));
@@ -483,7 +537,7 @@ fn search(
     let mut last = None;
     for (at, (gain, digest)) in heads.iter().enumerate() {
         let state = &states[at * size..(at + 1) * size];
-        if let Some(more) = instance.at_the_end(state, digest)
+        if let Some(more) = instance.closing_gain(state, digest)
             && gain + more > found.gain
         {
             found.gain = gain + more;
@@ -501,29 +555,29 @@ fn search(
     found
 }
 
-/// Makes every label that follows from the given ones and can still become better than `known`.
-fn make_labels(
+/// Generates every successor of the given labels whose upper bound exceeds `incumbent`.
+fn extend_labels(
     instance: &Instance,
     step: usize,
     (states, heads): (&[i64], &[(i64, Digest)]),
-    known: i64,
+    incumbent: i64,
     next: &mut Labels,
 ) {
     let size = instance.state_size();
     let Labels {
         states: next_states,
-        made,
+        generated,
         before,
         choices,
         ..
     } = next;
     next_states.clear();
-    made.clear();
+    generated.clear();
     before.resize(size, 0);
     for (parent, (gain, before_it)) in heads.iter().enumerate() {
         before.copy_from_slice(&states[parent * size..(parent + 1) * size]);
         let mut begun = *before_it;
-        instance.begin(step, before, &mut begun);
+        instance.begin_step(step, before, &mut begun);
         choices.clear();
         instance.choices(step, before, choices);
         for &choice in choices.iter() {
@@ -531,17 +585,17 @@ fn make_labels(
             next_states.extend_from_slice(before);
             let state = &mut next_states[from..];
             let mut digest = begun;
-            let gain = gain + instance.take(step, choice, state, &mut digest);
-            let hope = instance.hope(step + 1, gain, state, &digest);
-            if hope <= known {
+            let gain = gain + instance.apply_choice(step, choice, state, &mut digest);
+            let upper_bound = instance.upper_bound(step + 1, gain, state, &digest);
+            if upper_bound <= incumbent {
                 next_states.truncate(from);
                 continue;
             }
-            made.push(Made {
+            generated.push(Label {
                 digest,
                 gain,
-                hope,
-                if_ended: (instance.at_the_end(state, &digest)).map(|more| gain + more),
+                upper_bound,
+                final_gain: (instance.closing_gain(state, &digest)).map(|more| gain + more),
                 parent: parent as u32,
                 choice,
             });
@@ -549,45 +603,45 @@ fn make_labels(
     }
 }
 
-/// Keeps the best label of each state, and no more than `width`: those with the best hope, and the
-/// one that comes to most if it ended here, so that there is always an answer. Answers whether any
-/// had to go.
-fn keep_best(labels: &mut Labels, size: usize, width: usize) -> bool {
+/// Keeps the best label for each state, and then at most `width` labels with the highest upper bounds. The
+/// label with the best complete solution is always kept, so that the search has a result. Returns whether the
+/// beam dropped any label.
+fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
     let Labels {
         states,
-        made,
+        generated,
         table,
         kept,
         ..
     } = labels;
     let state = |at: u32| &states[at as usize * size..(at as usize + 1) * size];
-    let mask = (2 * made.len()).next_power_of_two() - 1;
+    let mask = (2 * generated.len()).next_power_of_two() - 1;
     table.clear();
-    table.resize(mask + 1, NONE);
+    table.resize(mask + 1, EMPTY_SLOT);
     kept.clear();
-    for (label, at) in made.iter().zip(0..) {
+    for (label, at) in generated.iter().zip(0..) {
         let hash = label.digest.hash;
         let is_same =
-            |other: u32| made[other as usize].digest.hash == hash && state(other) == state(at);
+            |other: u32| generated[other as usize].digest.hash == hash && state(other) == state(at);
         let mut slot = hash as usize & mask;
-        while table[slot] != NONE && !is_same(kept[table[slot] as usize].1) {
+        while table[slot] != EMPTY_SLOT && !is_same(kept[table[slot] as usize].1) {
             slot = (slot + 1) & mask;
         }
-        if table[slot] == NONE {
+        if table[slot] == EMPTY_SLOT {
             table[slot] = kept.len() as u32;
-            kept.push((-label.hope, at));
+            kept.push((-label.upper_bound, at));
             continue;
         }
         let same = &mut kept[table[slot] as usize];
-        if label.gain > made[same.1 as usize].gain {
-            *same = (-label.hope, at);
+        if label.gain > generated[same.1 as usize].gain {
+            *same = (-label.upper_bound, at);
         }
     }
-    let cut = kept.len() > width;
-    if cut {
-        let if_ended = |at: u32| made[at as usize].if_ended.unwrap_or(i64::MIN);
+    let truncated = kept.len() > width;
+    if truncated {
+        let final_gain = |at: u32| generated[at as usize].final_gain.unwrap_or(i64::MIN);
         let safest = kept.iter().copied();
-        let safest = safest.max_by_key(|label| (if_ended(label.1), Reverse(*label)));
+        let safest = safest.max_by_key(|label| (final_gain(label.1), Reverse(*label)));
         kept.select_nth_unstable(width - 1);
         kept.truncate(width);
         if let (Some(safest), Some(last)) = (safest, kept.last_mut())
@@ -597,7 +651,7 @@ fn keep_best(labels: &mut Labels, size: usize, width: usize) -> bool {
         }
     }
     kept.sort_unstable();
-    cut
+    truncated
 }
 
 #[cfg(test)]
@@ -610,30 +664,30 @@ mod tests {
     use crate::solver::{Part, Reward, Shape, gain_of};
     use crate::workload::SplitMix;
 
-    fn reward(dice: &mut SplitMix) -> Reward {
-        match dice.roll(4) {
+    fn reward(rng: &mut SplitMix) -> Reward {
+        match rng.next_below(4) {
             0 => Reward::Nothing,
-            1 => Reward::Percent(Rate::parse_percent(&dice.roll(100).to_string()).unwrap()),
-            2 => Reward::Amount(dice.roll(60) as i64),
-            _ => Reward::Price(dice.roll(150) as i64),
+            1 => Reward::Percent(Rate::parse_percent(&rng.next_below(100).to_string()).unwrap()),
+            2 => Reward::Amount(rng.next_below(60) as i64),
+            _ => Reward::Price(rng.next_below(150) as i64),
         }
     }
 
-    fn shape(dice: &mut SplitMix) -> Shape {
-        let units = |dice: &mut SplitMix| 1 + dice.roll(3) as u32;
-        if dice.roll(2) == 0 {
-            let of = 1 + units(dice);
+    fn shape(rng: &mut SplitMix) -> Shape {
+        let units = |rng: &mut SplitMix| 1 + rng.next_below(3) as u32;
+        if rng.next_below(2) == 0 {
+            let of = 1 + units(rng);
             return Shape::Cheapest {
                 of,
-                units: 1 + dice.roll(of as usize - 1) as u32,
-                reward: reward(dice),
+                units: 1 + rng.next_below(of as usize - 1) as u32,
+                reward: reward(rng),
             };
         }
-        let whole = reward(dice);
-        let parts = (0..1 + dice.roll(3)).map(|_| Part {
-            units: units(dice),
+        let whole = reward(rng);
+        let parts = (0..1 + rng.next_below(3)).map(|_| Part {
+            units: units(rng),
             reward: match whole {
-                Reward::Nothing => reward(dice),
+                Reward::Nothing => reward(rng),
                 _ => Reward::Nothing,
             },
         });
@@ -643,97 +697,113 @@ mod tests {
         }
     }
 
-    fn offer(dice: &mut SplitMix) -> SetOffer {
+    fn offer(rng: &mut SplitMix) -> SetOffer {
         SetOffer {
-            shape: Arc::new(shape(dice)),
-            sets_max: (dice.roll(4) == 0).then(|| 1 + dice.roll(3) as u32),
+            shape: Arc::new(shape(rng)),
+            sets_max: (rng.next_below(4) == 0).then(|| 1 + rng.next_below(3) as u32),
             cap: None,
         }
     }
 
-    /// Some kinds, each for some parts of these offers.
-    fn kinds(offers: &[SetOffer], dice: &mut SplitMix) -> Vec<Kind> {
+    /// Generates random kinds, each eligible for some parts of these offers.
+    fn kinds(offers: &[SetOffer], rng: &mut SplitMix) -> Vec<UnitKind> {
         let parts_of = |offer: &SetOffer| match &*offer.shape {
             Shape::Parts { parts, .. } => parts.len(),
             _ => 1,
         };
         let all = offers.iter().enumerate();
-        let all = all
-            .flat_map(|(offer, shape)| (0..parts_of(shape)).map(move |part| Place { offer, part }));
-        let all: Vec<Place> = all.collect();
-        let mut kinds: Vec<Kind> = (0..1 + dice.roll(6))
+        let all = all.flat_map(|(offer, shape)| {
+            (0..parts_of(shape)).map(move |part| Placement { offer, part })
+        });
+        let all: Vec<Placement> = all.collect();
+        let mut kinds: Vec<UnitKind> = (0..1 + rng.next_below(6))
             .map(|_| {
-                let value = 1 + dice.roll(100) as i64;
+                let value = 1 + rng.next_below(100) as i64;
                 let places = all.iter().copied();
-                Kind {
+                UnitKind {
                     value,
-                    places: places.filter(|_| dice.roll(3) > 0).collect(),
-                    alone: [0, dice.roll(value as usize / 2) as i64][dice.roll(2)],
-                    count: 1 + dice.roll(4) as u32,
+                    placements: places.filter(|_| rng.next_below(3) > 0).collect(),
+                    standalone: [0, rng.next_below(value as usize / 2) as i64][rng.next_below(2)],
+                    count: 1 + rng.next_below(4) as u32,
                     title: 0,
                 }
             })
             .collect();
-        kinds.sort_by_key(|kind| (-kind.value, kind.alone));
+        kinds.sort_by_key(|kind| (-kind.value, kind.standalone));
         kinds
     }
 
-    fn gain(kinds: &[Kind], offers: &[SetOffer], sets: &[ChosenSet]) -> i64 {
+    fn gain(kinds: &[UnitKind], offers: &[SetOffer], sets: &[ChosenSet]) -> i64 {
         sets.iter().map(|set| gain_of(set, kinds, offers)).sum()
     }
 
     #[test]
-    fn an_offer_alone_gains_what_a_search_finds() {
+    fn single_offer_solver_matches_label_setting() {
         let mut decided = 0;
         for seed in 0..2_000 {
-            let mut dice = SplitMix(seed);
-            let offers = [offer(&mut dice)];
-            let kinds = kinds(&offers, &mut dice);
+            let mut rng = SplitMix(seed);
+            let offers = [offer(&mut rng)];
+            let kinds = kinds(&offers, &mut rng);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let takers = (0..kinds.len()).filter(|at| !kinds[*at].places.is_empty());
-            let takers: Vec<usize> = takers.collect();
-            let mut work = Work::new(u64::MAX);
-            let stock = Stock::new(&kinds, &counts);
-            let found = alone::best(stock, (0, &offers[0]), &takers, &mut work);
+            let eligible = (0..kinds.len()).filter(|at| !kinds[*at].placements.is_empty());
+            let eligible: Vec<usize> = eligible.collect();
+            let mut work = WorkBudget::new(u64::MAX);
+            let supply = Supply::new(&kinds, &counts);
+            let found = single_offer::best(supply, (0, &offers[0]), &eligible, &mut work);
             let Some((found, sets)) = found else {
                 continue;
             };
             decided += 1;
-            let instance = Instance::new(&kinds, &counts, &offers, (&[0], &takers));
-            let searched = search(&instance, WIDE, &mut work, 0, &mut Labels::default());
-            assert_eq!((found, searched.cut), (searched.gain, false), "seed {seed}");
+            let instance = Instance::new(&kinds, &counts, &offers, (&[0], &eligible));
+            let searched = beam_search(
+                &instance,
+                SINGLE_OFFER_BEAM_WIDTH,
+                &mut work,
+                0,
+                &mut Labels::default(),
+            );
+            assert_eq!(
+                (found, searched.truncated),
+                (searched.gain, false),
+                "seed {seed}"
+            );
             assert_eq!(gain(&kinds, &offers, &sets), found, "seed {seed}");
         }
         assert!(decided > 1_900, "{decided}");
     }
 
     #[test]
-    fn what_is_narrowed_away_gains_nothing() {
+    fn presolve_preserves_the_optimum() {
         let (mut places_before, mut places_after) = (0, 0);
         for seed in 0..1_000 {
-            let mut dice = SplitMix(seed);
-            let offers: Vec<SetOffer> = (0..1 + dice.roll(2)).map(|_| offer(&mut dice)).collect();
-            let mut kinds = kinds(&offers, &mut dice);
+            let mut rng = SplitMix(seed);
+            let offers: Vec<SetOffer> = (0..1 + rng.next_below(2))
+                .map(|_| offer(&mut rng))
+                .collect();
+            let mut kinds = kinds(&offers, &mut rng);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
             let (all, every) = (
                 Vec::from_iter(0..offers.len()),
                 Vec::from_iter(0..kinds.len()),
             );
-            let best = |kinds: &[Kind], places: &mut usize| {
-                *places += kinds.iter().map(|kind| kind.places.len()).sum::<usize>();
+            let best = |kinds: &[UnitKind], places: &mut usize| {
+                *places += kinds
+                    .iter()
+                    .map(|kind| kind.placements.len())
+                    .sum::<usize>();
                 let instance = Instance::new(kinds, &counts, &offers, (&all, &every));
-                let found = search(
+                let found = beam_search(
                     &instance,
                     usize::MAX,
-                    &mut Work::new(u64::MAX),
+                    &mut WorkBudget::new(u64::MAX),
                     0,
                     &mut Labels::default(),
                 );
-                assert!(!found.cut, "seed {seed}");
+                assert!(!found.truncated, "seed {seed}");
                 found.gain
             };
             let before = best(&kinds, &mut places_before);
-            narrow(&mut kinds, &offers);
+            reduce(&mut kinds, &offers);
             assert_eq!(best(&kinds, &mut places_after), before, "seed {seed}");
         }
         assert!(
@@ -743,30 +813,38 @@ mod tests {
     }
 
     #[test]
-    fn offers_that_share_units_gain_what_a_search_finds() {
+    fn lagrangian_solver_agrees_with_label_setting() {
         let (mut decided, mut proven) = (0, 0);
         for seed in 0..500 {
-            let mut dice = SplitMix(seed);
-            let offers: Vec<SetOffer> = (0..2 + dice.roll(2)).map(|_| offer(&mut dice)).collect();
-            let kinds = kinds(&offers, &mut dice);
+            let mut rng = SplitMix(seed);
+            let offers: Vec<SetOffer> = (0..2 + rng.next_below(2))
+                .map(|_| offer(&mut rng))
+                .collect();
+            let kinds = kinds(&offers, &mut rng);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let (all, takers): (Vec<usize>, Vec<usize>) =
+            let (all, eligible): (Vec<usize>, Vec<usize>) =
                 ((0..offers.len()).collect(), (0..kinds.len()).collect());
-            let instance = Instance::new(&kinds, &counts, &offers, (&all, &takers));
-            let mut work = Work::new(u64::MAX);
-            let searched = search(&instance, WIDE, &mut work, 0, &mut Labels::default());
-            let mut narrowed = kinds.clone();
-            let best = narrow(&mut narrowed, &offers);
-            let worth = Worth::of(&narrowed, &offers, &best);
-            let known = (&narrowed[..], &counts[..], &worth);
-            let Some(found) = shared::best(known, &offers, &all, 0, &mut work) else {
+            let instance = Instance::new(&kinds, &counts, &offers, (&all, &eligible));
+            let mut work = WorkBudget::new(u64::MAX);
+            let searched = beam_search(
+                &instance,
+                SINGLE_OFFER_BEAM_WIDTH,
+                &mut work,
+                0,
+                &mut Labels::default(),
+            );
+            let mut reduced = kinds.clone();
+            let best = reduce(&mut reduced, &offers);
+            let offer_bounds = OfferBounds::of(&reduced, &offers, &best);
+            let incumbent = (&reduced[..], &counts[..], &offer_bounds);
+            let Some(found) = lagrangian::best(incumbent, &offers, &all, 0, &mut work) else {
                 continue;
             };
             decided += 1;
             proven += usize::from(found.proven);
             let (best, sets) = found.better.unwrap_or_default();
             assert_eq!(gain(&kinds, &offers, &sets), best, "seed {seed}");
-            assert!(searched.cut || best <= searched.gain, "seed {seed}");
+            assert!(searched.truncated || best <= searched.gain, "seed {seed}");
             assert!(!found.proven || best >= searched.gain, "seed {seed}");
             for (kind, count) in counts.iter().enumerate() {
                 let units = sets.iter().flat_map(|set| &set.units);

@@ -1,22 +1,23 @@
-//! Chooses which units go into which sets, so that the customer saves the most.
+//! Assigns units to sets so that the customer saves the most.
 //!
-//! A set is the units of one multi-buy: three for a price, a bundle, two with the cheaper one free, different
-//! titles. Every unit is in at most one set, and a unit outside all sets keeps its single discount. So the gain
-//! of a set is its discount minus the single discounts of its units.
+//! A set is the units of one multi-buy, such as three for a price, a bundle, two with the cheaper one free,
+//! or several distinct items (called titles here). Every unit is in at most one set, and a unit in no set
+//! keeps its standalone discount. So the gain of a set is its discount minus the standalone discounts of its
+//! units.
 //!
-//! Offers that share no unit are solved separately. If all competing offers are "any n for a price", `equal`
-//! solves them as a matroid. `alone` solves most offers that compete with no other. Everything else goes to
-//! `label_setting`, which uses both, `shared` and `pack`. All of them are exact, or say that their budget ran
-//! out; the budget counts steps, never time.
+//! Offers that share no unit are solved separately. If all competing offers are "any n for a price",
+//! `matroid` solves them. `single_offer` solves most offers that compete with no other. Everything else goes
+//! to `label_setting`, which also uses `lagrangian` and `set_packing`. Each solver is either exact or reports
+//! that its budget ran out. The budget counts steps, never time.
 
-mod alone;
-mod dominant;
-mod equal;
+mod distinct_items;
+mod enumerate;
 mod label_setting;
-mod list;
-mod pack;
-mod shared;
-mod titles;
+mod lagrangian;
+mod matroid;
+mod presolve;
+mod set_packing;
+mod single_offer;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -24,48 +25,48 @@ use std::sync::Arc;
 
 use money::{Money, Rate, Rounding};
 
-pub(crate) use dominant::{drop_dominated, make};
+pub(crate) use presolve::{drop_dominated, signature};
 
-use dominant::Worth;
+use presolve::OfferBounds;
 
-/// Places that many units share.
-pub(crate) type Places = Rc<[Place]>;
+/// A list of placements, shared between many units.
+pub(crate) type Placements = Rc<[Placement]>;
 
 /// Units that no offer can tell apart.
 #[derive(Clone, Debug)]
-pub(crate) struct Kind {
-    /// The price of one before sets, in minor units.
+pub(crate) struct UnitKind {
+    /// The unit price before set discounts, in minor units.
     pub value: i64,
-    /// The single discount of one, up to `value`.
-    pub alone: i64,
+    /// The discount that a unit gets if it is in no set. At most `value`.
+    pub standalone: i64,
     pub count: u32,
-    /// The item, where there are sets of different titles.
+    /// Identifies the item, for distinct-item sets.
     pub title: u32,
-    /// Offer and part of it that one may take, in ascending order.
-    pub places: Places,
+    /// The offer parts that these units can fill, in ascending order.
+    pub placements: Placements,
 }
 
-/// A part of an offer.
+/// A part of an offer that a unit can be placed in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Place {
+pub(crate) struct Placement {
     pub offer: usize,
     pub part: usize,
 }
 
-/// What a unit, or a whole set, gets off.
+/// The discount on a unit or on a whole set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Reward {
     Nothing,
     Percent(Rate),
     Amount(i64),
-    /// It costs this.
+    /// A fixed price.
     Price(i64),
 }
 
 impl Reward {
-    /// What it takes off a price, from nothing up to all of it.
+    /// Returns the discount on `price`, which is between zero and `price`.
     #[inline]
-    pub fn off(self, price: i64) -> i64 {
+    pub fn discount_on(self, price: i64) -> i64 {
         match self {
             Reward::Nothing => 0,
             Reward::Percent(rate) => percent_of(price, rate),
@@ -75,11 +76,11 @@ impl Reward {
     }
 }
 
-/// A share of an amount in minor units, rounded half up.
+/// Returns a percentage of an amount in minor units, rounded half up.
 #[inline]
 pub(crate) fn percent_of(minor: i64, rate: Rate) -> i64 {
     const WHOLE: i64 = 1_000_000;
-    // What is bought and sold needs no wide numbers, which are slow.
+    // Realistic prices fit in 64 bits, so avoid slow 128-bit arithmetic.
     if (0..1 << 42).contains(&minor) && (0..=WHOLE).contains(&rate.millionths()) {
         return (minor * rate.millionths() + WHOLE / 2) / WHOLE;
     }
@@ -92,24 +93,26 @@ fn wide_percent_of(minor: i64, rate: Rate) -> i64 {
     money.share(rate, Rounding::HalfUp).minor()
 }
 
-/// What a unit gets off in a part of a set; its whole value where the set has a price.
-fn part_off(value: i64, reward: Reward, whole: Reward) -> i64 {
+/// Returns a unit's discount in a part of a set. If the set has a fixed price, this is the unit's whole
+/// value.
+fn part_discount(value: i64, reward: Reward, whole: Reward) -> i64 {
     match whole {
-        Reward::Nothing => reward.off(value),
+        Reward::Nothing => reward.discount_on(value),
         Reward::Percent(rate) => percent_of(value, rate),
         Reward::Amount(_) => 0,
         Reward::Price(_) => value,
     }
 }
 
-/// How a set is made up and what it gives.
+/// The structure of a set and its reward.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Shape {
-    /// So many units of each part; a reward per unit of each part, or one for the whole set.
+    /// A fixed number of units for each part, with either a per-unit reward for each part or one reward for
+    /// the whole set.
     Parts { parts: Vec<Part>, whole: Reward },
-    /// Any `of` units, the cheapest `units` of which get `reward` off each.
+    /// Any `of` units, of which the cheapest `units` each get `reward`.
     Cheapest { of: u32, units: u32, reward: Reward },
-    /// Units of different titles; see `tier_of`. Ascending.
+    /// Units of distinct items, with tiers in ascending order. See `tier_of`.
     Different { tiers: Vec<(u32, Reward)> },
 }
 
@@ -123,9 +126,9 @@ pub(crate) struct Part {
 pub(crate) struct SetOffer {
     /// Shared with the book, so that it is not copied for every basket.
     pub shape: Arc<Shape>,
-    /// The most sets.
+    /// The maximum number of sets.
     pub sets_max: Option<u32>,
-    /// The most that all its sets together take off.
+    /// The maximum total discount over all of the offer's sets.
     pub cap: Option<i64>,
 }
 
@@ -133,19 +136,19 @@ pub(crate) struct SetOffer {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ChosenSet {
     pub offer: usize,
-    /// Kind and part of each of its units, a unit at a time.
+    /// The kind and part of each unit, with one entry per unit.
     pub units: Vec<(usize, usize)>,
 }
 
-pub(crate) struct Chosen {
-    /// In the order of the offers.
+pub(crate) struct Selection {
+    /// Sorted by offer.
     pub sets: Vec<ChosenSet>,
     pub proven: bool,
 }
 
 impl SetOffer {
-    /// What a set of units with these prices and parts takes off: per unit where the offer says
-    /// which unit gets what, as a whole otherwise.
+    /// Returns the discount on a set whose units have these prices and parts. The discount is per unit if the
+    /// offer specifies which units get it, and for the whole set otherwise.
     pub fn discount(&self, units: &[(i64, usize)]) -> Discount {
         let whole = units.iter().map(|(value, _)| value).sum();
         match &*self.shape {
@@ -155,14 +158,14 @@ impl SetOffer {
             } => Discount::PerUnit(
                 units
                     .iter()
-                    .map(|&(value, part)| parts[part].reward.off(value))
+                    .map(|&(value, part)| parts[part].reward.discount_on(value))
                     .collect(),
             ),
             Shape::Parts {
                 whole: Reward::Percent(rate),
                 ..
             } => Discount::PerUnit(units.iter().map(|(v, _)| percent_of(*v, *rate)).collect()),
-            Shape::Parts { whole: reward, .. } => Discount::Whole(reward.off(whole)),
+            Shape::Parts { whole: reward, .. } => Discount::Whole(reward.discount_on(whole)),
             Shape::Cheapest {
                 of,
                 units: free,
@@ -172,30 +175,30 @@ impl SetOffer {
                 order.sort_by_key(|at| (-units[*at].0, *at));
                 let mut off = vec![0; units.len()];
                 for &at in order.iter().skip((of - free) as usize) {
-                    off[at] = reward.off(units[at].0);
+                    off[at] = reward.discount_on(units[at].0);
                 }
                 Discount::PerUnit(off)
             }
             Shape::Different { tiers } => {
-                Discount::Whole(titles_off(tiers, units.len(), whole).unwrap_or(0))
+                Discount::Whole(distinct_set_discount(tiers, units.len(), whole).unwrap_or(0))
             }
         }
     }
 }
 
 impl SetOffer {
-    /// What a set of units with these prices and parts takes off in all.
-    pub fn whole_discount(&self, units: &[(i64, usize)]) -> i64 {
+    /// Returns the total discount on a set whose units have these prices and parts.
+    pub fn total_discount(&self, units: &[(i64, usize)]) -> i64 {
         if let Shape::Parts { parts, whole } = &*self.shape {
             let values = units.iter().map(|(value, _)| *value);
             return match whole {
                 Reward::Nothing => {
                     let offs = units.iter();
-                    offs.map(|&(value, part)| parts[part].reward.off(value))
+                    offs.map(|&(value, part)| parts[part].reward.discount_on(value))
                         .sum()
                 }
                 Reward::Percent(rate) => values.map(|value| percent_of(value, *rate)).sum(),
-                reward => reward.off(values.sum()),
+                reward => reward.discount_on(values.sum()),
             };
         }
         match self.discount(units) {
@@ -205,25 +208,25 @@ impl SetOffer {
     }
 }
 
-/// What a set gains: what it takes off less what its units would get alone.
-fn gain_of(set: &ChosenSet, kinds: &[Kind], offers: &[SetOffer]) -> i64 {
+/// Returns a set's gain: its discount minus the standalone discounts of its units.
+fn gain_of(set: &ChosenSet, kinds: &[UnitKind], offers: &[SetOffer]) -> i64 {
     let units = set.units.iter();
     let units: Vec<(i64, usize)> = units
         .map(|(kind, part)| (kinds[*kind].value, *part))
         .collect();
-    let alone = set.units.iter().map(|(kind, _)| kinds[*kind].alone);
-    offers[set.offer].whole_discount(&units) - alone.sum::<i64>()
+    let standalone = set.units.iter().map(|(kind, _)| kinds[*kind].standalone);
+    offers[set.offer].total_discount(&units) - standalone.sum::<i64>()
 }
 
-/// What a set takes off.
+/// The discount on a set.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Discount {
     PerUnit(Vec<i64>),
     Whole(i64),
 }
 
-/// What a set of so many different titles gets off: a share is for so many and more, a price for just as
-/// many. `None` where they are no set.
+/// Returns the tier for a set with this many distinct titles, or `None` if there is none. A percentage tier
+/// applies to at least its number of titles, and a fixed-price tier to exactly that number.
 fn tier_of(tiers: &[(u32, Reward)], titles: usize) -> Option<(u32, Reward)> {
     let reached = tiers.iter().rev();
     let mut reached = reached.skip_while(|(from, _)| *from as usize > titles);
@@ -232,29 +235,29 @@ fn tier_of(tiers: &[(u32, Reward)], titles: usize) -> Option<(u32, Reward)> {
     (!is_priced || *from as usize == titles).then_some((*from, *reward))
 }
 
-/// What a set of so many different titles that cost `worth` gets off.
-fn titles_off(tiers: &[(u32, Reward)], titles: usize, worth: i64) -> Option<i64> {
+/// Returns the discount on a set with this many distinct titles and a total price of `worth`.
+fn distinct_set_discount(tiers: &[(u32, Reward)], titles: usize, worth: i64) -> Option<i64> {
     let (_, reward) = tier_of(tiers, titles)?;
-    Some(reward.off(worth))
+    Some(reward.discount_on(worth))
 }
 
-/// At least what a unit adds to what a set of different titles gets off: of a price each bears its part.
-fn title_adds(tiers: &[(u32, Reward)], value: i64) -> i64 {
+/// Returns an upper bound on a unit's contribution to the discount of a distinct-item set. A fixed set price
+/// is divided evenly among the units.
+fn title_discount_bound(tiers: &[(u32, Reward)], value: i64) -> i64 {
     let adds = tiers.iter().map(|(titles, reward)| match reward {
         Reward::Price(price) => value - price / i64::from(*titles),
-        reward => reward.off(value),
+        reward => reward.discount_on(value),
     });
-    // One more for the rounding of a set as a whole.
+    // Add one to allow for rounding on the whole set.
     adds.max().unwrap_or(0) + 1
 }
 
-/// Whether a set that is being put together leaves one more unit of a kind, of which so many are there. Of
-/// each of its units the set says kind and part.
-fn leaves_one(set: &[(usize, usize)], kind: usize, there: usize) -> bool {
-    set.iter().filter(|(other, _)| *other == kind).count() < there
+/// Whether a partial set, given as (kind, part) pairs, uses fewer than `available` units of a kind.
+fn has_unit_left(set: &[(usize, usize)], kind: usize, available: usize) -> bool {
+    set.iter().filter(|(other, _)| *other == kind).count() < available
 }
 
-/// Whether such a set has a unit with the title of a kind already.
+/// Whether a partial set already has a unit with the same title as `kind`.
 fn has_title<T: PartialEq>(
     set: &[(usize, usize)],
     kind: usize,
@@ -267,19 +270,19 @@ fn has_title<T: PartialEq>(
 /// finished, so a little more may be spent.
 pub(crate) const WORK_MAX: u64 = 900_000;
 
-/// One part in this many is reserved for the greedy solution.
-const SIMPLE_OF: u64 = 4;
+/// `1 / GREEDY_BUDGET_DIVISOR` of the budget is reserved for the greedy solution.
+const GREEDY_BUDGET_DIVISOR: u64 = 4;
 
 /// The remaining budget of the search. It counts steps, not time, so that every lane finds the same result.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Work {
+pub(crate) struct WorkBudget {
     left: u64,
     spent: u64,
 }
 
-impl Work {
-    pub fn new(most: u64) -> Work {
-        Work {
+impl WorkBudget {
+    pub fn new(most: u64) -> WorkBudget {
+        WorkBudget {
             left: most,
             spent: 0,
         }
@@ -298,51 +301,53 @@ impl Work {
         self.spent = self.spent.saturating_add(steps);
     }
 
-    /// A part of the budget, to be charged with `spend` afterwards.
-    pub fn at_most(&self, most: u64) -> Work {
-        Work::new(self.left.min(most))
+    /// Returns a sub-budget of at most `most` steps. The caller must charge its usage to this budget with
+    /// `spend` afterward.
+    pub fn sub_budget(&self, most: u64) -> WorkBudget {
+        WorkBudget::new(self.left.min(most))
     }
 }
 
-/// How sets are searched for.
+/// The strategy for choosing sets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Search {
-    /// The best there are.
+pub(crate) enum SearchStrategy {
+    /// Search for the optimal sets.
     Best,
-    /// Greedily, the offer that gains most first: the baseline for the best.
+    /// Take the offer with the largest gain first. This is the baseline for `Best`.
     Greedy,
 }
 
-/// Chooses the sets that gain the most. Kinds come dearest first.
+/// Chooses the sets with the largest total gain. Kinds must be sorted most expensive first.
 ///
-/// A gain of `beat` or less is of no use to the caller, which cuts much of a search off. If nothing gains more, the
-/// answer is any sets, and `proven` says that this is sure.
+/// The caller has no use for a gain of `cutoff` or less, which prunes much of the search. If no solution
+/// gains more, the returned sets are arbitrary, and `proven` reports whether that was established.
 pub(crate) fn choose(
-    mut kinds: Vec<Kind>,
+    mut kinds: Vec<UnitKind>,
     offers: &[SetOffer],
-    (search, beat): (Search, i64),
-    work: &mut Work,
-) -> Chosen {
-    let mut chosen = Chosen {
+    (search, cutoff): (SearchStrategy, i64),
+    work: &mut WorkBudget,
+) -> Selection {
+    let mut chosen = Selection {
         sets: Vec::new(),
         proven: true,
     };
-    let best = dominant::narrow(&mut kinds, offers);
+    let best = presolve::reduce(&mut kinds, offers);
     // Most kinds are now in no offer, so the search gets only the others.
     let original_index =
-        Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].places.is_empty()));
+        Vec::from_iter((0..kinds.len()).filter(|at| !kinds[*at].placements.is_empty()));
     if original_index.is_empty() {
         return chosen;
     }
-    kinds.retain(|kind| !kind.places.is_empty());
+    kinds.retain(|kind| !kind.placements.is_empty());
     let kinds = kinds.as_slice();
-    let worth = Worth::of(kinds, offers, &best);
+    let worth = OfferBounds::of(kinds, offers, &best);
     let mut components = components(kinds, offers.len());
-    // The smallest first, so that one that cannot finish does not use up the budget of the others.
+    // Solve the smallest components first, so that one that cannot finish does not use up the budget of the
+    // others.
     components.sort_by_cached_key(|component| (component.len(), component[0]));
     // The reserve gives every component at least a greedy solution.
-    let mut simple = work.at_most(work.left() / SIMPLE_OF);
-    let mut exact = work.at_most(work.left() - simple.left());
+    let mut greedy_work = work.sub_budget(work.left() / GREEDY_BUDGET_DIVISOR);
+    let mut exact = work.sub_budget(work.left() - greedy_work.left());
     let last = components.len().saturating_sub(1);
     for (place, component) in components.into_iter().enumerate() {
         let gained = || {
@@ -352,28 +357,31 @@ pub(crate) fn choose(
                 .map(|set| gain_of(set, kinds, offers))
                 .sum::<i64>()
         };
-        let beat = if place == last && beat > 0 {
-            beat - gained()
+        let cutoff = if place == last && cutoff > 0 {
+            cutoff - gained()
         } else {
             0
         };
-        let (sets, proven) = match component.iter().all(|at| is_equal(&offers[*at])) {
-            _ if search == Search::Greedy => (
+        let (sets, proven) = match component
+            .iter()
+            .all(|at| is_plain_n_for_price(&offers[*at]))
+        {
+            _ if search == SearchStrategy::Greedy => (
                 label_setting::greedy((kinds, &worth), offers, &component, work).1,
                 false,
             ),
-            true => equal_sets(kinds, offers, &component, &mut exact),
+            true => solve_n_for_price(kinds, offers, &component, &mut exact),
             false => label_setting::solve(
                 (kinds, &worth),
                 offers,
-                (&component, beat),
-                [&mut exact, &mut simple],
+                (&component, cutoff),
+                [&mut exact, &mut greedy_work],
             ),
         };
         chosen.sets.extend(sets);
         chosen.proven &= proven;
     }
-    work.spend(exact.spent() + simple.spent());
+    work.spend(exact.spent() + greedy_work.spent());
     for (kind, _) in chosen.sets.iter_mut().flat_map(|set| &mut set.units) {
         *kind = original_index[*kind];
     }
@@ -382,51 +390,51 @@ pub(crate) fn choose(
 }
 
 /// Groups of offers that share units, directly or through others.
-fn components(kinds: &[Kind], offers: usize) -> Vec<Vec<usize>> {
-    let mut leader: Vec<usize> = (0..offers).collect();
-    fn find(leader: &mut [usize], mut at: usize) -> usize {
-        while leader[at] != at {
-            leader[at] = leader[leader[at]];
-            at = leader[at];
+fn components(kinds: &[UnitKind], offers: usize) -> Vec<Vec<usize>> {
+    let mut parents: Vec<usize> = (0..offers).collect();
+    fn find(parents: &mut [usize], mut at: usize) -> usize {
+        while parents[at] != at {
+            parents[at] = parents[parents[at]];
+            at = parents[at];
         }
         at
     }
     let mut touched = vec![false; offers];
     for kind in kinds {
-        let Some(first) = kind.places.first() else {
+        let Some(first) = kind.placements.first() else {
             continue;
         };
-        for place in kind.places.iter() {
+        for place in kind.placements.iter() {
             touched[place.offer] = true;
             let (a, b) = (
-                find(&mut leader, first.offer),
-                find(&mut leader, place.offer),
+                find(&mut parents, first.offer),
+                find(&mut parents, place.offer),
             );
-            leader[a.max(b)] = a.min(b);
+            parents[a.max(b)] = a.min(b);
         }
     }
     let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     for offer in (0..offers).filter(|offer| touched[*offer]) {
         groups
-            .entry(find(&mut leader, offer))
+            .entry(find(&mut parents, offer))
             .or_default()
             .push(offer);
     }
     groups.into_values().collect()
 }
 
-/// Whether it is "any n for a price", without limits.
-fn is_equal(offer: &SetOffer) -> bool {
-    offer.sets_max.is_none() && offer.cap.is_none() && equal_offer(offer).is_some()
+/// Whether the offer is "any n for a price" with no limit or cap.
+fn is_plain_n_for_price(offer: &SetOffer) -> bool {
+    offer.sets_max.is_none() && offer.cap.is_none() && as_n_for_price(offer).is_some()
 }
 
-fn equal_offer(offer: &SetOffer) -> Option<equal::SetOffer> {
+fn as_n_for_price(offer: &SetOffer) -> Option<matroid::SetOffer> {
     match &*offer.shape {
         Shape::Parts {
             parts,
             whole: Reward::Price(price),
         } => match parts.as_slice() {
-            [part] => Some(equal::SetOffer {
+            [part] => Some(matroid::SetOffer {
                 units: part.units,
                 price: *price,
             }),
@@ -436,30 +444,32 @@ fn equal_offer(offer: &SetOffer) -> Option<equal::SetOffer> {
     }
 }
 
-fn equal_sets(
-    kinds: &[Kind],
+fn solve_n_for_price(
+    kinds: &[UnitKind],
     offers: &[SetOffer],
     component: &[usize],
-    work: &mut Work,
+    work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
-    let units: Vec<equal::Units> = kinds
+    let units: Vec<matroid::UnitGroup> = kinds
         .iter()
         .map(|kind| {
-            let places = kind.places.iter().map(|place| place.offer);
-            equal::Units {
-                net: kind.value - kind.alone,
+            let placements = kind.placements.iter().map(|place| place.offer);
+            matroid::UnitGroup {
+                net: kind.value - kind.standalone,
                 count: kind.count,
-                sets: places
+                sets: placements
                     .filter(|at| component.binary_search(at).is_ok())
                     .collect(),
             }
         })
         .collect();
-    let chosen = equal::choose_sets(&units, work, |at| equal_offer(&offers[at]));
+    let chosen = matroid::choose_sets(&units, work, |at| as_n_for_price(&offers[at]));
     let mut sets = Vec::new();
     for choice in chosen.choices {
-        let size = equal_offer(&offers[choice.promotion]).map_or(1, |offer| offer.units as usize);
-        // The dearest together, so that the sets, and so the refunds, are the same everywhere.
+        let size =
+            as_n_for_price(&offers[choice.promotion]).map_or(1, |offer| offer.units as usize);
+        // Group the most expensive units together, so that the sets, and therefore the refunds, are
+        // deterministic.
         let mut taken = choice.taken;
         taken.sort_by_key(|(at, _)| *at);
         let units: Vec<(usize, usize)> = taken

@@ -1,8 +1,7 @@
-//! The worked examples that the tests in `cases` are made from, and that none of them is left out.
+//! Lists the worked examples behind the tests in `cases`, and checks that each one has a test.
 //!
-//! The examples themselves come as a file, `cases.json`, which is not the project's own. Where it is
-//! in the folder that `LANEMESH_DATA` names, or in `promotions` beside that folder, what is listed
-//! here is held against it.
+//! The examples come from a third-party file, `cases.json`. If that file is in the `LANEMESH_DATA` directory,
+//! or in a `promotions` directory next to it, this list is compared with it.
 
 use std::path::PathBuf;
 
@@ -10,10 +9,10 @@ use money::Rounding;
 use promotions::{Basket, Pricing};
 use serde_json::Value;
 
-/// The tests, to see which cases they name.
+/// The source of the tests, which is searched for case ids.
 const TESTS: &str = include_str!("cases.rs");
 
-/// A case by its id, what it takes off in cents, and what is paid with tax and fees.
+/// Each case's id, its discount, and its total including tax and fees, in cents.
 const CASES: [(&str, i64, i64); 28] = [
     ("opt-01", 2000, 2000),
     ("opt-03", 1200, 1800),
@@ -45,16 +44,15 @@ const CASES: [(&str, i64, i64); 28] = [
     ("return-04", 1399, 2798),
 ];
 
-/// The discount and the total of a case of the list are these.
-pub fn case(id: &str, basket: &Basket, pricing: &Pricing) {
+/// Asserts that a pricing has the discount and total listed for the case.
+pub fn assert_case(id: &str, basket: &Basket, pricing: &Pricing) {
     let listed = CASES.iter().find(|(listed, ..)| *listed == id);
     let (_, discount, total) = listed.unwrap_or_else(|| panic!("the case {id} is not listed"));
     assert_eq!(pricing.total().minor(), *discount, "{id}");
     assert_eq!(with_tax(pricing, basket).1, *total, "{id}");
 }
 
-/// Tax on what is left of each line, as the register computes it: added, or contained; and what is
-/// paid with it.
+/// Returns the tax added to the discounted lines, computed as the register does, and the total including it.
 pub fn with_tax(pricing: &Pricing, basket: &Basket) -> (i64, i64) {
     let (mut tax, mut total) = (0, 0);
     for line in &basket.lines {
@@ -73,23 +71,23 @@ fn every_case_has_a_test() {
     for (id, ..) in CASES {
         let named = format!("\"{id}\",");
         let works = of_tests.iter().any(|test| test.contains(&named));
-        assert!(works, "no test works {id}");
+        assert!(works, "no test covers {id}");
     }
 }
 
-/// `None` where the file is not there.
+/// Loads `cases.json`, or returns `None` if it is not available.
 fn cases_file() -> Option<Value> {
-    let folder = PathBuf::from(std::env::var_os("LANEMESH_DATA")?);
-    let beside = folder.join("../promotions");
-    let found = [folder, beside].map(|folder| std::fs::read(folder.join("cases.json")));
+    let dir = PathBuf::from(std::env::var_os("LANEMESH_DATA")?);
+    let beside = dir.join("../promotions");
+    let found = [dir, beside].map(|dir| std::fs::read(dir.join("cases.json")));
     let bytes = found.into_iter().find_map(Result::ok)?;
     Some(serde_json::from_slice(&bytes).unwrap())
 }
 
 #[test]
-fn the_list_is_that_of_the_file() {
+fn the_list_matches_the_cases_file() {
     let Some(file) = cases_file() else {
-        eprintln!("left out: LANEMESH_DATA names no folder with or beside promotions/cases.json");
+        eprintln!("skipped: promotions/cases.json is not in or next to LANEMESH_DATA");
         return;
     };
     let cases = file["cases"].as_array().unwrap();

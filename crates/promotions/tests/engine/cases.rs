@@ -1,14 +1,14 @@
-//! Worked examples of how promotion engines in use calculate, each under its mode: engines differ
-//! in where a remainder goes, whether percentages chain or add, and who wins among exclusives. A test
-//! names the cases of `case_list` that it works.
+//! Worked examples from other promotion engines, each run with the matching settings. Engines differ in where
+//! a remainder goes, whether percentages chain or add, and which exclusive promotion wins. Each test names
+//! the cases from `case_list` that it covers.
 
-use crate::case_list::{case, with_tax};
+use crate::case_list::{assert_case, with_tax};
 use crate::common::{NOON, basket, book, book_with, net, priced, unit_prices, usd};
 use money::Money;
 use promotions::{Explanation, Pricing, ReturnPolicy, Shopper, explain};
 
-/// `a 30: 1=20 2=10`, one word per promotion.
-fn shown(pricing: &Pricing) -> Vec<String> {
+/// Formats each applied promotion like `a 30: 1=20 2=10`.
+fn summarize(pricing: &Pricing) -> Vec<String> {
     let one = |applied: &promotions::AppliedPromotion| {
         let lines = applied.per_line.iter();
         let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
@@ -21,7 +21,7 @@ fn shown(pricing: &Pricing) -> Vec<String> {
 fn check_in(keys: &str, promotions: &[&str], lines: &[&str], expected: &[&str]) -> Pricing {
     let basket = basket(lines);
     let pricing = priced(&book_with(keys, promotions), &basket);
-    assert_eq!(shown(&pricing), expected, "{promotions:?} {lines:?}");
+    assert_eq!(summarize(&pricing), expected, "{promotions:?} {lines:?}");
     assert!(pricing.proven, "{promotions:?} {lines:?}");
     pricing
 }
@@ -30,14 +30,14 @@ fn check(promotions: &[&str], lines: &[&str], expected: &[&str]) -> Pricing {
     check_in("", promotions, lines, expected)
 }
 
-/// As `check`, of a case of the list.
+/// Like `check`, but also compares the result with a listed case.
 fn check_case(id: &str, promotions: &[&str], lines: &[&str], expected: &[&str]) -> Pricing {
     let pricing = check(promotions, lines, expected);
-    case(id, &basket(lines), &pricing);
+    assert_case(id, &basket(lines), &pricing);
     pricing
 }
 
-const DESK: [&str; 2] = [
+const DESK_PROMOTIONS: [&str; 2] = [
     r#"bogo: cheapest = { of = 2 }; items = ["keyboard", "mouse"]"#,
     r#"simple: percent_off = 40; items = ["keyboard", "mouse"]"#,
 ];
@@ -46,19 +46,19 @@ const DESK: [&str; 2] = [
 fn the_best_deal_is_found_among_competing_offers() {
     check_case(
         "opt-01",
-        &DESK,
+        &DESK_PROMOTIONS,
         &["keyboard 2 2000"],
         &["bogo 2000: 1=2000"],
     );
     check_case(
         "opt-03",
-        &DESK,
+        &DESK_PROMOTIONS,
         &["keyboard 1 2000", "mouse 1 1000"],
         &["simple 1200: 1=800 2=400"],
     );
     check_case(
         "opt-04",
-        &DESK,
+        &DESK_PROMOTIONS,
         &["keyboard 2 2000", "mouse 1 1000"],
         &["bogo 2000: 1=2000", "simple 400: 2=400"],
     );
@@ -74,7 +74,7 @@ fn the_largest_saving_first_is_not_always_best() {
 }
 
 #[test]
-fn different_titles_are_grouped_best() {
+fn distinct_titles_are_grouped_optimally() {
     let books = r#"books: different = [{ titles = 2, percent_off = 5 }, { titles = 3, percent_off = 10 }, { titles = 4, percent_off = 20 }, { titles = 5, percent_off = 25 }]; attributes = { kind = ["book"] }"#;
     let check = |copies: &[i64], expected: i64| {
         let lines: Vec<String> = copies
@@ -90,16 +90,16 @@ fn different_titles_are_grouped_best() {
         (basket, pricing)
     };
     let (basket, pricing) = check(&[2, 2, 2, 1, 1], 5120);
-    case("potter-01", &basket, &pricing);
+    assert_case("potter-01", &basket, &pricing);
     let (basket, pricing) = check(&[1, 1], 1520);
-    case("potter-02", &basket, &pricing);
+    assert_case("potter-02", &basket, &pricing);
     check(&[3], 2400);
     check(&[1, 1, 1, 1, 1], 3000);
     check(&[5, 5, 4, 5, 4], 14_120);
 }
 
 #[test]
-fn priority_orders_what_comes_off_the_basket() {
+fn total_discounts_apply_in_priority_order() {
     let ten = r#"ten: total_amount_off = "10.00"; priority = 1"#;
     let fifth = "fifth: total_percent_off = 20; priority = 4";
     check_case(
@@ -111,12 +111,12 @@ fn priority_orders_what_comes_off_the_basket() {
 }
 
 #[test]
-fn an_exclusive_promotion_stands_alone() {
+fn an_exclusive_promotion_excludes_all_others() {
     let ten = r#"ten: total_amount_off = "10.00"; priority = 5"#;
     let fifth = r#"fifth: total_percent_off = 20; priority = 1; exclusive = "always""#;
     let lines = ["mug 1 10000"];
     check_case("stack-03", &[ten, fifth], &lines, &["fifth 2000: 1=2000"]);
-    // It wins although others would give more; unless it is to win only where it is better.
+    // It wins even though others would save more, unless it is exclusive only if better.
     let half = "half: total_percent_off = 50";
     check(&[half, fifth], &["mug 1 10000"], &["fifth 2000: 1=2000"]);
     let better = fifth.replace("always", "if-better");
@@ -138,8 +138,8 @@ fn groups_compound_within_and_compete_across() {
         &["p 1 10000"],
         &["a 1000: 1=1000", "b 1800: 1=1800"],
     );
-    case("concur-01", &basket(&["p 1 10000"]), &pricing);
-    // The reverse: the best of each group, one group after the other.
+    assert_case("concur-01", &basket(&["p 1 10000"]), &pricing);
+    // The reverse: take the best promotion of each group, and apply the groups in sequence.
     let groups = "[[group]]\nid = \"first\"\n[[group]]\nid = \"second\"\n";
     check_in(
         groups,
@@ -166,21 +166,21 @@ fn percentages_chain_or_add() {
         &["p 1 10000"],
         &["five 450: 1=450", "ten 1000: 1=1000"],
     );
-    case("chain-01", &basket(&["p 1 10000"]), &pricing);
+    assert_case("chain-01", &basket(&["p 1 10000"]), &pricing);
     let pricing = check_in(
         &group("add"),
         &promotions,
         &["p 1 10000"],
         &["five 500: 1=500", "ten 1000: 1=1000"],
     );
-    case("chain-02", &basket(&["p 1 10000"]), &pricing);
+    assert_case("chain-02", &basket(&["p 1 10000"]), &pricing);
     check_in(
         &group("first"),
         &promotions,
         &["p 1 10000"],
         &["ten 1000: 1=1000"],
     );
-    // Off the basket they chain, unless their group adds.
+    // Total discounts chain, unless their group adds them.
     let totals = [
         r#"five: total_percent_off = 5; group = "g""#,
         r#"ten: total_percent_off = 10; priority = 1; group = "g""#,
@@ -200,7 +200,7 @@ fn percentages_chain_or_add() {
 }
 
 #[test]
-fn a_threshold_reads_the_running_total_and_says_what_is_missing() {
+fn a_threshold_uses_the_running_total_and_reports_the_shortfall() {
     let promotions = [
         "first: total_percent_off = 10; priority = 2",
         r#"second: total_percent_off = 20; priority = 1; needs = [{ spend_over = "100.00", of = "running" }]"#,
@@ -210,9 +210,9 @@ fn a_threshold_reads_the_running_total_and_says_what_is_missing() {
     let book = book(&promotions);
     let explained = explain(&book, &basket(&lines), &Shopper::default(), NOON);
     let second = &explained.verdicts[1];
-    // The running total is 94.50; more than 100.00 is 5.51 away.
+    // The running total is 94.50, so exceeding 100.00 takes another 5.51.
     assert_eq!(second.why, Explanation::ShortOfAmount { amount: usd(551) });
-    // On the list price it is reached.
+    // Based on the list price, the threshold is reached.
     let on_list = promotions[1].replace(", of = \"running\"", "");
     check(
         &[promotions[0], &on_list],
@@ -222,7 +222,7 @@ fn a_threshold_reads_the_running_total_and_says_what_is_missing() {
 }
 
 #[test]
-fn the_highest_step_that_is_reached_is_given_in_whatever_order_they_are_written() {
+fn the_highest_reached_step_applies_regardless_of_file_order() {
     let fifty = r#"{ spend = "50.00", amount_off = "5.00" }"#;
     let hundred = r#"{ spend = "100.00", percent_off = 15 }"#;
     for steps in [[fifty, hundred], [hundred, fifty]] {
@@ -233,7 +233,7 @@ fn the_highest_step_that_is_reached_is_given_in_whatever_order_they_are_written(
 }
 
 #[test]
-fn one_thing_qualifies_and_another_is_rewarded() {
+fn one_item_qualifies_and_another_is_rewarded() {
     check_case(
         "cross-01",
         &[
@@ -252,23 +252,23 @@ fn one_thing_qualifies_and_another_is_rewarded() {
 }
 
 #[test]
-fn one_promotion_gives_two_things() {
+fn a_promotion_can_have_two_benefits() {
     let jackets = r#"jackets: needs = [{ spend = "500.00" }]; [[promotion.gives]]; percent_off = 20; items = ["jacket"]; [[promotion.gives]]; total_amount_off = "50.00""#;
     let lines = ["jacket 7 10000"];
     check_case("cross-02", &[jackets], &lines, &["jackets 19000: 1=19000"]);
-    // Of that, 140.00 are off the jackets themselves.
+    // Of that discount, 140.00 is on the jackets themselves.
     let line_alone =
         r#"jackets: percent_off = 20; items = ["jacket"]; needs = [{ spend = "500.00" }]"#;
     check(&[line_alone], &lines, &["jackets 14000: 1=14000"]);
-    // Two percentages of one promotion add.
+    // Two percentages in the same promotion add up.
     let shirts = r#"shirts: [[promotion.gives]]; percent_off = 20; price_from = "30.00"; price_to = "150.00"; [[promotion.gives]]; percent_off = 10; items = ["shirt"]"#;
     let lines = ["shirt 1 10000", "mug 1 2000"];
     check_case("multi-02", &[shirts], &lines, &["shirts 3000: 1=3000"]);
 }
 
 #[test]
-fn sets_repeat_and_a_free_unit_must_be_there() {
-    // One free for three paid is one of every four; of 75, 18, and three are left.
+fn sets_repeat_and_need_the_free_unit_in_the_basket() {
+    // "Buy three, get one free" means one of every four. With 75 units, 18 are free and three are left over.
     let of_four = r#"cabinets: cheapest = { of = 4 }; items = ["cabinet"]"#;
     let pricing = check(
         &[of_four],
@@ -276,11 +276,11 @@ fn sets_repeat_and_a_free_unit_must_be_there() {
         &["cabinets 576000: 1=576000"],
     );
     assert_eq!(pricing.applied[0].times, 18);
-    // For 75 paid 25 are free.
+    // With 75 paid units, 25 are free.
     let lines = ["cabinet 100 32000"];
     let pricing = check(&[of_four], &lines, &["cabinets 800000: 1=800000"]);
     assert_eq!(pricing.applied[0].times, 25);
-    case("bxgy-02", &basket(&lines), &pricing);
+    assert_case("bxgy-02", &basket(&lines), &pricing);
     // One of every three free: 25 of 75.
     let of_three =
         r#"cabinets: cheapest = { of = 3 }; items = ["cabinet"]; spread_over = "reward""#;
@@ -315,7 +315,7 @@ fn sets_repeat_and_a_free_unit_must_be_there() {
 }
 
 #[test]
-fn tax_is_on_what_is_left() {
+fn tax_is_computed_on_the_discounted_price() {
     let check = |promotion: &str, line: &str, expected: (i64, i64)| {
         let basket = crate::common::basket(&[line]);
         let pricing = priced(&book(&[promotion]), &basket);
@@ -324,20 +324,20 @@ fn tax_is_on_what_is_left() {
     };
     let fifth = r#"fifth: percent_off = 20; items = ["cabinet"]; needs = [{ spend = "320.00", tax = "net" }]"#;
     let (basket, pricing) = check(fifth, "cabinet 1 32000 tax:15", (3840, 29_440));
-    case("tax-01", &basket, &pricing);
+    assert_case("tax-01", &basket, &pricing);
     check(fifth, "cabinet 1 36800 vat:15", (0, 29_440));
     check(fifth, "cabinet 1 36799 vat:15", (0, 36_799));
     let ten = r#"ten: total_amount_off = "10.00""#;
     let (basket, pricing) = check(ten, "item 1 5000 tax:20", (800, 4800));
-    case("tax-04", &basket, &pricing);
+    assert_case("tax-04", &basket, &pricing);
     let (basket, pricing) = check(ten, "item 1 6000 vat:20", (0, 5000));
-    case("tax-05", &basket, &pricing);
+    assert_case("tax-05", &basket, &pricing);
     let gross = r#"fifth: percent_off = 20; items = ["cabinet"]; needs = [{ spend = "368.00", tax = "gross" }]"#;
     check(gross, "cabinet 1 32000 tax:15", (3840, 29_440));
 }
 
 #[test]
-fn a_basket_is_never_paid_out_and_a_fee_is_left_alone() {
+fn discounts_never_exceed_the_total_and_skip_fees() {
     let ten = r#"ten: total_amount_off = "10.00""#;
     let lines = ["item 1 100 tax:20", "shipping 1 500 fee"];
     let pricing = check_case("floor-01", &[ten], &lines, &["ten 100: 1=100"]);
@@ -348,7 +348,7 @@ fn a_basket_is_never_paid_out_and_a_fee_is_left_alone() {
 }
 
 #[test]
-fn what_does_not_divide_goes_where_the_promotion_says() {
+fn the_remainder_follows_the_remainder_rule() {
     let off = |amount: &str, more: &str| format!("off: total_amount_off = \"{amount}\"{more}");
     check_case(
         "prorate-01",
@@ -386,7 +386,7 @@ fn what_does_not_divide_goes_where_the_promotion_says() {
 }
 
 #[test]
-fn what_a_floor_holds_back_is_borne_by_the_others() {
+fn discount_blocked_by_a_floor_moves_to_other_lines() {
     let pricing = check_case(
         "floor-03",
         &[r#"off: total_amount_off = "25.00""#],
@@ -398,24 +398,24 @@ fn what_a_floor_holds_back_is_borne_by_the_others() {
 }
 
 #[test]
-fn units_that_earned_and_units_that_received_bear_a_set_together() {
+fn a_set_discount_is_spread_over_qualifying_and_rewarded_units() {
     let ties = r#"ties: set = { parts = [{ units = 2, items = ["shirt"] }, { units = 1, items = ["tie"], percent_off = 10 }] }"#;
     let lines = ["shirt 5 1000", "tie 3 1000"];
     let pricing = check_case("return-00", &[ties], &lines, &["ties 200: 1=132 2=68"]);
     assert_eq!(unit_prices(&pricing, 1), [1000, 967, 967, 967, 967]);
     assert_eq!(unit_prices(&pricing, 2), [1000, 966, 966]);
-    // Two shirts of a set bore 66 of its 100.
-    case("return-01", &basket(&lines), &pricing);
+    // The two shirts of a set carry 66 of its 100 discount.
+    assert_case("return-01", &basket(&lines), &pricing);
     let refund = pricing.refund(1, 0, 2, ReturnPolicy::Prorated);
     assert_eq!(refund, Some(usd(1934)));
-    // Or only those that received.
+    // Alternatively, only the rewarded units carry the discount.
     let kept = format!("{ties}; spread_over = \"reward\"");
     let pricing = check(&[&kept], &lines, &["ties 200: 2=200"]);
     assert_eq!(unit_prices(&pricing, 2), [1000, 900, 900]);
 }
 
 #[test]
-fn two_bought_one_free() {
+fn buy_two_get_one_free() {
     let free = r#"free: cheapest = { of = 3 }; items = ["a"]"#;
     let lines = ["a 3 1399"];
     let pricing = check_case("return-04", &[free], &lines, &["free 1399: 1=1399"]);

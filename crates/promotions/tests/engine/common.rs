@@ -1,4 +1,4 @@
-//! Baskets and books in a few words, for tests.
+//! Test helpers for building baskets and books from short strings.
 
 use std::collections::BTreeMap;
 
@@ -19,9 +19,10 @@ pub const NOON: Instant = Instant {
     offset_minutes: -240,
 };
 
-/// Lines like `apple 3 99`: item, pieces (or `455g`, `1.5lb`), unit price in cents, and after that any of
-/// `in:DEPARTMENT`, `by:BRAND`, `floor:CENTS`, `gtin:NUMBER`, `tax:PERCENT`, `vat:PERCENT` (contained), `fee`, or
-/// an attribute `size=1l`. The department is the item's name where it is not stated.
+/// Builds a basket from lines like `apple 3 99`: item, pieces (or a weight such as `455g` or `1.5lb`), and
+/// unit price in cents. Optional words may follow: `in:DEPARTMENT`, `by:BRAND`, `floor:CENTS`, `gtin:NUMBER`,
+/// `tax:PERCENT`, `vat:PERCENT` (included in the price), `fee`, or an attribute such as `size=1l`. The
+/// department defaults to the item's name.
 pub fn basket(lines: &[&str]) -> Basket {
     let lines = lines
         .iter()
@@ -30,19 +31,19 @@ pub fn basket(lines: &[&str]) -> Basket {
     Basket::new(Currency::USD, lines.collect())
 }
 
-/// Hands over a coupon by the code on it.
-pub fn hand_over(basket: &mut Basket, code: &str) {
+/// Adds a coupon to the basket, given its barcode.
+pub fn present_coupon(basket: &mut Basket, code: &str) {
     let rules = CodeRules {
         layouts: &[],
         currency: Currency::USD,
         this_year: 2026,
     };
     let ScannedCode::Coupon(coupon) = ScannedCode::parse(code, &rules).unwrap() else {
-        panic!("{code} is no coupon");
+        panic!("{code} is not a coupon");
     };
     *basket.coupons.entry(coupon.name()).or_default() += 1;
-    let asks = basket.asks.entry(coupon.name()).or_default();
-    asks.extend(coupon.asks);
+    let requirements = basket.coupon_requirements.entry(coupon.name()).or_default();
+    requirements.extend(coupon.requirements);
 }
 
 fn line(text: &str, number: u32) -> BasketLine {
@@ -77,12 +78,12 @@ fn line(text: &str, number: u32) -> BasketLine {
     line
 }
 
-/// A book. Each promotion is its id, a colon, and its keys, divided by `; `.
+/// Builds a book. Each promotion is written as its id, a colon, and its keys separated by `; `.
 pub fn book(promotions: &[&str]) -> CompiledBook {
     compiled(&file(promotions))
 }
 
-/// As `book`, with keys of the file before.
+/// Like `book`, with additional top-level keys.
 pub fn book_with(keys: &str, promotions: &[&str]) -> CompiledBook {
     let text = file(promotions);
     compiled(&text.replacen("schema = 1\n", &format!("schema = 1\n{keys}\n"), 1))
@@ -104,15 +105,15 @@ fn compiled(text: &str) -> CompiledBook {
     CompiledBook::compile(&file, Currency::USD).unwrap_or_else(|p| panic!("{text}\n{p:#?}"))
 }
 
-/// Prices a basket at noon for nobody in particular, and checks what holds for every pricing.
+/// Prices a basket at noon for an anonymous customer, and checks the invariants of the result.
 pub fn priced(book: &CompiledBook, basket: &Basket) -> Pricing {
     let pricing = evaluate(book, basket, &Shopper::default(), NOON);
-    assert_sound(&pricing, basket);
+    assert_invariants(&pricing, basket);
     pricing
 }
 
-/// Parts sum to their wholes, nothing is negative or below a floor.
-pub fn assert_sound(pricing: &Pricing, basket: &Basket) {
+/// Asserts that parts sum to their totals, and that no price is negative or below its floor.
+pub fn assert_invariants(pricing: &Pricing, basket: &Basket) {
     let mut by_line: BTreeMap<u32, i64> = BTreeMap::new();
     for applied in &pricing.applied {
         let parts = applied.per_line.iter().map(|(_, part)| part.minor());
@@ -146,13 +147,13 @@ pub fn assert_sound(pricing: &Pricing, basket: &Basket) {
     }
 }
 
-/// What the basket costs after all discounts, before added tax.
+/// Returns the basket's total after all discounts, before added tax.
 pub fn net(pricing: &Pricing, basket: &Basket) -> i64 {
     let gross: i64 = basket.lines.iter().map(|line| line.extended.minor()).sum();
     gross - pricing.total().minor()
 }
 
-/// What each unit of a line costs, the dearest first.
+/// Returns the price of each unit of a line, most expensive first.
 pub fn unit_prices(pricing: &Pricing, line: u32) -> Vec<i64> {
     let units = pricing.units.iter().filter(|units| units.line == line);
     units

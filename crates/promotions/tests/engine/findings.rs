@@ -1,4 +1,4 @@
-//! What `check` finds fault with, and what a customer is told of.
+//! Tests the warnings from `check` and the hints shown to customers.
 
 use catalog::Attributes;
 use money::{Currency, Money};
@@ -6,10 +6,10 @@ use promotions::{CheckItem, PromotionFile, PromotionId, Shopper, check, evaluate
 
 use crate::common::{NOON, basket, book};
 
-fn found(promotions: &str, goods: &[(&str, &str, i64)], expected: &[&str]) {
+fn check_findings(promotions: &str, items: &[(&str, &str, i64)], expected: &[&str]) {
     let file = PromotionFile::parse(&format!("schema = 1\n{promotions}"))
         .unwrap_or_else(|problems| panic!("{problems:#?}"));
-    let goods: Vec<CheckItem> = goods
+    let items: Vec<CheckItem> = items
         .iter()
         .map(|&(item, department, price)| CheckItem {
             item: item.into(),
@@ -22,7 +22,7 @@ fn found(promotions: &str, goods: &[(&str, &str, i64)], expected: &[&str]) {
             fee: department == "fees",
         })
         .collect();
-    let findings = check(&file, Currency::USD, &goods);
+    let findings = check(&file, Currency::USD, &items);
     let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
     assert_eq!(shown, expected, "{promotions}");
 }
@@ -32,9 +32,10 @@ fn promotion(id: &str, keys: &str) -> String {
 }
 
 #[test]
-fn what_can_never_be_given_is_found() {
-    let goods = [("1", "dairy", 99), ("2", "dairy", 149), ("3", "fees", 490)];
-    let check = |keys: &str, expected: &[&str]| found(&promotion("a", keys), &goods, expected);
+fn reports_promotions_that_can_never_apply() {
+    let items = [("1", "dairy", 99), ("2", "dairy", 149), ("3", "fees", 490)];
+    let check =
+        |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
     check("percent_off = 10\ndepartments = [\"dairy\"]", &[]);
     check(
         "percent_off = 10\nitems = [\"1\", \"9\"]",
@@ -44,10 +45,10 @@ fn what_can_never_be_given_is_found() {
         "percent_off = 10\ndepartments = [\"dariy\"]",
         &[
             "line 2: a: the department 'dariy' is not in the catalog",
-            "line 2: a: nothing in the catalog is what it is for",
+            "line 2: a: it matches no item in the catalog",
         ],
     );
-    let nothing = ["line 2: a: nothing in the catalog is what it is for"];
+    let nothing = ["line 2: a: it matches no item in the catalog"];
     for (kind, is_there) in [("yes", true), ("no", false)] {
         let keys = format!("percent_off = 10\nattributes = {{ organic = [\"{kind}\"] }}");
         let unknown = [
@@ -63,7 +64,7 @@ fn what_can_never_be_given_is_found() {
     );
     check(
         "n_for = { units = 2, price = \"2.98\" }\ndepartments = [\"dairy\"]",
-        &["line 2: a: the set never costs less than its units"],
+        &["line 2: a: the set price is never lower than the regular price of its units"],
     );
     check(
         "n_for = { units = 2, price = \"2.97\" }\ndepartments = [\"dairy\"]",
@@ -71,18 +72,18 @@ fn what_can_never_be_given_is_found() {
     );
     check(
         "set = { price = \"2.48\", parts = [{ items = [\"1\"] }, { items = [\"2\"] }] }",
-        &["line 2: a: the set never costs less than its units"],
+        &["line 2: a: the set price is never lower than the regular price of its units"],
     );
     check(
         "price = \"1.49\"\ndepartments = [\"dairy\"]",
-        &["line 2: a: all of its goods cost no more already"],
+        &["line 2: a: all of its items already cost that price or less"],
     );
 }
 
 #[test]
-fn what_gives_goods_away_is_found() {
+fn reports_promotions_that_give_items_away() {
     let check = |keys: &str, expected: &[&str]| {
-        found(&promotion("a", keys), &[("1", "dairy", 99)], expected);
+        check_findings(&promotion("a", keys), &[("1", "dairy", 99)], expected);
     };
     let away = "line 2: a: it takes 90% or more off, without any limit";
     check("percent_off = 90\nitems = [\"1\"]", &[away]);
@@ -99,13 +100,13 @@ fn what_gives_goods_away_is_found() {
     check("total_percent_off = 95", &[away]);
     check(
         "amount_off = \"0.99\"\nitems = [\"1\"]",
-        &["line 2: a: it makes the cheapest of its goods free"],
+        &["line 2: a: it makes the cheapest of its items free"],
     );
     check("amount_off = \"0.98\"\nitems = [\"1\"]", &[]);
 }
 
 #[test]
-fn what_is_sold_for_less_than_it_costs_is_found() {
+fn reports_items_sold_below_cost() {
     let check = |keys: &str, expected: &[&str]| {
         let text = format!("schema = 1\n{}", promotion("a", keys));
         let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
@@ -121,7 +122,7 @@ fn what_is_sold_for_less_than_it_costs_is_found() {
             attributes: Attributes::default(),
             fee: false,
         };
-        let goods = [
+        let items = [
             ("1", 100, Some(80), None),
             ("2", 200, Some(170), None),
             ("3", 90, None, None),
@@ -129,19 +130,21 @@ fn what_is_sold_for_less_than_it_costs_is_found() {
             ("5", 500, Some(360), Some(350)),
         ]
         .map(item);
-        let findings = check(&file, Currency::USD, &goods);
+        let findings = check(&file, Currency::USD, &items);
         let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
         assert_eq!(shown, expected, "{keys}");
     };
     check(
         "percent_off = 40\nitems = [\"4\"]",
-        &["line 2: a: it would take '4' to 3.00, below its floor of 3.50: less is taken off"],
+        &[
+            "line 2: a: it would take '4' to 3.00, below its floor of 3.50, so the discount is reduced",
+        ],
     );
     check(
         "percent_off = 90\nitems = [\"5\"]\ncap = \"9.00\"",
         &[
-            "line 2: a: '5' is then sold for 3.50, and costs 3.60",
-            "line 2: a: it would take '5' to 0.50, below its floor of 3.50: less is taken off",
+            "line 2: a: '5' would sell for 3.50, below its cost of 3.60",
+            "line 2: a: it would take '5' to 0.50, below its floor of 3.50, so the discount is reduced",
         ],
     );
     check("percent_off = 30\nitems = [\"4\"]", &[]);
@@ -149,34 +152,34 @@ fn what_is_sold_for_less_than_it_costs_is_found() {
     check(&format!("percent_off = 15\n{dairy}"), &[]);
     check(
         &format!("percent_off = 20\n{dairy}"),
-        &["line 2: a: '2' is then sold for 1.60, and costs 1.70"],
+        &["line 2: a: '2' would sell for 1.60, below its cost of 1.70"],
     );
     check("percent_off = 50\nitems = [\"3\"]", &[]);
     check(
         "amount_off = \"0.25\"\nitems = [\"1\"]",
-        &["line 2: a: '1' is then sold for 0.75, and costs 0.80"],
+        &["line 2: a: '1' would sell for 0.75, below its cost of 0.80"],
     );
     check(
         "n_for = { units = 2, price = \"1.50\" }\nitems = [\"1\"]",
-        &["line 2: a: '1' is then sold for 0.75, and costs 0.80"],
+        &["line 2: a: '1' would sell for 0.75, below its cost of 0.80"],
     );
     check("cheapest = { of = 6 }\nitems = [\"1\"]", &[]);
     check(
         "cheapest = { of = 4 }\nitems = [\"1\"]",
-        &["line 2: a: '1' is then sold for 0.75, and costs 0.80"],
+        &["line 2: a: '1' would sell for 0.75, below its cost of 0.80"],
     );
     check(
         "different = [{ titles = 2, percent_off = 30 }]\nitems = [\"1\", \"2\"]",
-        &["line 2: a: '2' is then sold for 1.40, and costs 1.70"],
+        &["line 2: a: '2' would sell for 1.40, below its cost of 1.70"],
     );
     check(
         "prices = { \"1\" = [{ units = 1, price = \"0.90\" }, { units = 9, price = \"0.79\" }] }",
-        &["line 2: a: '1' is then sold for 0.79, and costs 0.80"],
+        &["line 2: a: '1' would sell for 0.79, below its cost of 0.80"],
     );
 }
 
 #[test]
-fn what_is_sold_together_for_less_than_it_costs_is_found() {
+fn reports_sets_and_totals_sold_below_cost() {
     let check = |keys: &str, expected: &[&str]| {
         let text = format!("schema = 1\n{}", promotion("a", keys));
         let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
@@ -191,8 +194,8 @@ fn what_is_sold_together_for_less_than_it_costs_is_found() {
             attributes: Attributes::default(),
             fee: false,
         };
-        let goods = [("roll", 300, 200), ("wrap", 350, 280), ("cola", 150, 50)].map(item);
-        let findings = check(&file, Currency::USD, &goods);
+        let items = [("roll", 300, 200), ("wrap", 350, 280), ("cola", 150, 50)].map(item);
+        let findings = check(&file, Currency::USD, &items);
         let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
         assert_eq!(shown, expected, "{keys}");
     };
@@ -204,16 +207,16 @@ fn what_is_sold_together_for_less_than_it_costs_is_found() {
     check(&set("price = \"3.80\""), &[]);
     check(
         &set("price = \"3.79\""),
-        &["line 2: a: a set of 'wrap', 2 'cola' is then sold for 3.79, and costs 3.80"],
+        &["line 2: a: a set of 'wrap', 2 'cola' would sell for 3.79, below its cost of 3.80"],
     );
     check(&set("amount_off = \"2.70\""), &[]);
     check(
         &set("amount_off = \"2.71\""),
-        &["line 2: a: a set of 'wrap', 2 'cola' is then sold for 3.79, and costs 3.80"],
+        &["line 2: a: a set of 'wrap', 2 'cola' would sell for 3.79, below its cost of 3.80"],
     );
     check(
         "set = { parts = [{ items = [\"wrap\"] }, { items = [\"roll\"], percent_off = 60 }] }",
-        &["line 2: a: a set of 'wrap', 'roll' is then sold for 4.70, and costs 4.80"],
+        &["line 2: a: a set of 'wrap', 'roll' would sell for 4.70, below its cost of 4.80"],
     );
     let titles = |price: &str| {
         format!("different = [{{ titles = 2, price = \"{price}\" }}]\nitems = [\"roll\", \"wrap\"]")
@@ -221,9 +224,9 @@ fn what_is_sold_together_for_less_than_it_costs_is_found() {
     check(&titles("5.00"), &[]);
     check(
         &titles("4.70"),
-        &["line 2: a: a set of 'wrap', 'roll' is then sold for 4.70, and costs 4.80"],
+        &["line 2: a: a set of 'wrap', 'roll' would sell for 4.70, below its cost of 4.80"],
     );
-    let wrap = "line 2: a: 'wrap' is then sold for 2.63 as a part of the total, and costs 2.80";
+    let wrap = "line 2: a: 'wrap' would sell for 2.63 after its share of the total discount, below its cost of 2.80";
     check("total_percent_off = 20", &[]);
     check("total_percent_off = 25", &[wrap]);
     check(
@@ -242,16 +245,16 @@ fn what_is_sold_together_for_less_than_it_costs_is_found() {
 }
 
 #[test]
-fn what_another_keeps_out_by_price_is_found() {
-    let goods = [
+fn reports_shadowed_promotions_using_catalog_prices() {
+    let items = [
         ("1", "dairy", 100),
         ("2", "dairy", 200),
         ("3", "bread", 300),
     ];
     let check = |narrow: &str, wide: &str, is_found: bool| {
         let text = promotion("a", narrow) + &promotion("b", wide);
-        let shadowed = ["line 2: a: b is always at least as good for the same goods"];
-        found(&text, &goods, if is_found { &shadowed } else { &[] });
+        let shadowed = ["line 2: a: b is always at least as good for the same items"];
+        check_findings(&text, &items, if is_found { &shadowed } else { &[] });
     };
     let dairy = "percent_off = 30\ndepartments = [\"dairy\"]";
     check("amount_off = \"0.25\"\nitems = [\"1\", \"2\"]", dairy, true);
@@ -266,22 +269,22 @@ fn what_another_keeps_out_by_price_is_found() {
         false,
     );
     check("price = \"0.75\"\nitems = [\"1\"]", dairy, true);
-    // Three for the price of two is a third off; two for 2.80 is as much off the dearest.
-    let goods = "items = [\"1\", \"2\"]";
-    check(&format!("cheapest = {{ of = 4 }}\n{goods}"), dairy, true);
-    check(&format!("cheapest = {{ of = 3 }}\n{goods}"), dairy, false);
+    // Three for the price of two is a third off. Two for 2.80 is 30% off the most expensive item.
+    let items = "items = [\"1\", \"2\"]";
+    check(&format!("cheapest = {{ of = 4 }}\n{items}"), dairy, true);
+    check(&format!("cheapest = {{ of = 3 }}\n{items}"), dairy, false);
     check(
-        &format!("n_for = {{ units = 2, price = \"2.80\" }}\n{goods}"),
+        &format!("n_for = {{ units = 2, price = \"2.80\" }}\n{items}"),
         dairy,
         true,
     );
     check(
-        &format!("n_for = {{ units = 2, price = \"2.79\" }}\n{goods}"),
+        &format!("n_for = {{ units = 2, price = \"2.79\" }}\n{items}"),
         dairy,
         false,
     );
     check(
-        &format!("different = [{{ titles = 2, percent_off = 30 }}]\n{goods}"),
+        &format!("different = [{{ titles = 2, percent_off = 30 }}]\n{items}"),
         dairy,
         true,
     );
@@ -292,7 +295,8 @@ fn what_another_keeps_out_by_price_is_found() {
     };
     check(&set("0.90"), dairy, true);
     check(&set("0.91"), dairy, false);
-    // It holds whenever the other does, and a unit gets but one of the two.
+    // The rival must be active whenever the other promotion is, and a unit must be able to get only one of
+    // them.
     let ten = "percent_off = 10\nitems = [\"1\"]";
     check(
         &format!("{ten}\ntiers = [\"gold\"]\nweekdays = [\"fri\"]"),
@@ -305,12 +309,12 @@ fn what_another_keeps_out_by_price_is_found() {
 }
 
 #[test]
-fn what_another_keeps_out_is_found() {
+fn reports_shadowed_promotions_without_a_catalog() {
     let check = |narrow: &str, wide: &str, expected: &[&str]| {
         let text = promotion("a", narrow) + &promotion("b", wide);
-        found(&text, &[], expected);
+        check_findings(&text, &[], expected);
     };
-    let shadowed = "line 2: a: b is always at least as good for the same goods";
+    let shadowed = "line 2: a: b is always at least as good for the same items";
     let narrow = "percent_off = 10\nitems = [\"1\"]";
     check(
         narrow,
@@ -338,7 +342,7 @@ fn what_another_keeps_out_is_found() {
 }
 
 #[test]
-fn what_is_nearest_is_hinted_at() {
+fn hints_list_the_closest_promotions_first() {
     let book = book(&[
         "soup: n_for = { units = 3, price = \"2.00\" }; items = [\"soup\"]",
         "more: steps = [{ units = 5, percent_off = 20 }]; items = [\"soup\"]",
@@ -378,7 +382,7 @@ fn what_is_nearest_is_hinted_at() {
 }
 
 #[test]
-fn what_is_for_other_goods_is_hinted_at() {
+fn hints_include_promotions_that_reward_other_items() {
     let book = book(&[
         r#"bowls: percent_off = 50; items = ["bowl"]; needs = [{ units = 3, items = ["soup"] }]"#,
         r#"mug: percent_off = 100; items = ["mug"]; needs = [{ spend = "5.00" }]"#,
@@ -397,7 +401,7 @@ fn what_is_for_other_goods_is_hinted_at() {
         &["soup 2 130"],
         &["Add 1 more: The bowls", "Spend 2.40 more: The mug"],
     );
-    // Then the goods themselves are wanting.
+    // Once the requirement is met, the rewarded item itself is missing.
     check(
         &["soup 3 100"],
         &["Add 1 more: The bowls", "Spend 2.00 more: The mug"],
@@ -413,7 +417,7 @@ fn what_is_for_other_goods_is_hinted_at() {
 }
 
 #[test]
-fn points_that_are_given_at_all_are_given_once_at_least() {
+fn awarded_points_count_as_at_least_one_redemption() {
     let gives = "gives = [{ points = 500 }, { points_per = { points = 1, spend = \"10.00\" } }]";
     let book = book(&[&format!("club: {gives}")]);
     let check = |line: &str, points, times| {

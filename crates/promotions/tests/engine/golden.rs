@@ -1,10 +1,11 @@
-//! The same prices on every lane, in every run and in every release that does not say otherwise.
+//! Tests that prices are identical on every lane, in every run, and across releases unless a change is
+//! intended.
 
 use money::Currency;
-use promotions::workload::{self, AT, SplitMix};
+use promotions::workload::{self, PRICING_TIME, SplitMix};
 use promotions::{CompiledBook, PromotionFile, Shopper, evaluate, evaluate_greedily};
 
-/// Items of the small store, promotions on them, and baskets.
+/// The number of items in the test store.
 const ITEMS: usize = 150;
 const PROMOTIONS: usize = 60;
 const BASKETS: usize = 10_000;
@@ -16,32 +17,32 @@ fn hash(hash: u64, bytes: &[u8]) -> u64 {
     })
 }
 
-/// A change of this hash is a change of prices, or of how they are written: it must be meant, and
-/// lanes of the releases before and after it must not sell in one store.
+/// If this hash changes, then prices or their serialization have changed. Such a change must be intentional,
+/// and lanes running releases from before and after it must not be mixed in one store.
 const GOLDEN: u64 = 0xffb9_4838_ac81_9356;
 
 #[test]
-fn ten_thousand_baskets_cost_what_they_always_cost() {
-    let (mut products, _) = workload::made_up();
+fn ten_thousand_baskets_match_the_golden_hash() {
+    let (mut products, _) = workload::synthetic_store();
     products.truncate(ITEMS);
     for (product, number) in products.iter_mut().zip(0..) {
         product.category = format!("c{}", number % 12);
     }
-    let text = workload::sparse(&products, PROMOTIONS);
+    let text = workload::sparse_book(&products, PROMOTIONS);
     let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
     let book = CompiledBook::compile(&file, Currency::USD).unwrap();
-    let mut dice = SplitMix(10_000);
+    let mut rng = SplitMix(10_000);
     let mut got = 0xcbf2_9ce4_8422_2325;
     for number in 0..BASKETS {
-        let lines: Vec<_> = (0..1 + dice.roll(9))
+        let lines: Vec<_> = (0..1 + rng.next_below(9))
             .map(|_| {
-                let product = &products[dice.roll(products.len())];
-                workload::line_of(product, 1 + dice.roll(3) as i64)
+                let product = &products[rng.next_below(products.len())];
+                workload::line_of(product, 1 + rng.next_below(3) as i64)
             })
             .collect();
         let basket = workload::basket_of(lines);
-        let pricing = evaluate(&book, &basket, &Shopper::default(), AT);
-        let greedy = evaluate_greedily(&book, &basket, &Shopper::default(), AT);
+        let pricing = evaluate(&book, &basket, &Shopper::default(), PRICING_TIME);
+        let greedy = evaluate_greedily(&book, &basket, &Shopper::default(), PRICING_TIME);
         assert!(pricing.total() >= greedy.total(), "basket {number}");
         got = hash(got, &serde_json::to_vec(&pricing).unwrap());
     }

@@ -1,11 +1,12 @@
-//! How the promotions of a group are given: one of them, whatever it is off, or all of them together.
+//! Tests how the promotions in a group are applied: either just one (on units or on a total), or all of them
+//! stacked.
 
 use promotions::{Shopper, explain};
 use proptest::prelude::*;
 
 use crate::common::{NOON, basket, book, book_with, priced};
 
-/// What each promotion takes off in a group, such as `ten 100, spend 50`.
+/// Checks the discount of each promotion in a group, written like `ten 100, spend 50`.
 fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
     let group = format!("[[group]]\nid = \"g\"\n{}\n", group.replace("; ", "\n"));
     let in_group = promotions
@@ -26,7 +27,7 @@ fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
 }
 
 #[test]
-fn the_best_of_a_group_is_off_units_or_off_the_basket() {
+fn a_best_group_chooses_between_unit_and_total_discounts() {
     let shirts = r#"shirts: percent_off = 20; items = ["shirt"]"#;
     let basket = r#"tenth: total_percent_off = 10"#;
     let best = r#"within = "best""#;
@@ -39,7 +40,7 @@ fn the_best_of_a_group_is_off_units_or_off_the_basket() {
         check(&["shirt 1 5000", "mug 1 4000"], "shirts 1000");
         check(&["shirt 1 5000", "mug 1 6000"], "tenth 1100");
     }
-    // What is off some of the basket leaves the other goods to the others.
+    // A discount on part of the basket leaves the other items to other promotions.
     let mugs = r#"mugs: total_amount_off = "3.00"; items = ["mug"]"#;
     check(
         best,
@@ -47,7 +48,7 @@ fn the_best_of_a_group_is_off_units_or_off_the_basket() {
         &["shirt 1 5000", "mug 1 4000"],
         "mugs 300, shirts 1000",
     );
-    // A coupon is no second promotion either.
+    // A coupon does not stack with another promotion in the group either.
     let coupons = [
         basket,
         r#"five: total_amount_off = "5.00"; phase = "coupon""#,
@@ -57,7 +58,7 @@ fn the_best_of_a_group_is_off_units_or_off_the_basket() {
 }
 
 #[test]
-fn the_first_of_a_group_is_off_units_or_off_the_basket() {
+fn a_first_group_chooses_between_unit_and_total_discounts() {
     let first = r#"within = "first""#;
     let shirts = r#"shirts: percent_off = 20; items = ["shirt"]; priority = 2"#;
     let basket = r#"tenth: total_percent_off = 10; needs = [{ spend = "50.00" }]; priority"#;
@@ -65,13 +66,13 @@ fn the_first_of_a_group_is_off_units_or_off_the_basket() {
     let lines = ["shirt 1 5000", "mug 1 1000"];
     check(first, &[shirts, &before], &lines, "tenth 600");
     check(first, &[shirts, &after], &lines, "shirts 1000");
-    // Where the first gives nothing, the next does.
+    // If the first promotion gives nothing, the next one applies.
     check(first, &[shirts, &before], &["shirt 1 4000"], "shirts 800");
     check(first, &[shirts, &after], &["mug 1 6000"], "tenth 600");
 }
 
 #[test]
-fn who_was_better_is_said_with_how_much() {
+fn explanations_name_the_winner_and_the_margin() {
     let check = |keys: &str, priorities: [i32; 2], lines: &[&str], expected: [&str; 2]| {
         let [one, other] = priorities;
         let book = book_with(
@@ -81,7 +82,7 @@ fn who_was_better_is_said_with_how_much() {
                     "shirts: percent_off = 20; items = [\"shirt\"]; group = \"g\"; priority = {one}"
                 ),
                 &format!("tenth: total_percent_off = 10; group = \"g\"; priority = {other}"),
-                // What is given in any case has beaten neither.
+                // This promotion applies in every case, so it is never named as the winner.
                 "two: total_amount_off = \"2.00\"",
             ],
         );
@@ -114,7 +115,7 @@ fn who_was_better_is_said_with_how_much() {
         "first",
         [2, 1],
         &many,
-        ["applied, 10.00 off 1 of line 1", "kept out by shirts"],
+        ["applied, 10.00 off 1 of line 1", "blocked by shirts"],
     );
     check(
         "first",
@@ -128,7 +129,7 @@ fn who_was_better_is_said_with_how_much() {
 }
 
 #[test]
-fn a_coupon_is_for_the_goods_that_nothing_better_is_for() {
+fn a_coupon_applies_to_items_without_a_better_discount() {
     let tea = r#"sale: percent_off = 10; items = ["tea"]"#;
     let coupon = r#"coupon: percent_off = 20; items = ["tea", "mug"]; phase = "coupon""#;
     for within in ["best", "first"] {
@@ -150,7 +151,7 @@ fn a_coupon_is_for_the_goods_that_nothing_better_is_for() {
 }
 
 #[test]
-fn what_is_limited_is_given_together_with_the_others() {
+fn limited_promotions_stack_with_the_rest_of_their_group() {
     let ten = r#"ten: percent_off = 10; items = ["tea"]"#;
     let five = r#"five: percent_off = 5; items = ["tea"]; limit = { basket = 1 }"#;
     let capped = r#"five: percent_off = 5; items = ["tea"]; cap = "0.80""#;
@@ -159,13 +160,13 @@ fn what_is_limited_is_given_together_with_the_others() {
         let group = |within: &str| format!("within = \"{within}\"; across = \"{across}\"");
         check(&group("add"), &[ten, five], &lines, "five 50, ten 300");
         check(&group("add"), &[ten, capped], &lines, "five 80, ten 300");
-        // The first in a chain reads the whole price, and leaves less to the next.
+        // The first promotion in a chain sees the full price and leaves less for the next.
         check(&group("chain"), &[ten, five], &lines, "five 50, ten 295");
         check(&group("chain"), &[ten, capped], &lines, "five 80, ten 292");
-        // One unit gets the first, the others the next.
+        // One unit gets the first promotion, and the other units get the next.
         check(&group("first"), &[ten, five], &lines, "five 50, ten 200");
     }
-    // The dearest gets it.
+    // The limited discount goes to the most expensive unit.
     let lines = ["tea 1 1000", "tea 2 2000"];
     check(
         r#"within = "add""#,
@@ -173,7 +174,7 @@ fn what_is_limited_is_given_together_with_the_others() {
         &lines,
         "five 100, ten 500",
     );
-    // Off all units that something is left of.
+    // Discounts add up only until the unit is free.
     let most = r#"most: percent_off = 95; items = ["tea"]"#;
     check(
         r#"within = "add""#,
@@ -184,7 +185,7 @@ fn what_is_limited_is_given_together_with_the_others() {
 }
 
 #[test]
-fn a_cap_is_for_all_that_a_promotion_gives() {
+fn a_cap_covers_all_benefits_of_a_promotion() {
     let both = r#"both: cap = "6.00"; [[promotion.gives]]; percent_off = 10; items = ["tea"]; [[promotion.gives]]; total_amount_off = "5.00""#;
     let both_of = |lines: &[&str]| priced(&book(&[both]), &basket(lines)).total().minor();
     assert_eq!(both_of(&["tea 1 500"]), 450 + 50);
@@ -198,7 +199,7 @@ fn a_cap_is_for_all_that_a_promotion_gives() {
     assert_eq!(off.minor(), 600);
 }
 
-/// Items of i0 … i4.
+/// Generates a subset of the items i0 … i4.
 fn items() -> impl Strategy<Value = Vec<u8>> {
     prop::sample::subsequence(vec![0, 1, 2, 3, 4], 1..=5)
 }
@@ -208,7 +209,7 @@ fn list(items: &[u8]) -> String {
     format!("items = [{}]", items.join(", "))
 }
 
-fn off_units() -> impl Strategy<Value = String> {
+fn unit_discount() -> impl Strategy<Value = String> {
     prop_oneof![
         (1..=60_u32).prop_map(|percent| format!("percent_off = {percent}")),
         (60..200_i64).prop_map(|price| {
@@ -223,7 +224,7 @@ fn off_units() -> impl Strategy<Value = String> {
     ]
 }
 
-fn off_total() -> impl Strategy<Value = String> {
+fn total_discount() -> impl Strategy<Value = String> {
     let off = prop_oneof![
         (1..=50_u32).prop_map(|percent| format!("total_percent_off = {percent}")),
         (10..=99_i64).prop_map(|off| format!("total_amount_off = \"0.{off}\"")),
@@ -236,7 +237,7 @@ fn off_total() -> impl Strategy<Value = String> {
 
 type Deals = Vec<(String, Vec<u8>)>;
 
-/// What promotions take off without any group.
+/// Returns the total discount from these promotions without any group.
 fn off(deals: &Deals, lines: &[String]) -> i64 {
     let deals = deals
         .iter()
@@ -252,11 +253,12 @@ fn off(deals: &Deals, lines: &[String]) -> i64 {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(150))]
 
-    /// Each promotion off a total is tried alone, with the others on what it is not for.
+    /// The reference tries each total discount by itself, with the unit discounts applied to the items that
+    /// it does not cover.
     #[test]
-    fn nothing_better_can_be_given_by_a_group(
-        units in prop::collection::vec((off_units(), items()), 1..=3),
-        totals in prop::collection::vec((off_total(), items()), 1..=3),
+    fn a_best_group_matches_brute_force(
+        units in prop::collection::vec((unit_discount(), items()), 1..=3),
+        totals in prop::collection::vec((total_discount(), items()), 1..=3),
         lines in prop::collection::vec((0..5_u8, 1..=2_i64, 20..200_i64), 1..=4),
     ) {
         let lines = lines.iter().map(|(item, pieces, price)| format!("i{item} {pieces} {price}"));
@@ -280,9 +282,9 @@ proptest! {
         prop_assert_eq!(pricing.total().minor(), best, "{:?} {:?}", all, words);
     }
 
-    /// What is added needs no choice but that of the units that something limited is for.
+    /// Additive discounts are independent, apart from the choice of units for a limited one.
     #[test]
-    fn what_a_group_adds_is_what_each_gives_alone(
+    fn an_additive_group_gives_the_sum_of_its_promotions(
         deals in prop::collection::vec((1..=30_u32, items(), 0..=3_u32, 0..=1_u32), 1..=3),
         lines in prop::collection::vec((0..5_u8, 1..=3_i64, 20..200_i64), 1..=4),
     ) {

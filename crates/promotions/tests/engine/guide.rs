@@ -1,27 +1,27 @@
-//! Every example of the guide costs what the guide says.
+//! Tests that every example in the guide produces the price that the guide states.
 
 use std::collections::BTreeMap;
 
 use catalog::{Role, Tier};
 use money::{Currency, Money, Rate};
 use promotions::{
-    Basket, CompiledBook, Instant, ManualDiscount, ManualOff, Pricing, PromotionFile, ReturnPolicy,
-    Shopper, WallTime, evaluate, reprice,
+    Basket, CompiledBook, Instant, ManualDiscount, ManualDiscountValue, Pricing, PromotionFile,
+    ReturnPolicy, Shopper, WallTime, evaluate, reprice,
 };
 
-use crate::common::{NOON, assert_sound, basket, hand_over, net, unit_prices, usd};
+use crate::common::{NOON, assert_invariants, basket, net, present_coupon, unit_prices, usd};
 
 const GUIDE: &str = include_str!("../../README.md");
 const IN_USE: &str = include_str!("in_use.md");
 
-/// What an example prices.
+/// The input of an example.
 struct Example {
     basket: Basket,
     customer: Shopper,
     at: Instant,
 }
 
-/// What is between single backticks.
+/// Returns the spans between single backticks.
 fn quoted(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
@@ -31,7 +31,8 @@ fn dollars(text: &str) -> Money {
 }
 
 impl Example {
-    /// Of lines, codes on coupons in brackets, and words such as `who: employee`.
+    /// Parses an example from basket lines, coupon barcodes that start with a parenthesis, and settings such
+    /// as `who: employee`.
     fn read(text: &str) -> Example {
         let words = quoted(text);
         let is_line = |text: &&str| !text.starts_with('(') && !text.contains(": ");
@@ -44,7 +45,7 @@ impl Example {
         for other in others {
             match other.split_once(": ") {
                 Some((key, value)) => example.set(key, value),
-                None => hand_over(&mut example.basket, other),
+                None => present_coupon(&mut example.basket, other),
             }
         }
         example
@@ -59,13 +60,13 @@ impl Example {
             "pays" => {
                 self.basket.tenders.insert(value.to_owned());
             }
-            "right" => {
+            "reservation" => {
                 let (promotion, held) = value.split_once(' ').unwrap();
                 let held = held.parse().unwrap();
-                self.basket.rights.insert(promotion.into(), held);
+                self.basket.reservations.insert(promotion.into(), held);
             }
-            "by hand" => self.basket.manual.push(by_hand(value)),
-            other => panic!("the guide says '{other}: {value}'"),
+            "manual" => self.basket.manual.push(manual_discount(value)),
+            other => panic!("unknown setting in the guide: '{other}: {value}'"),
         }
     }
 
@@ -109,10 +110,10 @@ impl Example {
             }
             ["given", promotion, times] => {
                 customer
-                    .given
+                    .redemptions
                     .insert(promotion.into(), times.parse().unwrap());
             }
-            _ => panic!("the guide says 'who: {text}'"),
+            _ => panic!("unknown setting in the guide: 'who: {text}'"),
         }
     }
 
@@ -126,18 +127,18 @@ impl Example {
             ["store", "group", group] => {
                 place.store_groups.insert(group.to_owned());
             }
-            _ => panic!("the guide says 'where: {text}'"),
+            _ => panic!("unknown setting in the guide: 'where: {text}'"),
         }
     }
 
     fn priced(&self, book: &CompiledBook) -> Pricing {
         let pricing = evaluate(book, &self.basket, &self.customer, self.at);
-        assert_sound(&pricing, &self.basket);
+        assert_invariants(&pricing, &self.basket);
         pricing
     }
 }
 
-/// A time in the store, or with a Z of UTC.
+/// Parses a time in the store's zone, or in UTC if it ends with `Z`.
 fn instant(text: &str) -> Instant {
     let wall = text.trim_end_matches('Z');
     let seconds = WallTime::parse(wall).expect(text).seconds();
@@ -151,8 +152,8 @@ fn instant(text: &str) -> Instant {
     }
 }
 
-/// `cashier 5%`, `manager 2.00 on line 2`.
-fn by_hand(text: &str) -> ManualDiscount {
+/// Parses a manual discount such as `cashier 5%` or `manager 2.00 on line 2`.
+fn manual_discount(text: &str) -> ManualDiscount {
     let (text, line) = match text.split_once(" on line ") {
         Some((text, line)) => (text, Some(line.parse().unwrap())),
         None => (text, None),
@@ -161,16 +162,16 @@ fn by_hand(text: &str) -> ManualDiscount {
     ManualDiscount {
         line,
         off: match off.strip_suffix('%') {
-            Some(percent) => ManualOff::Percent(Rate::parse_percent(percent).unwrap()),
-            None => ManualOff::Amount(dollars(off)),
+            Some(percent) => ManualDiscountValue::Percent(Rate::parse_percent(percent).unwrap()),
+            None => ManualDiscountValue::Amount(dollars(off)),
         },
         role: match role {
             "cashier" => Role::Cashier,
             "supervisor" => Role::Supervisor,
             "manager" => Role::Manager,
-            _ => panic!("the guide names the role {role}"),
+            _ => panic!("unknown role in the guide: {role}"),
         },
-        reason: "by hand".to_owned(),
+        reason: "manual".to_owned(),
     }
 }
 
@@ -201,7 +202,7 @@ fn check(book: &CompiledBook, text: &str) {
         ) {
             (Some(text), _) => points = text.parse().unwrap(),
             (None, Some(code)) => coupons.push(code),
-            (None, None) => panic!("the guide gives {given}"),
+            (None, None) => panic!("unknown reward in the guide: {given}"),
         }
     }
     assert_eq!(pricing.points_total(), points, "{text}");
@@ -212,12 +213,12 @@ fn check(book: &CompiledBook, text: &str) {
         .collect();
     assert_eq!(next, coupons, "{text}");
     if !back.is_empty() {
-        check_back(book, &example, &pricing, back);
+        check_refund(book, &example, &pricing, back);
     }
 }
 
-/// Checks `2 of tea back: 8.00 prorated, 9.00 keeping the benefit, 7.50 priced anew`.
-fn check_back(book: &CompiledBook, example: &Example, pricing: &Pricing, text: &str) {
+/// Checks `2 of tea back: 8.00 prorated, 9.00 keeping the benefit, 7.50 repriced`.
+fn check_refund(book: &CompiledBook, example: &Example, pricing: &Pricing, text: &str) {
     let (what, refunds) = text.split_once(" back: ").expect(text);
     let (count, item) = what.split_once(" of ").expect(text);
     let count: u32 = count.parse().unwrap();
@@ -228,19 +229,19 @@ fn check_back(book: &CompiledBook, example: &Example, pricing: &Pricing, text: &
         let got = match policy {
             "prorated" => pricing.refund(line.line, 0, count, ReturnPolicy::Prorated),
             "keeping the benefit" => pricing.refund(line.line, 0, count, ReturnPolicy::KeepBenefit),
-            "priced anew" => {
+            "repriced" => {
                 let sold = u32::try_from(line.quantity.pieces().unwrap()).unwrap();
                 let kept = BTreeMap::from([(line.line, sold - count)]);
                 let sale = (&example.basket, &example.customer, example.at);
                 Some(reprice(book, sale, &kept, usd(0)))
             }
-            _ => panic!("the guide returns {policy}"),
+            _ => panic!("unknown return policy in the guide: {policy}"),
         };
         assert_eq!(got, Some(dollars(amount)), "{text}: {policy}");
     }
 }
 
-/// Checks all the examples of a text, and answers how many they are.
+/// Checks all examples in a document and returns their number.
 fn check_all(text: &str) -> usize {
     let mut checked = 0;
     for section in text.split("```toml\n").skip(1) {
@@ -253,7 +254,7 @@ fn check_all(text: &str) -> usize {
             .filter_map(|line| line.strip_prefix("- "))
             .filter(|line| line.contains(" cost "))
             .collect();
-        assert!(!examples.is_empty(), "no basket shows\n{toml}");
+        assert!(!examples.is_empty(), "no example basket follows\n{toml}");
         examples.iter().for_each(|example| check(&book, example));
         checked += examples.len();
     }
@@ -261,19 +262,19 @@ fn check_all(text: &str) -> usize {
 }
 
 #[test]
-fn the_examples_are_right() {
+fn guide_examples_are_correct() {
     let checked = check_all(GUIDE);
     assert!(checked >= 110, "{checked}");
 }
 
 #[test]
-fn engines_in_use_say_the_same() {
+fn examples_from_other_engines_are_correct() {
     let checked = check_all(IN_USE);
     assert!(checked >= 30, "{checked}");
 }
 
 #[test]
-fn what_the_guide_mentions_in_comments_is_understood() {
+fn keys_mentioned_in_guide_comments_parse() {
     let when = GUIDE.split("id = \"friday-noon\"").nth(1).unwrap();
     let (block, _) = when.split_once("```").unwrap();
     let comments = block.lines().filter_map(|line| line.strip_prefix("# "));

@@ -1,4 +1,5 @@
-//! A discount that is limited to some units goes to those that save most by it, whatever their floors and weights.
+//! Tests that a limited discount goes to the units on which it saves the most, taking floor prices and
+//! weights into account.
 
 use promotions::workload::SplitMix;
 
@@ -12,7 +13,7 @@ fn the_heaviest_line_gets_an_amount_off_each_kilogram() {
 }
 
 #[test]
-fn a_cap_over_floors_is_not_called_proven() {
+fn a_cap_with_floors_is_optimal_or_marked_unproven() {
     let book =
         book(&["p: percent_off = 50; everything = true; cap = '20.00'; limit = { basket = 1 }"]);
     let pricing = priced(&book, &basket(&["gin 1 2000 floor:1900", "wine 1 1000"]));
@@ -20,18 +21,21 @@ fn a_cap_over_floors_is_not_called_proven() {
 }
 
 #[test]
-fn floors_cost_the_customer_no_more_than_they_must() {
-    let mut dice = SplitMix(5);
+fn limited_discounts_are_optimal_with_floors() {
+    let mut rng = SplitMix(5);
     for _ in 0..300 {
-        let (limit, tenths) = ([1, 2, 3, 1_000][dice.roll(4)], 1 + dice.roll(4) as i64);
+        let (limit, tenths) = (
+            [1, 2, 3, 1_000][rng.next_below(4)],
+            1 + rng.next_below(4) as i64,
+        );
         let limited =
             format!("half: percent_off = 50; everything = true; limit = {{ basket = {limit} }}");
         let plain = format!("plain: percent_off = {tenths}0; items = ['a']");
         let (mut lines, mut best, mut gains) = (Vec::new(), 0, Vec::new());
-        for _ in 0..2 + dice.roll(4) {
-            let (item, pieces) = (["a", "b"][dice.roll(2)], 1 + dice.roll(2));
-            let price = 100 * (1 + dice.roll(9) as i64);
-            let floor = price * [0, 0, 7, 9, 10][dice.roll(5)] / 10;
+        for _ in 0..2 + rng.next_below(4) {
+            let (item, pieces) = (["a", "b"][rng.next_below(2)], 1 + rng.next_below(2));
+            let price = 100 * (1 + rng.next_below(9) as i64);
+            let floor = price * [0, 0, 7, 9, 10][rng.next_below(5)] / 10;
             lines.push(format!("{item} {pieces} {price} floor:{floor}"));
             let plain = if item == "a" { price * tenths / 10 } else { 0 };
             let [plain, half] = [plain, price / 2].map(|off| off.min(price - floor));

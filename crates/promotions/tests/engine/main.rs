@@ -1,18 +1,18 @@
-//! What the engine gives, and that nothing better can be given.
+//! Tests that the engine's discounts are correct and optimal.
 
+mod brute_force;
 mod case_list;
 mod cases;
 mod common;
-mod exact;
-mod explained;
+mod explanations;
 mod findings;
 mod golden;
 mod groups;
 mod guide;
-mod laws;
+mod invariants;
 mod limited;
-mod makers_coupons;
+mod manufacturer_coupons;
+mod mistakes;
 mod refunds;
 mod schema;
-mod slips;
 mod volume;

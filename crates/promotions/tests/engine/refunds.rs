@@ -1,4 +1,4 @@
-//! Returns: what was paid is what is refunded, in whatever order.
+//! Tests that refunds sum to the amount paid, regardless of the order of returns.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::common::{NOON, basket, book, priced, usd};
 const TIES: &str = r#"ties: set = { parts = [{ units = 2, items = ["shirt"] }, { units = 1, items = ["tie"], percent_off = 10 }] }"#;
 
 #[test]
-fn part_of_a_set_gives_its_part_of_the_discount_back() {
+fn returning_part_of_a_set_forfeits_its_share_of_the_discount() {
     let lines = basket(&["shirt 5 1000", "tie 3 1000"]);
     let pricing = priced(&book(&[TIES]), &lines);
     let prorated =
@@ -25,7 +25,7 @@ fn part_of_a_set_gives_its_part_of_the_discount_back() {
 }
 
 #[test]
-fn the_benefit_is_kept_or_what_is_kept_is_priced_anew() {
+fn refunds_can_keep_the_benefit_or_reprice() {
     let kept = format!("{TIES}; spread_over = \"reward\"");
     let lines = basket(&["shirt 5 1000", "tie 3 1000"]);
     let pricing = priced(&book(&[&kept]), &lines);
@@ -41,18 +41,18 @@ fn the_benefit_is_kept_or_what_is_kept_is_priced_anew() {
         let got = reprice(&book, (&lines, &customer, NOON), &kept, usd(refunded));
         assert_eq!(got, usd(expected), "{kept:?}");
     };
-    // Of five shirts one more than the sets need.
+    // The sets need only four of the five shirts.
     check(&[(1, 4)], 0, 1000);
     check(&[(1, 3)], 1000, 900);
     check(&[(1, 0)], 1900, 2900);
     check(&[(1, 0), (2, 0)], 4800, 3000);
-    // The second set breaks when a tie comes back: 1000 less its 100.
+    // Returning a tie breaks the second set, so the refund is 1000 minus the set's discount of 100.
     check(&[(2, 1)], 0, 1900);
     check(&[(2, 2)], 500, 500);
 }
 
 #[test]
-fn two_bought_one_free_refunds_what_was_paid() {
+fn buy_two_get_one_free_refunds_the_amount_paid() {
     let free = r#"free: cheapest = { of = 3 }; items = ["a"]"#;
     let lines = basket(&["a 3 1399"]);
     let pricing = priced(&book(&[free]), &lines);
@@ -87,7 +87,7 @@ proptest! {
         let pricing = priced(&book(&deals), &basket(&lines));
         let mut returned = vec![0_u32; pieces.len()];
         let mut sum = usd(0);
-        let give_back = |line: usize, count: u32, returned: &mut [u32]| {
+        let return_units = |line: usize, count: u32, returned: &mut [u32]| {
             let count = count.min(pieces[line].0 - returned[line]);
             let refund = pricing.refund(line as u32 + 1, returned[line], count, policy).unwrap();
             returned[line] += count;
@@ -95,10 +95,10 @@ proptest! {
         };
         for (line, count) in order {
             let line = line.index(pieces.len());
-            sum += give_back(line, count, &mut returned);
+            sum += return_units(line, count, &mut returned);
         }
         for line in 0..pieces.len() {
-            sum += give_back(line, u32::MAX, &mut returned);
+            sum += return_units(line, u32::MAX, &mut returned);
         }
         prop_assert_eq!(sum, pricing.paid());
         let gross: i64 = pieces.iter().map(|(count, price)| i64::from(*count) * price).sum();

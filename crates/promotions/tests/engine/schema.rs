@@ -1,20 +1,20 @@
-//! The shipped JSON Schema names the keys that are read, no more and no fewer.
+//! Tests that the JSON Schema lists exactly the keys that the parser accepts.
 
 use std::collections::BTreeSet;
 
 use promotions::{JSON_SCHEMA, PromotionFile};
 use serde_json::Value;
 
-/// The keys that the reader understands where `file` has the key `zzzzzzzzzzzz`.
-fn understood(file: &str) -> BTreeSet<String> {
+/// Returns the keys that the parser accepts in the table where `file` has the unknown key `zzzzzzzzzzzz`.
+fn accepted_keys(file: &str) -> BTreeSet<String> {
     let problems = PromotionFile::parse(file).unwrap_err();
     let hints = problems.iter().map(|problem| problem.hint.as_str());
-    let mut list = hints.filter_map(|hint| hint.strip_prefix("leave it out; understood are "));
+    let mut list = hints.filter_map(|hint| hint.strip_prefix("remove it; the valid keys are "));
     let list = list.next_back().unwrap_or_else(|| panic!("{problems:?}"));
     list.split(", ").map(str::to_owned).collect()
 }
 
-fn stated(schema: &Value, path: &[&str]) -> BTreeSet<String> {
+fn schema_keys(schema: &Value, path: &[&str]) -> BTreeSet<String> {
     let place = path.iter().fold(schema, |value, key| &value[*key]);
     let keys = place["properties"]
         .as_object()
@@ -28,7 +28,7 @@ fn every_key_is_in_the_schema() {
     let promotion = ["$defs", "promotion"];
     let check = |path: &[&str], file: &str| {
         let text = format!("schema = 1\n{file}");
-        assert_eq!(understood(&text), stated(&schema, path), "{path:?}");
+        assert_eq!(accepted_keys(&text), schema_keys(&schema, path), "{path:?}");
     };
     let of_promotion = |keys: &str| format!("[[promotion]]\nid = \"a\"\nname = \"a\"\n{keys}\n");
     check(&[], "zzzzzzzzzzzz = 1");
@@ -57,15 +57,15 @@ fn every_key_is_in_the_schema() {
         let keys = format!("percent_off = 1\neverything = true\n{key} = {{ {zed} }}");
         check(&inner(key), &of_promotion(&keys));
     }
-    let mut all = stated(&schema, &promotion);
-    // Beside a list of what is given, single things are not understood.
+    let mut all = schema_keys(&schema, &promotion);
+    // Inline benefit keys are not accepted alongside a `gives` list.
     let gives = of_promotion(&format!(
         "gives = [{{ percent_off = 1, everything = true }}]\n{zed}"
     ));
-    let beside = understood(&format!("schema = 1\n{gives}"));
+    let beside = accepted_keys(&format!("schema = 1\n{gives}"));
     assert!(beside.is_subset(&all), "{beside:?}");
     all.retain(|key| !beside.contains(key));
-    let mut one = understood(&format!(
+    let mut one = accepted_keys(&format!(
         "schema = 1\n{}",
         of_promotion(&format!("total_amount_off = 1\n{zed}"))
     ));

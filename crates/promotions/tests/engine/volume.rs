@@ -1,17 +1,17 @@
-//! Volume discounts beside other offers, against trying every choice of their units.
+//! Compares volume discounts that compete with other offers against a brute-force search.
 
 use promotions::workload::SplitMix;
 
 use crate::common::{basket, book, priced};
 
 #[test]
-fn r3_a_step_counts_only_its_own_units_and_the_result_is_the_best() {
-    let mut dice = SplitMix(3);
-    // The second discount's goods overlap the first's, are the same, are fewer, or are more.
+fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
+    let mut rng = SplitMix(3);
+    // The second discount's items overlap with, equal, are a subset of, or are a superset of the first's.
     let seconds = ["['b', 'c']", "['a', 'b']", "['b']", "['a', 'b', 'c']"];
     for second in seconds.into_iter().cycle().take(200) {
         let mut steps = |items| {
-            let (from, rate) = (2 + dice.roll(2), 10 + dice.roll(20));
+            let (from, rate) = (2 + rng.next_below(2), 10 + rng.next_below(20));
             format!(
                 "steps = [{{ units = {from}, percent_off = {rate} }}, {{ units = 4, percent_off = 30 }}]\nitems = {items}"
             )
@@ -19,16 +19,22 @@ fn r3_a_step_counts_only_its_own_units_and_the_result_is_the_best() {
         let all = [
             steps("['a', 'b']"),
             steps(second),
-            format!("percent_off = {}\nitems = ['a']", 1 + dice.roll(40)),
+            format!("percent_off = {}\nitems = ['a']", 1 + rng.next_below(40)),
             format!(
                 "set = {{ price = {}, parts = [{{ items = ['a', 'b'] }}, {{ items = ['c'] }}] }}",
-                3 + dice.roll(8)
+                3 + rng.next_below(8)
             ),
         ];
         let all = [0, 1, 2, 3].map(|id| format!("p{id}: {}", all[id]));
         let all = all.each_ref().map(String::as_str);
         let units: Vec<String> = (0..7)
-            .map(|_| format!("{} 1 {}00", ["a", "b", "c"][dice.roll(3)], 3 + dice.roll(6)))
+            .map(|_| {
+                format!(
+                    "{} 1 {}00",
+                    ["a", "b", "c"][rng.next_below(3)],
+                    3 + rng.next_below(6)
+                )
+            })
             .collect();
         let some = |mask: usize| {
             let picked = (0..7).filter(|unit| mask >> unit & 1 == 1);

@@ -1,20 +1,20 @@
-//! What is fuzzed: bytes from outside become files, baskets and codes, and nothing may panic, hang or
-//! break what always holds. The targets of cargo-fuzz and a randomised test drive the same bodies.
+//! The fuzz targets. They turn arbitrary bytes into promotion files, baskets and coupon codes, and check that
+//! nothing panics, hangs or violates an invariant. Both cargo-fuzz and a randomized test call them.
 
 use std::sync::LazyLock;
 
 use catalog::{CodeRules, ItemId, ScannedCode};
 use money::{Currency, Money, Quantity};
-use promotions::workload::AT;
+use promotions::workload::PRICING_TIME;
 use promotions::{
-    Basket, BasketLine, CompiledBook, ManualDiscount, ManualOff, PromotionFile, Shopper, evaluate,
-    explain,
+    Basket, BasketLine, CompiledBook, ManualDiscount, ManualDiscountValue, PromotionFile, Shopper,
+    evaluate, explain,
 };
 
-/// One promotion of every kind that a basket can meet.
+/// A book with one promotion of every kind.
 pub const BOOK: &str = include_str!("book.toml");
 
-/// Text that may be a promotion file: it is read or refused, and what was read prices a basket.
+/// Parses the bytes as a promotion file. If it is valid, prices a basket with it.
 pub fn promotion_file(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else {
         return;
@@ -23,22 +23,22 @@ pub fn promotion_file(bytes: &[u8]) {
         return;
     };
     if let Ok(book) = CompiledBook::compile(&file, Currency::USD) {
-        sound(&book, &basket_of(&bytes[bytes.len() / 2..]));
+        check_invariants(&book, &basket_of(&bytes[bytes.len() / 2..]));
     }
 }
 
 /// The book, compiled once for all inputs.
 static COMPILED: LazyLock<CompiledBook> = LazyLock::new(|| {
-    let file = PromotionFile::parse(BOOK).expect("the book of this test can be read");
-    CompiledBook::compile(&file, Currency::USD).expect("and compiled")
+    let file = PromotionFile::parse(BOOK).expect("the test book should parse");
+    CompiledBook::compile(&file, Currency::USD).expect("the test book should compile")
 });
 
-/// Bytes as a basket, at a book with every kind of promotion.
+/// Decodes the bytes as a basket and prices it with every kind of promotion.
 pub fn basket(bytes: &[u8]) {
-    sound(&COMPILED, &basket_of(bytes));
+    check_invariants(&COMPILED, &basket_of(bytes));
 }
 
-/// Bytes as the code of a coupon in a basket, and as the coupon that a scanner understands by it.
+/// Uses the bytes as a coupon code, both verbatim and parsed as a scanned barcode.
 pub fn code(bytes: &[u8]) {
     let text = String::from_utf8_lossy(bytes);
     let rules = CodeRules {
@@ -53,13 +53,17 @@ pub fn code(bytes: &[u8]) {
     let mut basket = basket_of(&[1, 2, 3, 4, 5, 6, 7, 8]);
     let many = bytes.len() as u32;
     for code in [text.into_owned(), scanned] {
-        let _ = (COMPILED.takes_coupon(&code), COMPILED.counts_coupons(&code));
+        let _ = (
+            COMPILED.accepts_coupon(&code),
+            COMPILED.allows_multiple_coupons(&code),
+        );
         basket.coupons.insert(code, many);
     }
-    sound(&COMPILED, &basket);
+    check_invariants(&COMPILED, &basket);
 }
 
-/// Five bytes a line: item, pieces and price; small, or as large as an amount may be.
+/// Decodes a basket with five bytes per line: item, pieces and price. Values are either small or as large as
+/// allowed.
 pub fn basket_of(bytes: &[u8]) -> Basket {
     let line = |(number, bytes): (usize, &[u8])| {
         let item = ItemId(format!("i{}", bytes[0] % 6));
@@ -89,10 +93,13 @@ pub fn basket_of(bytes: &[u8]) -> Basket {
     };
     let lines = bytes.chunks_exact(5).take(40).enumerate().map(line);
     let mut basket = Basket::new(Currency::USD, lines.collect());
-    if let Some(by_hand) = bytes.first() {
+    if let Some(manual_amount) = bytes.first() {
         basket.manual.push(ManualDiscount {
             line: None,
-            off: ManualOff::Amount(Money::from_minor(i64::from(*by_hand), Currency::USD)),
+            off: ManualDiscountValue::Amount(Money::from_minor(
+                i64::from(*manual_amount),
+                Currency::USD,
+            )),
             role: catalog::Role::Manager,
             reason: "fuzzed".to_owned(),
         });
@@ -100,12 +107,15 @@ pub fn basket_of(bytes: &[u8]) -> Basket {
     basket
 }
 
-/// What holds for every pricing: it is the same again, its parts are the whole, and no unit is sold
-/// for less than nothing.
-fn sound(book: &CompiledBook, basket: &Basket) {
-    let nobody = Shopper::default();
-    let pricing = evaluate(book, basket, &nobody, AT);
-    assert_eq!(explain(book, basket, &nobody, AT).pricing, pricing);
+/// Checks the invariants of a pricing: it is deterministic, its parts sum to their totals, and no unit has a
+/// negative price.
+fn check_invariants(book: &CompiledBook, basket: &Basket) {
+    let anonymous = Shopper::default();
+    let pricing = evaluate(book, basket, &anonymous, PRICING_TIME);
+    assert_eq!(
+        explain(book, basket, &anonymous, PRICING_TIME).pricing,
+        pricing
+    );
     let mut off = Money::zero(Currency::USD);
     for units in &pricing.units {
         assert!(!units.paid.is_negative() && units.paid <= units.list);

@@ -1,5 +1,5 @@
-//! A store's items and baskets, from the folder that `LANEMESH_DATA` names or else made up, and a
-//! book of mixed promotions on what is bought most, so that they compete.
+//! Loads a store's items and baskets from the `LANEMESH_DATA` directory, or generates synthetic ones. Also
+//! generates a book of mixed promotions on the best-selling items, so that they compete.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -9,7 +9,7 @@ use money::{Currency, Money};
 use promotions::BasketLine;
 use promotions::workload::{self, Product, SplitMix};
 
-/// The items that the promotions are on.
+/// The number of best-selling items that the promotions apply to.
 const POPULAR: usize = 400;
 
 pub struct Store {
@@ -19,17 +19,17 @@ pub struct Store {
 }
 
 pub fn store() -> Store {
-    let folder = std::env::var_os("LANEMESH_DATA").filter(|folder| !folder.is_empty());
-    match folder.map(PathBuf::from).and_then(|folder| real(&folder)) {
+    let dir = std::env::var_os("LANEMESH_DATA").filter(|dir| !dir.is_empty());
+    match dir.map(PathBuf::from).and_then(|dir| real(&dir)) {
         Some((products, baskets)) => Store {
             from: format!("{} real baskets", baskets.len()),
             products,
             baskets,
         },
         None => {
-            let (products, baskets) = workload::made_up();
+            let (products, baskets) = workload::synthetic_store();
             Store {
-                from: format!("{} made-up baskets (no data folder)", baskets.len()),
+                from: format!("{} synthetic baskets (no data directory)", baskets.len()),
                 products,
                 baskets,
             }
@@ -47,9 +47,9 @@ fn rows(path: &Path) -> Option<Vec<csv::StringRecord>> {
     Some(reader.records().filter_map(Result::ok).collect())
 }
 
-/// `None` where the folder has not the two files.
-fn real(folder: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
-    let products: Vec<Product> = rows(&folder.join("catalog.csv.gz"))?
+/// Loads real data. Returns `None` if either file is missing from the directory.
+fn real(dir: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
+    let products: Vec<Product> = rows(&dir.join("catalog.csv.gz"))?
         .iter()
         .map(|row| Product {
             id: row[0].to_owned(),
@@ -65,7 +65,7 @@ fn real(folder: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
         .map(|item| (item.id.as_str(), item))
         .collect();
     let mut baskets: BTreeMap<String, Vec<BasketLine>> = BTreeMap::new();
-    for row in rows(&folder.join("baskets-week20.csv.gz"))? {
+    for row in rows(&dir.join("baskets-week20.csv.gz"))? {
         let pieces: i64 = row[5].parse().unwrap_or(0);
         if let Some(product) = by_id.get(&row[4]).filter(|_| (1..=50).contains(&pieces)) {
             let basket = baskets.entry(row[0].to_owned()).or_default();
@@ -76,7 +76,8 @@ fn real(folder: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
     Some((products, baskets))
 }
 
-/// `count` promotions of every kind that competes for units, on what these baskets buy most.
+/// Generates `count` promotions on the store's best-selling items, covering every kind that competes for
+/// units.
 pub fn mixed(store: &Store, count: usize) -> String {
     let mut sold: BTreeMap<&str, usize> = BTreeMap::new();
     for line in store.baskets.iter().flatten() {
@@ -91,67 +92,67 @@ pub fn mixed(store: &Store, count: usize) -> String {
     let popular: Vec<&Product> = ranked
         .filter_map(|(id, _)| by_id.get(id).copied())
         .collect();
-    let mut dice = SplitMix(120);
+    let mut rng = SplitMix(120);
     let mut text = "schema = 1\n".to_owned();
     for number in 0..count {
-        let keys = competing(&popular, number, &mut dice);
+        let keys = competing(&popular, number, &mut rng);
         text += &format!("[[promotion]]\nid = \"m{number:03}\"\nname = \"M {number}\"\n{keys}\n");
     }
     text
 }
 
-fn competing(popular: &[&Product], number: usize, dice: &mut SplitMix) -> String {
+fn competing(popular: &[&Product], number: usize, rng: &mut SplitMix) -> String {
     let price = |minor: i64| format!("\"{}.{:02}\"", minor / 100, minor % 100);
-    // Half of what is named comes from the tenth of the items that are bought most.
-    let pick = |dice: &mut SplitMix| {
-        let among = popular.len() / (1 + 9 * dice.roll(2));
-        popular[dice.roll(among)]
+    // Half of the picks come from the top tenth of the best sellers.
+    let pick = |rng: &mut SplitMix| {
+        let among = popular.len() / (1 + 9 * rng.next_below(2));
+        popular[rng.next_below(among)]
     };
-    let list = |dice: &mut SplitMix, least: usize| {
-        let items: Vec<String> = (0..least + dice.roll(12))
-            .map(|_| pick(dice).quoted_id())
+    let list = |rng: &mut SplitMix, least: usize| {
+        let items: Vec<String> = (0..least + rng.next_below(12))
+            .map(|_| pick(rng).quoted_id())
             .collect();
         format!("items = [{}]", items.join(", "))
     };
-    let item = pick(dice);
+    let item = pick(rng);
     let category = item.select_category();
-    let (rate, units) = (5 + dice.roll(35), 2 + dice.roll(3) as i64);
-    let for_price = price((item.price_minor * units * (70 + dice.roll(25) as i64) / 100).max(1));
+    let (rate, units) = (5 + rng.next_below(35), 2 + rng.next_below(3) as i64);
+    let for_price = price((item.price_minor * units * (70 + rng.next_below(25) as i64) / 100).max(1));
     match number % 12 {
-        0 => format!("percent_off = {rate}\n{}", list(dice, 4)),
+        0 => format!("percent_off = {rate}\n{}", list(rng, 4)),
         1 => format!("percent_off = {rate}\n{category}"),
         2 => format!(
             "amount_off = {}\n{}",
             price(1 + item.price_minor / 8),
-            list(dice, 4)
+            list(rng, 4)
         ),
         3 => format!(
             "percent_off = {}\n{}\nlimit = {{ basket = 2 }}",
             rate + 30,
-            list(dice, 3)
+            list(rng, 3)
         ),
         4 => format!(
             "n_for = {{ units = {units}, price = {for_price} }}\n{}",
-            list(dice, 4)
+            list(rng, 4)
         ),
         5 => format!("n_for = {{ units = {units}, price = {for_price} }}\n{category}"),
         6 => format!(
             "cheapest = {{ of = {units}, percent_off = {} }}\n{}",
             rate + 50,
-            list(dice, 6)
+            list(rng, 6)
         ),
         7 => format!("dearest = {{ of = {units}, percent_off = {rate} }}\n{category}"),
         8 => format!(
             "set = {{ price = {for_price}, parts = [{{ {} }}, {{ units = {}, {} }}] }}",
-            list(dice, 3),
+            list(rng, 3),
             units - 1,
-            list(dice, 5)
+            list(rng, 5)
         ),
         9 => format!(
             "set = {{ parts = [{{ units = {units}, {} }}, {{ percent_off = {}, {} }}] }}",
-            list(dice, 5),
+            list(rng, 5),
             rate + 40,
-            list(dice, 4)
+            list(rng, 4)
         ),
         10 => format!(
             "steps = [{{ units = 2, percent_off = {rate} }}, {{ units = 4, percent_off = {} }}]\n{category}",
@@ -160,7 +161,7 @@ fn competing(popular: &[&Product], number: usize, dice: &mut SplitMix) -> String
         _ => format!(
             "different = [{{ titles = 2, percent_off = {rate} }}, {{ titles = 3, percent_off = {} }}]\n{}",
             rate + 5,
-            list(dice, 3)
+            list(rng, 3)
         ),
     }
 }

@@ -1,18 +1,19 @@
-//! The best choice of promotions as an integer program, made from the promotion file and the basket
-//! alone: it shares the reader, the amounts and the rounding of a percentage with the engine, and
-//! nothing of how the engine selects, merges, splits or searches.
+//! Models the choice of promotions as an integer program, built only from the promotion file and the basket.
+//! It shares the parser, the money types and percentage rounding with the engine, but none of the engine's
+//! selection, merging, splitting or search code.
 //!
-//! It covers what competes for units: off each unit, n for a price, cheapest and dearest free, sets,
-//! different titles, each with limits. It does not cover totals, groups, phases and conditions.
+//! It covers the promotions that compete for units, with their limits: per-unit discounts, n for a price,
+//! cheapest or most expensive free, bundles and distinct-item sets. It does not cover totals, groups, phases
+//! or conditions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use money::{Currency, Money, Rate, Rounding};
 use promotions::{
-    Basket, BasketLine, FileAmount, FileReward, Give, Gives, PromotionFile, Rewarded, Selector,
+    Basket, BasketLine, FileAmount, FileReward, Benefit, BenefitKind, PromotionFile, RewardedUnits, Selector,
 };
 
-/// Maximise the sum of `gain`s, every column a whole number from 0 to `most`.
+/// An integer program that maximizes the total `gain`. Each column is an integer variable from 0 to `most`.
 #[derive(Default)]
 pub struct Program {
     pub columns: Vec<Column>,
@@ -24,43 +25,43 @@ pub struct Column {
     pub most: f64,
 }
 
-/// The sum of the terms lies between `least` and `most`.
+/// A constraint: the sum of the terms must be between `least` and `most`.
 pub struct Row {
     pub terms: Vec<(usize, f64)>,
     pub least: f64,
     pub most: f64,
 }
 
-struct Maker<'b> {
+struct ProgramBuilder<'b> {
     program: Program,
     lines: &'b [BasketLine],
-    /// Per line, the columns that take a unit of it.
+    /// For each line, the columns that consume its units.
     taking: Vec<Vec<usize>>,
 }
 
-/// The program of a file and a basket.
+/// Builds the integer program for a promotion file and a basket.
 pub fn program(file: &PromotionFile, basket: &Basket) -> Program {
     let lines = &basket.lines;
-    let mut maker = Maker {
+    let mut builder = ProgramBuilder {
         program: Program::default(),
         lines,
         taking: vec![Vec::new(); lines.len()],
     };
     for promotion in &file.promotions {
         let limit = promotion.limits.basket.map(f64::from);
-        for Give { what, .. } in &promotion.gives {
-            maker.give(what, limit);
+        for Benefit { kind, .. } in &promotion.benefits {
+            builder.add_benefit(kind, limit);
         }
     }
     for (at, line) in lines.iter().enumerate() {
-        let terms = maker.taking[at].iter().map(|column| (*column, 1.0));
-        maker.program.rows.push(Row {
+        let terms = builder.taking[at].iter().map(|column| (*column, 1.0));
+        builder.program.rows.push(Row {
             terms: terms.collect(),
             least: 0.0,
             most: pieces(line),
         });
     }
-    maker.program
+    builder.program
 }
 
 fn pieces(line: &BasketLine) -> f64 {
@@ -100,7 +101,7 @@ fn percent(minor: i64, rate: Rate) -> i64 {
         .minor()
 }
 
-/// What a reward takes off one unit.
+/// Returns the discount that a reward gives on one unit.
 fn off(reward: &FileReward, price: i64) -> i64 {
     match reward {
         FileReward::Percent(rate) => percent(price, *rate),
@@ -109,11 +110,11 @@ fn off(reward: &FileReward, price: i64) -> i64 {
     }
 }
 
-impl Maker<'_> {
-    fn give(&mut self, what: &Gives, limit: Option<f64>) {
-        match what {
-            Gives::Unit { selector, steps } => self.unit(selector, steps, limit),
-            Gives::NFor {
+impl ProgramBuilder<'_> {
+    fn add_benefit(&mut self, kind: &BenefitKind, limit: Option<f64>) {
+        match kind {
+            BenefitKind::Unit { selector, steps } => self.unit(selector, steps, limit),
+            BenefitKind::NFor {
                 selector,
                 units,
                 price,
@@ -121,12 +122,12 @@ impl Maker<'_> {
                 let parts = [(selector, *units, None)];
                 self.set(&parts, Some(&FileReward::Price(price.clone())), limit);
             }
-            Gives::OfEvery {
+            BenefitKind::OfEvery {
                 selector,
                 of,
                 units,
                 reward,
-                rewarded: Rewarded::Dearest,
+                rewarded: RewardedUnits::MostExpensive,
             } => {
                 let parts = [
                     (selector, *units, Some(reward)),
@@ -134,21 +135,21 @@ impl Maker<'_> {
                 ];
                 self.set(&parts[..1 + usize::from(of > units)], None, limit);
             }
-            Gives::OfEvery {
+            BenefitKind::OfEvery {
                 selector,
                 of,
                 units,
                 reward,
-                rewarded: Rewarded::Cheapest,
+                rewarded: RewardedUnits::Cheapest,
             } => self.cheapest(selector, (*of, *units), reward, limit),
-            Gives::Set { parts, reward } => {
+            BenefitKind::Set { parts, reward } => {
                 let parts: Vec<(&Selector, u32, Option<&FileReward>)> = parts
                     .iter()
                     .map(|part| (&part.selector, part.units, part.reward.as_ref()))
                     .collect();
                 self.set(&parts, reward.as_ref(), limit);
             }
-            Gives::Different { selector, tiers } => self.different(selector, tiers, limit),
+            BenefitKind::Different { selector, tiers } => self.different(selector, tiers, limit),
             _ => {}
         }
     }
@@ -161,7 +162,7 @@ impl Maker<'_> {
         self.program.columns.len() - 1
     }
 
-    /// A column for the units of each line that a selector takes.
+    /// Adds a column for the units of each line that the selector matches.
     fn units(
         &mut self,
         selector: &Selector,
@@ -193,7 +194,8 @@ let columns = self.units(selector, |price| off(reward, price), f64::INFINITY);
 let mut terms: Vec<_> = columns.iter().map(|(_, column)| (*column, 1.0)).collect();
 if let Some(limit) = limit { self.row(terms.clone(), 0.0, limit); }
 if matches!(steps, [(1, _)]) { return; }
-// A step has no units, or enough of them. Units beyond its limit count if nothing else takes them.
+// A step must have either no units or enough of them. Units beyond its limit count if no other promotion
+// takes them.
 let idle = self.units(selector, |_| 0, f64::INFINITY);
 terms.extend(idle.iter().map(|(_, column)| (*column, 1.0)));
 let step = self.column(0, 1.0);
@@ -205,7 +207,7 @@ chosen.push((step, 1.0));
 if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
 }
 
-    /// So many sets, each of so many units of each part.
+    /// Models a bundle: one variable counts the sets, and each part must supply its units for all of them.
     fn set(
         &mut self,
         parts: &[(&Selector, u32, Option<&FileReward>)],
@@ -234,8 +236,8 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
         }
     }
 
-    /// Of every `of` units the cheapest is given: so among the dearest of those that take part there
-    /// are never more given ones than complete sets of paid ones.
+    /// Models "the cheapest of every `of` units is rewarded". Above any price, the number of rewarded units
+    /// must not exceed the number of complete groups of paid units.
     fn cheapest(
         &mut self,
         selector: &Selector,
@@ -243,7 +245,7 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
         reward: &FileReward,
         limit: Option<f64>,
     ) {
-        assert_eq!(units, 1, "the program knows one cheapest unit of a set");
+        assert_eq!(units, 1, "the model supports only one rewarded unit per set");
         let all: f64 = self.lines.iter().map(pieces).sum();
         let sets = self.column(0, limit.unwrap_or(all).min(all));
         let paid = self.units(selector, |_| 0, f64::INFINITY);
@@ -258,12 +260,12 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
         let prices: BTreeSet<i64> = free.iter().map(|(at, _)| price(*at)).collect();
         let mut rows = Vec::new();
         for least in prices {
-            let dearer = |columns: &[(usize, usize)], factor: f64| -> Vec<(usize, f64)> {
-                let dearer = columns.iter().filter(|(at, _)| price(*at) >= least);
-                dearer.map(|(_, column)| (*column, factor)).collect()
+            let at_or_above = |columns: &[(usize, usize)], factor: f64| -> Vec<(usize, f64)> {
+                let at_or_above = columns.iter().filter(|(at, _)| price(*at) >= least);
+                at_or_above.map(|(_, column)| (*column, factor)).collect()
             };
-            let mut terms = dearer(&free, f64::from(of - 1));
-            terms.extend(dearer(&paid, -1.0));
+            let mut terms = at_or_above(&free, f64::from(of - 1));
+            terms.extend(at_or_above(&paid, -1.0));
             rows.push(terms);
         }
         for terms in rows {
@@ -271,14 +273,14 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
         }
     }
 
-    /// Sets one by one: which titles are in each, which tier it reaches, and what it takes off,
-    /// which is a share of the whole set, rounded half up.
+    /// Models each distinct-item set separately: its titles, the tier that it reaches, and its discount,
+    /// which is a percentage of the whole set rounded half up.
     fn different(&mut self, selector: &Selector, tiers: &[(u32, FileReward)], limit: Option<f64>) {
         let there: f64 = (self.lines.iter())
             .filter(|line| takes(selector, line))
             .map(pieces)
             .sum();
-        // More than any of its sets costs.
+        // A big-M constant that exceeds the price of any set.
         let worth = (self.lines.iter()).map(|line| line.unit_price.minor() as f64);
         let big = 1.0 + worth.sum::<f64>();
         let fewest = f64::from(tiers.first().map_or(1, |(titles, _)| *titles));
@@ -297,16 +299,16 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
             let mut one: Vec<(usize, f64)> = Vec::new();
             for (titles, reward) in tiers {
                 let FileReward::Percent(rate) = reward else {
-                    panic!("the program knows shares of sets of different titles");
+                    panic!("the model supports only percentage tiers for distinct-item sets");
                 };
                 let tier = self.column(0, 1.0);
                 one.push((tier, 1.0));
-                // A tier has its titles.
+                // A tier requires its number of titles.
                 let mut terms: Vec<(usize, f64)> =
                     units.iter().map(|(_, column)| (*column, 1.0)).collect();
                 terms.push((tier, -f64::from(*titles)));
                 self.row(terms, 0.0, f64::INFINITY);
-                // given ≤ share + ½, where it is this tier: the largest whole number is the share
+                // If this tier is selected, discount ≤ share + ½. The largest such integer is the share
                 // rounded half up.
                 let share = rate.millionths() as f64 / 1e6;
                 let price = |at: usize| self.lines[at].unit_price.minor() as f64;
@@ -319,7 +321,7 @@ if !chosen.is_empty() { self.row(chosen, 0.0, 1.0); }
                 self.row(terms, f64::NEG_INFINITY, big + 0.5);
             }
             let mut terms = one.clone();
-            // No tier, nothing given; and nothing in it.
+            // Without a tier, there is no discount.
             terms.push((given, -1.0 / big));
             self.row(terms, 0.0, f64::INFINITY);
             self.row(one, 0.0, 1.0);

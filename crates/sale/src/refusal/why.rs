@@ -1,4 +1,4 @@
-//! What is wrong with an input.
+//! Detailed reasons for rejecting an input.
 
 use catalog::{CodeError, CustomerField};
 use money::{Money, MoneyError, Quantity, QuantityError};
@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::worded::worded;
 
 worded! {
-    /// Why an amount, a quantity, a code, a note or a field cannot be taken, in words.
-    // The API sends it as text, which is read back as [`Reason::Told`]; two are equal if their texts are.
+    /// The reason an amount, quantity, code, note or field is invalid.
+    // The API serializes a reason as text, which deserializes as [`Reason::Verbatim`]. Two reasons are equal
+    // if their texts are.
     #[derive(Clone, Debug, Eq, Serialize, Deserialize, JsonSchema)]
     #[serde(into = "String", from = "String")]
     pub enum Reason in "why-" {
@@ -20,52 +21,52 @@ worded! {
         Field(form: CustomerField),
         LooksLikeCard,
         CardNumber,
-        CouponNoGoods,
+        CouponNotAnItem,
         /// An ISO 8601 date.
-        GoodFrom(day: String),
+        ValidFrom(day: String),
         /// An ISO 8601 date.
-        GoodUntil(day: String),
+        ValidUntil(day: String),
         Negative(amount: Money),
-        LineTooDear { quantity: Quantity, price: Money },
-        TendersFull(most: usize),
+        LineTooExpensive { quantity: Quantity, price: Money },
+        TooManyTenders(most: usize),
         TooMuchCash(amount: Money),
-        GiveBackAtMost(most: Money),
-        NothingHandedOver,
-        /// Its ISO 4217 code.
-        SayHowMuch(currency: String),
-        ForeignNotTaken(given: Money),
-        /// Its ISO 4217 code.
+        RefundTooLarge(most: Money),
+        ZeroTender,
+        /// An ISO 4217 currency code.
+        ForeignAmountNeeded(currency: String),
+        ForeignAmountOutOfRange(given: Money),
+        /// An ISO 4217 currency code.
         NoRate(currency: String),
         NothingToCharge,
         TipTooLarge,
-        ToCard(most: Money),
-        NothingMoved,
+        CardRefundOutOfRange(most: Money),
+        ZeroMovement,
         MoreThanInDrawer(amount: Money),
-        MoreThanHeld(amount: Money),
+        ExceedsDrawerCapacity(amount: Money),
         CountTooLong(most: usize),
         NotCountable { pieces: u32, value: String },
         PointSteps(step: Money),
-        NothingCharged,
-        DiscountsFull(most: usize),
+        ZeroPrice,
+        TooManyDiscounts(most: usize),
         PercentOrAmount,
-        NothingOff,
+        ZeroDiscount,
         CouponsOneByOne,
         PiecesOneByOne,
-        CodeSaysHowMuch(quantity: Quantity),
-        OnlyPacking { gross: Quantity, grams: i64 },
-        NotesFull(most: usize),
+        QuantityInCode(quantity: Quantity),
+        WeightBelowTare { gross: Quantity, grams: i64 },
+        TooManyNotes(most: usize),
         NoteEmpty,
         DocumentTooLong(most: usize),
         /// An ISO 8601 date.
-        OfDay(day: String),
-        OtherStores,
-        TakesBack,
-        CameBack,
+        DifferentDay(day: String),
+        FromOtherStore,
+        ContainsReturns,
+        PartlyReturned,
         ChargedLater,
-        /// The number of a gift card or a credit note.
-        SpentSince { number: String, left: Money },
-        /// The text that a lane sent.
-        Told(words: String),
+        /// `number` is a gift card or store credit number.
+        AlreadySpent { number: String, left: Money },
+        /// Preformatted text received from a lane.
+        Verbatim(words: String),
     }
 }
 
@@ -101,6 +102,6 @@ impl From<Reason> for String {
 
 impl From<String> for Reason {
     fn from(words: String) -> Reason {
-        Reason::Told(words)
+        Reason::Verbatim(words)
     }
 }

@@ -1,4 +1,4 @@
-//! Connects refusals and their reasons with their texts, by the names of variants and fields.
+//! Maps refusals and reasons to their Fluent messages by variant and field name.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,9 @@ use money::{Money, MoneyError, Quantity, QuantityError, Unit};
 use super::Reason;
 use crate::BusinessDay;
 
-/// Declares an enum with a text for every variant, whose id is a prefix and the variant's name:
-/// `refusal-no-sale` for `NoSale` with "refusal-". Its fields are the arguments of the text; an unnamed field
-/// is given a name for that.
+/// Declares an enum with a Fluent message for every variant. The message id is a prefix plus the variant's
+/// name in kebab case: `NoSale` with the prefix "refusal-" becomes `refusal-no-sale`. The variant's fields
+/// are the message's arguments, so tuple fields must be given a name too.
 macro_rules! worded {
     (
         $(#[$meta:meta])*
@@ -33,15 +33,15 @@ macro_rules! worded {
         }
 
         impl $name {
-            /// The text of each variant, and its arguments.
+            /// The message name and argument names of each variant.
             #[cfg(test)]
             pub(super) const TEXTS: &[(&str, &[&str])] = &[$((
                 concat!($family, stringify!($variant)),
                 &[$($(stringify!($field)),*)? $(stringify!($argument))?],
             )),*];
 
-            /// Its variant, and the arguments of its text.
-            fn parts(&self) -> (&'static str, Vec<(&'static str, &dyn $crate::refusal::worded::Worded)>) {
+            /// Returns the message name and arguments for this value.
+            fn parts(&self) -> (&'static str, Vec<(&'static str, &dyn $crate::refusal::worded::MessageArgument)>) {
                 match self {
                     $($name::$variant $({ $($field),* })? $(($argument))? => (
                         concat!($family, stringify!($variant)),
@@ -53,15 +53,15 @@ macro_rules! worded {
                 }
             }
 
-            /// The id of its text.
+            /// Returns the Fluent message id.
             fn id(&self) -> String {
                 $crate::refusal::worded::id(self.parts().0)
             }
 
             pub(crate) fn words(&self, language: ::catalog::Language) -> String {
                 let parts = self.parts().1.into_iter();
-                let with = parts.map(|(name, value)| (name, ::i18n::text(value.worded(name, language))));
-                ::i18n::TEXTS.fill(language, &self.id(), with)
+                let with = parts.map(|(name, value)| (name, ::i18n::text(value.format_argument(name, language))));
+                ::i18n::TEXTS.format(language, &self.id(), with)
             }
         }
 
@@ -89,97 +89,97 @@ pub(super) fn id(name: &str) -> String {
     id
 }
 
-/// An argument of a text. Days, quantities and kinds of tenders are strings, and are recognised by the name of
-/// their field.
-pub(super) trait Worded {
-    fn worded(&self, name: &str, language: Language) -> String;
+/// A value that can be formatted as a message argument. Dates, quantities and tender kinds are plain strings,
+/// so they are recognized by field name.
+pub(super) trait MessageArgument {
+    fn format_argument(&self, name: &str, language: Language) -> String;
 }
 
-impl Worded for String {
-    fn worded(&self, name: &str, language: Language) -> String {
+impl MessageArgument for String {
+    fn format_argument(&self, name: &str, language: Language) -> String {
         match name {
-            "left" => language.decimal(self),
-            "day" | "expires" | "best_before" => language.day(self),
+            "left" => language.format_decimal(self),
+            "day" | "expires" | "best_before" => language.format_date(self),
             "tender" => match TEXTS.find(language, &format!("with-{self}")) {
                 Some(known) => known.to_owned(),
-                // A tender of a later release, or of the store's own.
-                None => with::Other { tender: self }.said(language),
+                // A tender kind from a later release, or one defined by the store.
+                None => with::Other { tender: self }.localize(language),
             },
             _ => self.clone(),
         }
     }
 }
 
-impl Worded for Money {
-    fn worded(&self, name: &str, language: Language) -> String {
-        let amount = language.decimal(&self.to_string());
+impl MessageArgument for Money {
+    fn format_argument(&self, name: &str, language: Language) -> String {
+        let amount = language.format_decimal(&self.to_string());
         match name {
-            // In a currency that is not the store's.
+            // This amount is in a foreign currency.
             "given" => format!("{amount} {}", self.currency()),
             _ => amount,
         }
     }
 }
 
-impl Worded for Quantity {
-    fn worded(&self, _: &str, language: Language) -> String {
-        language.decimal(&self.to_string())
+impl MessageArgument for Quantity {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        language.format_decimal(&self.to_string())
     }
 }
 
-impl Worded for BusinessDay {
-    fn worded(&self, _: &str, language: Language) -> String {
-        language.day(&self.0)
+impl MessageArgument for BusinessDay {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        language.format_date(&self.0)
     }
 }
 
-impl Worded for Role {
-    fn worded(&self, _: &str, language: Language) -> String {
+impl MessageArgument for Role {
+    fn format_argument(&self, _: &str, language: Language) -> String {
         let role = match self {
             Role::Cashier => role::CASHIER,
             Role::Supervisor => role::SUPERVISOR,
             Role::Manager => role::MANAGER,
         };
-        role.said(language).to_owned()
+        role.localize(language).to_owned()
     }
 }
 
-impl Worded for CustomerField {
-    /// The name of a `field`, or the `form` in which it is written.
-    fn worded(&self, name: &str, language: Language) -> String {
+impl MessageArgument for CustomerField {
+    /// Formats the field's expected format for the `form` argument, and its name otherwise.
+    fn format_argument(&self, name: &str, language: Language) -> String {
         let field = self.name().replace('_', "-");
         let id = match name {
             "form" => format!("form-{field}"),
             _ => format!("field-{field}"),
         };
-        TEXTS.fill(language, &id, [])
+        TEXTS.format(language, &id, [])
     }
 }
 
-/// The choices, in one row.
-impl Worded for BTreeMap<ItemId, String> {
-    fn worded(&self, _: &str, _: Language) -> String {
+/// Formats kit choices as a comma-separated list.
+impl MessageArgument for BTreeMap<ItemId, String> {
+    fn format_argument(&self, _: &str, _: Language) -> String {
         let names: Vec<&str> = self.values().map(String::as_str).collect();
         names.join(", ")
     }
 }
 
-impl Worded for Reason {
-    fn worded(&self, _: &str, language: Language) -> String {
+impl MessageArgument for Reason {
+    fn format_argument(&self, _: &str, language: Language) -> String {
         self.words(language)
     }
 }
 
-impl<T: Worded> Worded for Box<T> {
-    fn worded(&self, name: &str, language: Language) -> String {
-        self.as_ref().worded(name, language)
+impl<T: MessageArgument> MessageArgument for Box<T> {
+    fn format_argument(&self, name: &str, language: Language) -> String {
+        self.as_ref().format_argument(name, language)
     }
 }
 
 macro_rules! as_displayed {
     ($($type:ty),*) => {
-        $(impl Worded for $type {
-            fn worded(&self, _: &str, _: Language) -> String {
+        $(impl MessageArgument for $type {
+            fn format_argument(&self, _: &str, _: Language) -> String {
                 self.to_string()
             }
         })*
@@ -188,19 +188,19 @@ macro_rules! as_displayed {
 
 as_displayed!(u8, u32, usize, i64);
 
-impl Worded for Unit {
-    fn worded(&self, _: &str, _: Language) -> String {
+impl MessageArgument for Unit {
+    fn format_argument(&self, _: &str, _: Language) -> String {
         self.symbol().to_owned()
     }
 }
 
-impl Worded for MoneyError {
-    fn worded(&self, _: &str, language: Language) -> String {
+impl MessageArgument for MoneyError {
+    fn format_argument(&self, _: &str, language: Language) -> String {
         match self {
-            MoneyError::NotACurrency(text) => amount::NotACurrency { text }.said(language),
-            MoneyError::NotAnAmount(text) => amount::NotAnAmount { text }.said(language),
-            MoneyError::OutOfRange(text) => amount::OutOfRange { text }.said(language),
-            MoneyError::NotARate(text) => amount::NotARate { text }.said(language),
+            MoneyError::NotACurrency(text) => amount::NotACurrency { text }.localize(language),
+            MoneyError::NotAnAmount(text) => amount::NotAnAmount { text }.localize(language),
+            MoneyError::OutOfRange(text) => amount::OutOfRange { text }.localize(language),
+            MoneyError::NotARate(text) => amount::NotARate { text }.localize(language),
             MoneyError::TooPrecise {
                 text,
                 digits,
@@ -211,34 +211,34 @@ impl Worded for MoneyError {
                     digits,
                     currency,
                 };
-                too_precise.said(language)
+                too_precise.localize(language)
             }
         }
     }
 }
 
-impl Worded for QuantityError {
-    fn worded(&self, _: &str, language: Language) -> String {
+impl MessageArgument for QuantityError {
+    fn format_argument(&self, _: &str, language: Language) -> String {
         match self {
-            QuantityError::NotAQuantity(text) => quantity::NotAQuantity { text }.said(language),
-            QuantityError::OutOfRange(text) => quantity::OutOfRange { text }.said(language),
-            QuantityError::NotWhole(text) => quantity::NotWhole { text }.said(language),
-            QuantityError::TooPrecise(text) => quantity::TooPrecise { text }.said(language),
+            QuantityError::NotAQuantity(text) => quantity::NotAQuantity { text }.localize(language),
+            QuantityError::OutOfRange(text) => quantity::OutOfRange { text }.localize(language),
+            QuantityError::NotWhole(text) => quantity::NotWhole { text }.localize(language),
+            QuantityError::TooPrecise(text) => quantity::TooPrecise { text }.localize(language),
         }
     }
 }
 
-impl Worded for CodeError {
-    fn worded(&self, _: &str, language: Language) -> String {
+impl MessageArgument for CodeError {
+    fn format_argument(&self, _: &str, language: Language) -> String {
         match self {
-            CodeError::Empty => code::EMPTY.said(language).to_owned(),
-            CodeError::TooLong => code::TOO_LONG.said(language).to_owned(),
-            CodeError::NotACode(text) => code::NotACode { text }.said(language),
-            CodeError::NotAPlu(text) => code::NotAPlu { text }.said(language),
-            CodeError::NothingEmbedded(text) => code::NothingEmbedded { text }.said(language),
-            CodeError::WrongElement { ai, .. } => code::WrongElement { ai }.said(language),
+            CodeError::Empty => code::EMPTY.localize(language).to_owned(),
+            CodeError::TooLong => code::TOO_LONG.localize(language).to_owned(),
+            CodeError::NotACode(text) => code::NotACode { text }.localize(language),
+            CodeError::NotAPlu(text) => code::NotAPlu { text }.localize(language),
+            CodeError::NothingEmbedded(text) => code::NothingEmbedded { text }.localize(language),
+            CodeError::InvalidElement { ai, .. } => code::WrongElement { ai }.localize(language),
             CodeError::WrongCheckDigit { text, expected } => {
-                code::WrongCheckDigit { text, expected }.said(language)
+                code::WrongCheckDigit { text, expected }.localize(language)
             }
             CodeError::WrongValueDigit {
                 text,
@@ -250,7 +250,7 @@ impl Worded for CodeError {
                     found,
                     expected,
                 };
-                wrong.said(language)
+                wrong.localize(language)
             }
         }
     }
@@ -263,7 +263,7 @@ mod tests {
     use super::*;
     use crate::Refusal;
 
-    /// The texts with a prefix, and their arguments.
+    /// Returns the messages with this prefix and their arguments.
     fn texts(family: &str) -> BTreeMap<String, BTreeSet<&'static str>> {
         let source = TEXTS.source(Language::English);
         let texts = source.lines().filter_map(|line| line.split_once(" = "));
@@ -278,25 +278,25 @@ mod tests {
     }
 
     #[test]
-    fn every_refusal_has_its_text_and_every_text_its_refusal() {
+    fn refusals_and_messages_match_one_to_one() {
         for (family, variants) in [("refusal", Refusal::TEXTS), ("why", Reason::TEXTS)] {
             let mut texts = texts(family);
             for (name, fields) in variants {
                 let id = id(name);
                 let with = texts.remove(&id);
-                let with = with.unwrap_or_else(|| panic!("{id} has no text"));
+                let with = with.unwrap_or_else(|| panic!("{id} has no message"));
                 let known: BTreeSet<&str> = fields.iter().copied().collect();
                 assert!(
                     with.is_subset(&known),
-                    "{id} takes {with:?}, and has {known:?}"
+                    "{id} uses the arguments {with:?}, but the variant has {known:?}"
                 );
             }
-            assert!(texts.is_empty(), "said by nothing: {texts:?}");
+            assert!(texts.is_empty(), "messages without a variant: {texts:?}");
         }
     }
 
     #[test]
-    fn every_refusal_is_said_in_every_language() {
+    fn every_refusal_is_translated() {
         for (name, _) in Refusal::TEXTS {
             let start = format!("{} = ", id(name));
             let message = |language| {
@@ -304,13 +304,20 @@ mod tests {
                 lines.find_map(|line| line.strip_prefix(&start))
             };
             let hint = |language| TEXTS.find(language, &format!("{}.hint", id(name)));
-            let said = Language::ALL.map(|language| (message(language), hint(language)));
-            for (place, (message, hint)) in said.iter().enumerate() {
-                assert!(hint.is_some_and(|hint| hint.ends_with('.')), "{said:?}");
-                for (other_message, other_hint) in &said[..place] {
-                    // What a lane was told, it says as it was told it.
-                    let is_told = message.is_some_and(|message| message.starts_with("{ $"));
-                    assert!(is_told || message != other_message, "{said:?}");
+            let translations = Language::ALL.map(|language| (message(language), hint(language)));
+            for (place, (message, hint)) in translations.iter().enumerate() {
+                assert!(
+                    hint.is_some_and(|hint| hint.ends_with('.')),
+                    "{translations:?}"
+                );
+                for (other_message, other_hint) in &translations[..place] {
+                    // A message that starts with an argument may be identical across languages.
+                    let starts_with_argument =
+                        message.is_some_and(|message| message.starts_with("{ $"));
+                    assert!(
+                        starts_with_argument || message != other_message,
+                        "{translations:?}"
+                    );
                     assert_ne!(hint, other_hint);
                 }
             }
@@ -318,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn every_field_and_tender_has_its_texts() {
+    fn every_field_and_tender_has_messages() {
         let check = |family: &str, expected: BTreeSet<String>| {
             let texts: BTreeSet<String> = texts(family).into_keys().collect();
             let expected = expected.iter().map(|name| format!("{family}-{name}"));

@@ -1,32 +1,37 @@
-//! Approval from another lane: what is asked for, somebody's word for it, and what comes of it.
+//! Tests of remote approval: making a request, approving it and executing the command.
 
 use catalog::{EmployeeId, Role};
 use sale::{
-    ApprovalAsked, ApprovalOpen, Approver, Event, Pin, Refusal, events_of_wrong_pin, vouch,
+    ApprovalRequest, Approver, Event, OpenApprovalRequest, Pin, Refusal, approve_remotely,
+    wrong_pin_events,
 };
-use testkit::words::{command, show};
+use testkit::syntax::{command, show};
 
 use crate::commands::{check, refuse};
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
 const MILK: &str = "in 101 1111 / scan 4006381333931";
 
-fn ask(lane: &Lane, text: &str, reason: &str) -> Result<ApprovalOpen, Refusal> {
+fn try_request(lane: &Lane, text: &str, reason: &str) -> Result<OpenApprovalRequest, Refusal> {
     let id = "q1".to_owned();
-    ApprovalOpen::ask(&lane.register, id, &command(text), reason, &lane.context())
+    OpenApprovalRequest::new(&lane.register, id, &command(text), reason, &lane.context())
 }
 
-fn asked(lane: &Lane, text: &str) -> ApprovalOpen {
-    ask(lane, text, "the customer asks").unwrap()
+fn request(lane: &Lane, text: &str) -> OpenApprovalRequest {
+    try_request(lane, text, "the customer asks").unwrap()
 }
 
-/// Somebody approves it at a lane where nobody need be signed in.
-fn vouched(asked: &ApprovalAsked, employee: &str, pin: &str) -> Result<Vec<Event>, Refusal> {
+/// Approves a request at a lane where no one is signed in.
+fn approve_at_other_lane(
+    request: &ApprovalRequest,
+    employee: &str,
+    pin: &str,
+) -> Result<Vec<Event>, Refusal> {
     let lane = Lane::new();
     let pin = Pin(pin.to_owned());
-    vouch(
+    approve_remotely(
         &lane.register,
-        asked,
+        request,
         &employee.into(),
         &pin,
         &lane.context(),
@@ -42,11 +47,15 @@ fn barbara() -> Approver {
 }
 
 #[test]
-fn what_is_asked_for_says_who_what_and_why() {
+fn request_includes_cashier_command_and_reason() {
     let lane = Lane::after(MILK);
     let check = |text: &str, command: &str, about: &str, needs: Role, why: &str| {
-        let asked = asked(&lane, text).asked;
-        let got = (asked.command.as_str(), asked.about.as_str(), asked.needs);
+        let asked = request(&lane, text).request;
+        let got = (
+            asked.command.as_str(),
+            asked.summary.as_str(),
+            asked.required_role,
+        );
         assert_eq!(got, (command, about, needs));
         assert_eq!(asked.reason, why, "{text}");
         assert_eq!((asked.cashier_name.as_str(), asked.lane_number), ("Ada", 3));
@@ -68,18 +77,22 @@ fn what_is_asked_for_says_who_what_and_why() {
         "medical",
     );
     let z = Lane::after("in 101 1111");
-    let z = asked(&z, "z").asked;
+    let z = request(&z, "z").request;
     assert_eq!(
-        (z.needs, z.reason.as_str()),
+        (z.required_role, z.reason.as_str()),
         (Role::Manager, "the customer asks")
     );
 }
 
 #[test]
-fn only_what_somebody_else_can_approve_is_asked_for() {
+fn refuses_a_request_that_no_one_can_approve() {
     let lane = Lane::after(MILK);
     let check = |lane: &Lane, text: &str, reason: &str, expected: Refusal| {
-        assert_eq!(ask(lane, text, reason).unwrap_err(), expected, "{text}");
+        assert_eq!(
+            try_request(lane, text, reason).unwrap_err(),
+            expected,
+            "{text}"
+        );
     };
     check(&lane, "scan yogurt", "why", Refusal::NoApprovalNeeded);
     check(
@@ -97,57 +110,63 @@ fn only_what_somebody_else_can_approve_is_asked_for() {
 }
 
 #[test]
-fn who_approves_it_proves_it_where_they_stand() {
-    let price = asked(&Lane::after(MILK), "price 1 1.50").asked;
-    let done = vouched(&price, "102", "1111").unwrap();
-    let told: Vec<String> = done.iter().map(show).collect();
-    assert_eq!(told, ["102 approved override-price for lane 3: dented"]);
+fn approver_authenticates_at_their_own_lane() {
+    let price = request(&Lane::after(MILK), "price 1 1.50").request;
+    let done = approve_at_other_lane(&price, "102", "1111").unwrap();
+    let shown: Vec<String> = done.iter().map(show).collect();
+    assert_eq!(shown, ["102 approved override-price for lane 3: dented"]);
     let needs = Role::Supervisor;
     assert_eq!(
-        vouched(&price, "101", "1111"),
+        approve_at_other_lane(&price, "101", "1111"),
         Err(Refusal::NotAllowed { needs })
     );
-    assert_eq!(vouched(&price, "102", "2222"), Err(Refusal::WrongPin));
-    assert_eq!(vouched(&price, "999", "1111"), Err(Refusal::WrongPin));
+    assert_eq!(
+        approve_at_other_lane(&price, "102", "2222"),
+        Err(Refusal::WrongPin)
+    );
+    assert_eq!(
+        approve_at_other_lane(&price, "999", "1111"),
+        Err(Refusal::WrongPin)
+    );
     let lane = Lane::new();
-    let noted = events_of_wrong_pin(&"102".into(), &Refusal::WrongPin, &lane.context());
+    let noted = wrong_pin_events(&"102".into(), &Refusal::WrongPin, &lane.context());
     assert!(matches!(noted[..], [Event::SignInFailed { .. }]));
-    let noted = events_of_wrong_pin(&"102".into(), &Refusal::NoSale, &lane.context());
+    let noted = wrong_pin_events(&"102".into(), &Refusal::NoSale, &lane.context());
     assert!(noted.is_empty());
 }
 
 #[test]
-fn what_was_approved_is_carried_out_once() {
+fn approved_command_runs_only_once() {
     let mut lane = Lane::after(MILK);
-    let price = asked(&lane, "price 1 1.50");
-    let done = price.vouched(&lane.register, &barbara(), 2, &lane.context());
+    let price = request(&lane, "price 1 1.50");
+    let done = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
     let done = done.unwrap();
-    let told: Vec<String> = done.iter().map(show).collect();
+    let shown: Vec<String> = done.iter().map(show).collect();
     assert_eq!(
-        told,
+        shown,
         [
             "102 approved override-price at lane 2",
             "line 1 now at 1.50 by 102: dented"
         ]
     );
     assert!(matches!(&done[0], Event::Approved { reason, .. } if reason == "dented"));
-    lane.keep(done);
-    let again = price.vouched(&lane.register, &barbara(), 2, &lane.context());
-    assert_eq!(again, Err(Refusal::ApprovalGone.into()));
+    lane.append(done);
+    let again = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
+    assert_eq!(again, Err(Refusal::ApprovalWithdrawn.into()));
 }
 
 #[test]
-fn whatever_else_happens_withdraws_it() {
+fn any_other_change_withdraws_the_request() {
     for commands in ["scan yogurt", "void 1", "note hurry", "void sale / out"] {
         let mut lane = Lane::after(MILK);
-        let price = asked(&lane, "price 1 1.50");
-        lane.all(commands);
-        let late = price.vouched(&lane.register, &barbara(), 2, &lane.context());
-        assert_eq!(late, Err(Refusal::ApprovalGone.into()), "{commands}");
+        let price = request(&lane, "price 1 1.50");
+        lane.run(commands);
+        let late = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
+        assert_eq!(late, Err(Refusal::ApprovalWithdrawn.into()), "{commands}");
     }
-    // A wrong PIN is nothing that happens to the sale.
+    // A wrong PIN does not count as a change to the sale.
     let mut lane = Lane::after(MILK);
-    let price = asked(&lane, "price 1 1.50");
+    let price = request(&lane, "price 1 1.50");
     lane.submit("102: price 1 x").unwrap_err();
     let wrong = price.approve(
         &lane.register,
@@ -156,7 +175,7 @@ fn whatever_else_happens_withdraws_it() {
         &lane.context(),
     );
     assert_eq!(wrong, Err(Refusal::WrongPin.into()));
-    lane.keep(events_of_wrong_pin(
+    lane.append(wrong_pin_events(
         &"102".into(),
         &Refusal::WrongPin,
         &lane.context(),
@@ -168,8 +187,8 @@ fn whatever_else_happens_withdraws_it() {
 }
 
 #[test]
-fn every_approval_says_why() {
-    refuse("in 101 1111", "103?: z", "A reason is needed");
+fn every_approval_records_a_reason() {
+    refuse("in 101 1111", "103?: z", "A reason is required");
     check(
         "in 101 1111",
         "103: z",

@@ -1,12 +1,13 @@
-//! Wrong PINs: three cost nothing, every further one makes the next wait longer.
+//! Tests of the backoff after wrong PINs: after three free attempts, each failure lengthens the wait.
 
 use sale::{Refusal, Register, evolve};
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// Types a PIN `seconds` after the last one; gives the seconds to wait, or 0 where it was looked at.
+/// Enters a PIN `seconds` after the previous one. Returns the seconds left to wait, or 0 if the PIN was
+/// checked.
 fn wait(lane: &mut Lane, seconds: u64, command: &str) -> u32 {
-    // The lane's clock goes on by a second with every command.
+    // The test lane's clock advances by one second per command.
     lane.now.unix_ms += (seconds - 1) * 1000;
     match lane.submit(command) {
         Err(Refusal::TooManyWrongPins { seconds }) => seconds,
@@ -26,7 +27,7 @@ fn check(number: &str, tries: &[(u64, u32)]) -> Lane {
 
 #[test]
 fn the_wait_doubles_up_to_five_minutes() {
-    // A number that nobody has is treated the same.
+    // An unknown employee number behaves the same way.
     for number in ["101", "999"] {
         check(
             number,
@@ -59,10 +60,10 @@ fn the_wait_doubles_up_to_five_minutes() {
 }
 
 #[test]
-fn while_it_waits_no_pin_is_looked_at() {
+fn refuses_even_the_correct_pin_during_the_wait() {
     let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
     assert_eq!(wait(&mut lane, 1, "in 101 1111"), 4);
-    // Another number is not held up, and the right PIN counts once the time is over.
+    // Other employees are not affected, and the correct PIN works once the wait is over.
     assert_eq!(wait(&mut lane, 1, "in 102 1111"), 0);
     assert_eq!(wait(&mut lane, 1, "out"), 0);
     assert_eq!(wait(&mut lane, 2, "in 101 1111"), 0);
@@ -75,7 +76,10 @@ fn a_restart_does_not_shorten_the_wait() {
     let mut register = Register::default();
     for event in &lane.journal {
         evolve(&mut register, event);
-        assert!(!format!("{event:?}").contains("2222"), "no PIN is kept");
+        assert!(
+            !format!("{event:?}").contains("2222"),
+            "the PIN must not be journaled"
+        );
     }
     assert_eq!(register, lane.register);
     lane.register = register;
@@ -87,7 +91,11 @@ fn a_clock_that_was_set_back_locks_nobody_out() {
     let mut lane = check("101", &[(1, 0), (1, 0), (1, 0)]);
     lane.now.unix_ms -= 3_600_000;
     assert_eq!(wait(&mut lane, 1, "in 101 2222"), 0);
-    assert_eq!(wait(&mut lane, 1, "in 101 2222"), 9, "it still counts");
+    assert_eq!(
+        wait(&mut lane, 1, "in 101 2222"),
+        9,
+        "earlier failures still count"
+    );
 }
 
 #[test]

@@ -1,13 +1,14 @@
-//! Every command and every refusal: given what was done, when this is asked, then that happens.
+//! Given/when/then tests for every command and refusal.
 
 use catalog::BookVersion;
 use money::Unit;
 use sale::{Event, LINES_MAX, Refusal, Register};
-use testkit::words::show;
+use testkit::syntax::show;
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// Given the commands (separated by `/`), the next one gives these events (separated by `/`).
+/// Asserts that after the commands in `given`, the command `when` produces the events in `then`. Commands and
+/// events are separated by `/`.
 #[track_caller]
 pub fn check(given: &str, when: &str, then: &str) {
     let mut lane = Lane::after(given);
@@ -19,14 +20,14 @@ pub fn check(given: &str, when: &str, then: &str) {
     assert_eq!(got.join(" / "), then, "{given} / {when}");
 }
 
-/// Given the commands, the next one is refused with these words and changes nothing but the count
-/// of wrong PINs.
+/// Asserts that after the commands in `given`, the command `when` is refused with a message containing
+/// `message` and changes nothing except the count of wrong PINs.
 #[track_caller]
-pub fn refuse(given: &str, when: &str, words: &str) -> Refusal {
+pub fn refuse(given: &str, when: &str, message: &str) -> Refusal {
     let mut lane = Lane::after(given);
     let before = lane.register.clone();
     let refusal = lane.submit(when).expect_err("it should be refused");
-    assert!(refusal.to_string().contains(words), "{refusal}");
+    assert!(refusal.to_string().contains(message), "{refusal}");
     assert!(!refusal.hint().is_empty());
     let after = Register {
         wrong_pins: before.wrong_pins.clone(),
@@ -38,7 +39,7 @@ pub fn refuse(given: &str, when: &str, words: &str) -> Refusal {
 
 const ADA: &str = "in 101 1111";
 const MILK: &str = "in 101 1111 / scan 4006381333931";
-/// 1.99 and tax of 0.16: 2.15 are due.
+/// The total is 2.15: 1.99 plus 0.16 tax.
 const PAYING: &str = "in 101 1111 / scan 4006381333931 / cash 1";
 
 #[test]
@@ -52,7 +53,7 @@ fn signing_in_and_out() {
         "Barbara in as Supervisor",
     );
     let wrong = refuse("", "in 101 2222", "do not match");
-    // Who does not exist is told the same as who typed a wrong PIN.
+    // An unknown employee gets the same refusal as a wrong PIN.
     assert_eq!(refuse("", "in 999 1111", "do not match"), wrong);
     refuse(ADA, "in 101 1111", "Ada is signed in");
     refuse(ADA, "in 102 1111", "Ada is signed in");
@@ -61,7 +62,7 @@ fn signing_in_and_out() {
 }
 
 #[test]
-fn nothing_goes_without_signing_in() {
+fn commands_require_signing_in() {
     for when in [
         "out",
         "open",
@@ -83,24 +84,24 @@ fn nothing_goes_without_signing_in() {
 }
 
 #[test]
-fn who_has_left_serves_the_customer_and_is_signed_out() {
+fn former_employee_finishes_the_sale_and_is_signed_out() {
     let mut lane = Lane::after(MILK);
-    lane.books.left.insert("101".into());
-    lane.all("scan yogurt / cash");
+    lane.reference.former_employees.insert("101".into());
+    lane.run("scan yogurt / cash");
     assert_eq!(lane.submit("scan yogurt"), Err(Refusal::NotSignedIn));
     assert!(matches!(lane.journal.last(), Some(Event::SignedOut { .. })));
     assert_eq!(lane.register.cashier, None);
     assert_eq!(lane.submit("in 101 1111"), Err(Refusal::WrongPin));
-    lane.all("in 102 1111 / scan yogurt");
+    lane.run("in 102 1111 / scan yogurt");
 
     let mut lane = Lane::after(ADA);
-    lane.books.left.insert("101".into());
+    lane.reference.former_employees.insert("101".into());
     assert_eq!(lane.submit("102: train"), Err(Refusal::NotSignedIn));
-    lane.all("in 102 1111 / out");
+    lane.run("in 102 1111 / out");
 
     let mut lane = Lane::after(ADA);
-    lane.books.left.insert("101".into());
-    lane.all("out / in 102 1111");
+    lane.reference.former_employees.insert("101".into());
+    lane.run("out / in 102 1111");
 }
 
 #[test]
@@ -117,7 +118,7 @@ fn opening_a_cart() {
 }
 
 #[test]
-fn scanning_what_is_sold_by_the_piece() {
+fn scans_items_sold_by_the_piece() {
     check(
         ADA,
         "scan 4006381333931",
@@ -125,7 +126,7 @@ fn scanning_what_is_sold_by_the_piece() {
     );
     check(MILK, "scan 4006381333931", "line 2: 1 milk at 1.99");
     check(MILK, "scan 4006381333931 x 12", "line 2: 12 milk at 1.99");
-    // By the item's own code, and by UPC-A.
+    // Scan by internal code and by UPC-A.
     check(MILK, "scan yogurt", "line 2: 1 yogurt at 1.00");
     check(MILK, "scan 036000291452", "line 2: 1 cola at 1.50");
     check(
@@ -136,7 +137,7 @@ fn scanning_what_is_sold_by_the_piece() {
 }
 
 #[test]
-fn scanning_what_is_weighed() {
+fn scans_weighed_items() {
     check(
         MILK,
         "scan 4011 x 0.455",
@@ -156,12 +157,12 @@ fn scanning_what_is_weighed() {
 }
 
 #[test]
-fn scanning_labels_of_the_scale() {
-    // The price is fixed by the label: one piece, whatever the item is sold by.
+fn scans_scale_labels() {
+    // A price label counts as one piece, regardless of the item's unit.
     check(MILK, "scan 2112345006789", "line 2: 1 ham at 6.78");
     check(MILK, "scan 212345006788", "line 2: 1 ham at 6.78");
     check(MILK, "scan 2112345006789 x 2", "line 2: 2 ham at 6.78");
-    // The weight is fixed by the label: what is typed says how many of them.
+    // With a weight label, the typed quantity is the number of packages.
     check(MILK, "scan 2312345004550", "line 2: 0.455 kg ham at 8.99");
     check(
         MILK,
@@ -177,7 +178,7 @@ fn scanning_labels_of_the_scale() {
 }
 
 #[test]
-fn codes_that_find_nothing() {
+fn refuses_unknown_and_invalid_codes() {
     refuse(ADA, "scan 4012", "No item has the code 4012");
     refuse(ADA, "scan nothing", "No item has the code nothing");
     refuse(ADA, "scan 4006381333932", "check digit");
@@ -186,28 +187,28 @@ fn codes_that_find_nothing() {
 }
 
 #[test]
-fn quantities_that_make_no_sense() {
-    for (when, words) in [
+fn refuses_invalid_quantities() {
+    for (when, message) in [
         ("scan 4006381333931 x 0", "out of range"),
         ("scan 4006381333931 x -1", "out of range"),
         ("scan 4006381333931 x 1.5", "whole number"),
         ("scan 4006381333931 x many", "not a quantity"),
         ("scan 4006381333931 x 100001", "out of range"),
         ("scan 4011 x 0.4555", "finer than a gram"),
-        ("scan gold x 3", "more than one line can cost"),
+        ("scan gold x 3", "over the maximum amount for one line"),
         ("line 1 x 0", "out of range"),
         ("line 1 x 0.5", "whole number"),
-        ("line 2 x 3", "more than one line can cost"),
+        ("line 2 x 3", "over the maximum amount for one line"),
     ] {
         let given = "in 101 1111 / scan 4006381333931 / scan gold x 2";
-        let refusal = refuse(given, when, words);
+        let refusal = refuse(given, when, message);
         assert!(matches!(refusal, Refusal::BadQuantity { .. }), "{refusal}");
     }
 }
 
 #[test]
-fn the_age_of_the_buyer() {
-    let refusal = refuse(MILK, "scan 96385074", "the buyer must be 21 or older");
+fn restricted_items_need_an_age_check() {
+    let refusal = refuse(MILK, "scan 96385074", "the customer must be 21 or older");
     let (scanned, description) = ("96385074".to_owned(), "wine".to_owned());
     let years = 21;
     assert_eq!(
@@ -227,10 +228,10 @@ fn the_age_of_the_buyer() {
     let wine = "line 1: 1 wine at 12.00";
     check("in 101 1111 / age 21", "scan 96385074", wine);
     check("in 101 1111 / age 30", "scan 96385074", wine);
-    // Having seen less later does not take back what was seen.
+    // Confirming a lower age later does not undo the earlier confirmation.
     check("in 101 1111 / age 21 / age 16", "scan 96385074", wine);
     refuse("in 101 1111 / age 18", "scan 96385074", "21 or older");
-    // It holds for one sale only.
+    // The confirmation applies to one sale only.
     refuse(
         "in 101 1111 / age 21 / void sale",
         "scan 96385074",
@@ -245,7 +246,7 @@ fn changing_a_line() {
     let weighed = "in 101 1111 / scan 4011 x 1";
     check(weighed, "line 1 x 0.5", "line 1 now 0.500 kg");
     check(MILK, "void 1", "line 1 void");
-    // A number that was void is not used again.
+    // A voided line's number is not reused.
     let voided = "in 101 1111 / scan 4006381333931 / void 1";
     check(voided, "scan yogurt", "line 2: 1 yogurt at 1.00");
     for when in ["line 2 x 3", "void 2", "price 2 1.00", "void 0"] {
@@ -270,14 +271,14 @@ fn overriding_a_price() {
     check(manager, "price 1 0", "line 1 now at 0.00 by 103: dented");
     let refusal = refuse(MILK, "price 1 0.99", "needs a supervisor");
     assert!(refusal.to_string().contains("supervisor") && refusal.hint().contains("approve"));
-    for (price, words) in [
+    for (price, message) in [
         ("-1", "is negative"),
         ("0.999", "decimal places"),
         ("cheap", "not an amount"),
         ("99999999999999999", "out of range"),
-        ("999999999999.99", "more than one line can cost"),
+        ("999999999999.99", "over the maximum amount for one line"),
     ] {
-        let refusal = refuse(supervisor, &format!("price 1 {price}"), words);
+        let refusal = refuse(supervisor, &format!("price 1 {price}"), message);
         assert!(matches!(refusal, Refusal::BadAmount { .. }), "{refusal}");
     }
     refuse("in 102 1111", "price 1 1.00", "There is no open sale");
@@ -285,7 +286,7 @@ fn overriding_a_price() {
 }
 
 #[test]
-fn naming_the_customer() {
+fn setting_the_customer() {
     check(MILK, "customer 700", "customer Grace, Gold");
     check(
         ADA,
@@ -316,15 +317,15 @@ fn paying_in_cash() {
         "cash 5",
         "cash 5.00 / receipt 3-000001, total 2.15, change 3.85",
     );
-    for (amount, words) in [
-        ("0", "Nothing was handed over"),
+    for (amount, message) in [
+        ("0", "No amount was tendered"),
         ("-5", "is negative"),
         ("1.999", "decimal places"),
         ("much", "not an amount"),
         ("100000.01", "more cash than a drawer holds"),
     ] {
         for given in [MILK, PAYING] {
-            let refusal = refuse(given, &format!("cash {amount}"), words);
+            let refusal = refuse(given, &format!("cash {amount}"), message);
             assert!(matches!(refusal, Refusal::BadAmount { .. }), "{refusal}");
         }
     }
@@ -339,7 +340,7 @@ fn paying_in_cash() {
 }
 
 #[test]
-fn a_sale_that_costs_nothing_is_paid_with_nothing() {
+fn completes_a_sale_with_a_zero_total() {
     let free = "in 102 1111 / scan yogurt / price 1 0";
     let done = "due 0.00 / cash 0.00 / receipt 3-000001, total 0.00, change 0.00";
     check(free, "cash", done);
@@ -347,18 +348,18 @@ fn a_sale_that_costs_nothing_is_paid_with_nothing() {
 }
 
 #[test]
-fn a_sale_too_dear_for_one_tender_is_paid_with_several() {
-    let dear = "in 101 1111 / scan yogurt x 100000 / scan bread x 40000";
-    refuse(dear, "cash", "more cash than a drawer holds");
-    let mut lane = Lane::after(dear);
-    lane.all("cash 100000 / cash 100000 / cash");
+fn splits_a_total_above_the_cash_tender_limit() {
+    let expensive = "in 101 1111 / scan yogurt x 100000 / scan bread x 40000";
+    refuse(expensive, "cash", "more cash than a drawer holds");
+    let mut lane = Lane::after(expensive);
+    lane.run("cash 100000 / cash 100000 / cash");
     let receipt = lane.register.last_receipt.unwrap();
     assert_eq!(receipt.tenders.len(), 3);
     assert_eq!(receipt.change.minor(), 0);
 }
 
 #[test]
-fn giving_tenders_back() {
+fn canceling_tenders() {
     check(PAYING, "take back", "tenders returned");
     refuse(MILK, "take back", "Payment has not started");
     refuse(ADA, "take back", "There is no open sale");
@@ -394,32 +395,32 @@ fn nothing_is_added_while_paying() {
 }
 
 #[test]
-fn a_cart_has_room_for_so_many_lines() {
+fn limits_the_number_of_lines_in_a_cart() {
     let mut lane = Lane::after("in 101 1111 / open");
     for _ in 0..LINES_MAX {
-        lane.all("scan yogurt");
+        lane.run("scan yogurt");
     }
-    // Void lines count, too: their numbers are used up.
-    lane.all("void 1");
+    // Voided lines count toward the limit, because their numbers are not reused.
+    lane.run("void 1");
     let lines = LINES_MAX;
     assert_eq!(lane.submit("scan yogurt"), Err(Refusal::CartFull { lines }));
-    lane.all("cash 2000");
-    lane.all("scan yogurt");
+    lane.run("cash 2000");
+    lane.run("scan yogurt");
 }
 
 #[test]
 fn a_cart_keeps_the_prices_of_its_first_scan() {
     let mut lane = Lane::new();
-    lane.books.version = BookVersion(4);
-    lane.all("in 101 1111 / open");
-    // The new price comes while the cart is open.
-    lane.books.version = BookVersion(5);
+    lane.reference.version = BookVersion(4);
+    lane.run("in 101 1111 / open");
+    // The price changes while the cart is open.
+    lane.reference.version = BookVersion(5);
     let price_of_bread = |events: Vec<Event>| match events.last() {
         Some(Event::LineAdded { line, .. }) => line.unit_price.minor(),
         other => panic!("{other:?}"),
     };
     assert_eq!(price_of_bread(lane.submit("scan bread").unwrap()), 280);
-    lane.all("cash");
+    lane.run("cash");
     assert_eq!(
         lane.register.last_receipt.as_ref().unwrap().book,
         BookVersion(4)
@@ -428,10 +429,10 @@ fn a_cart_keeps_the_prices_of_its_first_scan() {
 }
 
 #[test]
-fn receipts_and_carts_are_numbered_on() {
+fn numbers_receipts_and_carts_sequentially() {
     let mut lane = Lane::after("in 101 1111");
     for number in 1..=3 {
-        lane.all("scan yogurt / void sale / scan yogurt / cash");
+        lane.run("scan yogurt / void sale / scan yogurt / cash");
         let receipt = lane.register.last_receipt.as_ref().unwrap();
         assert_eq!(receipt.id, format!("3-{number:06}"));
         assert_eq!(receipt.cart.number, 2 * number);
@@ -440,10 +441,10 @@ fn receipts_and_carts_are_numbered_on() {
 }
 
 #[test]
-fn a_receipt_says_all_about_its_sale() {
+fn receipt_records_the_sale_details() {
     let mut lane =
         Lane::after("in 102 1111 / open b-9 / customer 700 / scan yogurt / scan 4011 x 1");
-    lane.all("void 1 / price 2 1.00 / cash 5");
+    lane.run("void 1 / price 2 1.00 / cash 5");
     let receipt = lane.register.last_receipt.unwrap();
     assert_eq!(receipt.store_name, "Corner shop");
     assert_eq!(receipt.lane_name, "Lane 3");
@@ -454,7 +455,7 @@ fn a_receipt_says_all_about_its_sale() {
     assert_eq!(receipt.customer, Some("700".into()));
     assert_eq!(receipt.reference.as_deref(), Some("b-9"));
     assert_eq!(receipt.day.0, "2026-11-27");
-    assert_eq!(receipt.lines.len(), 1, "void lines are left out");
+    assert_eq!(receipt.lines.len(), 1, "voided lines are left out");
     let line = &receipt.lines[0];
     assert_eq!((line.number, line.unit_price.minor()), (2, 100));
     assert_eq!(line.price_override.as_ref().unwrap().reason, "dented");
@@ -462,7 +463,7 @@ fn a_receipt_says_all_about_its_sale() {
 }
 
 #[test]
-fn words_are_kept_to_a_length() {
+fn truncates_long_text() {
     let long = "é".repeat(150);
     let mut lane = Lane::after("in 101 1111");
     let events = lane.submit(&format!("open {long}")).unwrap();
@@ -473,8 +474,8 @@ fn words_are_kept_to_a_length() {
 }
 
 #[test]
-fn goods_with_a_date_or_a_lot() {
-    // Today is 2026-11-27; what expires today may still be sold.
+fn checks_expiry_dates_and_recalled_lots() {
+    // Today is 2026-11-27. An item that expires today may still be sold.
     check(
         MILK,
         "scan (01)04006381333931(17)261127(10)L8",
@@ -497,7 +498,11 @@ fn goods_with_a_date_or_a_lot() {
     );
     refuse(ADA, "scan soup", "soup was recalled");
     refuse(ADA, "scan (01)04006381333932", "check digit");
-    refuse(ADA, "scan (255)9501101021518123", "No promotion here takes");
+    refuse(
+        ADA,
+        "scan (255)9501101021518123",
+        "does not match any promotion",
+    );
     check(
         MILK,
         "scan (01)04006381333931(30)3",
@@ -508,7 +513,7 @@ fn goods_with_a_date_or_a_lot() {
         "scan (01)04006381333931(3922)0150",
         "line 2: 1 milk at 1.50",
     );
-    // A weight on goods that are sold by the piece changes nothing.
+    // An embedded weight is ignored for items sold by the piece.
     check(
         MILK,
         "scan (01)04006381333931(3103)000455",
@@ -517,7 +522,7 @@ fn goods_with_a_date_or_a_lot() {
 }
 
 #[test]
-fn a_line_remembers_what_its_code_said() {
+fn line_records_the_data_in_its_barcode() {
     let mut lane = Lane::after("in 101 1111 / scan (01)04006381333931(10)L8(21)S1(15)261130");
     let marks = &lane.register.cart.take().unwrap().lines[0].detail.marks;
     assert_eq!(marks.lot.as_deref(), Some("L8"));

@@ -1,18 +1,19 @@
-//! A day around the sales: approvals, notes, sales put aside, the drawer, the business day, reports.
+//! Tests of store operations other than selling: approvals, notes, suspended sales, the drawer, the business
+//! day and reports.
 
 use catalog::{Permission, Role};
-use sale::{Event, LaneAtClose, LaneStands, Tally};
-use testkit::words::show;
+use sale::{Event, LaneAtClose, LaneDayStatus, Tally};
+use testkit::syntax::show;
 
 use crate::commands::{check, refuse};
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
 const ADA: &str = "in 101 1111";
 const MILK: &str = "in 101 1111 / scan 4006381333931";
 const DRAWER: &str = "in 103 1111 / drawer 100";
 
 #[test]
-fn what_a_cashier_may_not_do_can_be_approved() {
+fn approval_allows_a_restricted_command() {
     refuse(MILK, "price 1 1.50", "That needs a supervisor");
     check(
         MILK,
@@ -29,40 +30,40 @@ fn what_a_cashier_may_not_do_can_be_approved() {
     refuse(MILK, "102: 103: price 1 1.50", "cannot be approved");
     refuse(MILK, "102: in 102 1111", "cannot be approved");
     refuse("", "102: scan 4011", "No one is signed in");
-    // What was refused to the approver leaves no trace of the approval.
+    // If the approved command is refused, the approval is not journaled.
     refuse(MILK, "102: price 9 1.50", "no line 9");
     refuse(ADA, "102: z", "That needs a manager");
 }
 
 #[test]
-fn a_store_sets_who_may_do_what() {
+fn permissions_are_configurable() {
     let mut lane = Lane::after(MILK);
-    let permissions = &mut lane.books.settings.permissions;
+    let permissions = &mut lane.reference.settings.permissions;
     permissions.insert(Permission::OverridePrice, Role::Cashier);
     permissions.insert(Permission::VoidLine, Role::Supervisor);
     permissions.insert(Permission::VoidSale, Role::Manager);
     permissions.insert(Permission::ChangeQuantity, Role::Supervisor);
-    lane.all("price 1 1.50");
-    for (command, words) in [
+    lane.run("price 1 1.50");
+    for (command, message) in [
         ("void 1", "needs a supervisor"),
         ("line 1 x 2", "needs a supervisor"),
         ("void sale", "needs a manager"),
     ] {
         let refusal = lane.submit(command).unwrap_err().to_string();
-        assert!(refusal.contains(words), "{command}: {refusal}");
+        assert!(refusal.contains(message), "{command}: {refusal}");
     }
-    lane.all("102: void 1 / 103: void sale");
+    lane.run("102: void 1 / 103: void sale");
 }
 
 #[test]
-fn another_tax_needs_a_reason() {
+fn tax_override_needs_a_reason() {
     check(
         MILK,
         "102: tax 1 food medical",
         "102 approved override-tax / line 1 now taxed food",
     );
     refuse(MILK, "tax 1 food medical", "needs a supervisor");
-    refuse(MILK, "102: tax 1 food", "A reason is needed");
+    refuse(MILK, "102: tax 1 food", "A reason is required");
     refuse(MILK, "102: tax 1 lost why", "lost is missing");
     refuse(MILK, "102: tax 2 food why", "no line 2");
     let lane = Lane::after("in 101 1111 / scan 4006381333931 / 102: tax 1 food medical");
@@ -72,7 +73,7 @@ fn another_tax_needs_a_reason() {
 }
 
 #[test]
-fn notes_are_kept_and_card_numbers_are_not() {
+fn stores_notes_but_refuses_card_numbers() {
     check(MILK, "note 1 for Grace", "line 1 noted: for Grace");
     check(MILK, "note collect at five", "noted: collect at five");
     refuse(MILK, "note", "empty");
@@ -85,14 +86,14 @@ fn notes_are_kept_and_card_numbers_are_not() {
 }
 
 #[test]
-fn a_sale_is_put_aside_and_goes_on() {
+fn suspends_and_resumes_a_sale() {
     check(MILK, "suspend", "S3-1 put aside, 1 lines");
     refuse(ADA, "suspend", "no open sale");
-    let aside = "in 101 1111 / scan 4006381333931 / suspend";
-    check(aside, "resume S3-1", "S3-1 goes on, 1 lines");
-    check(aside, "scan S3-1-00000000", "S3-1 goes on, 1 lines");
-    refuse(aside, "resume S3-2", "No sale on hold");
-    refuse(aside, "resume 3-000001", "No sale on hold");
+    let suspended = "in 101 1111 / scan 4006381333931 / suspend";
+    check(suspended, "resume S3-1", "S3-1 goes on, 1 lines");
+    check(suspended, "scan S3-1-00000000", "S3-1 goes on, 1 lines");
+    refuse(suspended, "resume S3-2", "No sale on hold");
+    refuse(suspended, "resume 3-000001", "No sale on hold");
     refuse(
         "in 101 1111 / scan 4006381333931 / suspend / open",
         "resume S3-1",
@@ -103,7 +104,7 @@ fn a_sale_is_put_aside_and_goes_on() {
         "resume S3-1",
         "No sale on hold",
     );
-    // Slips are numbered on, and a sale between two does not matter.
+    // Tickets are numbered sequentially, regardless of sales in between.
     check(
         "in 101 1111 / scan yogurt / suspend / scan yogurt / cash / scan book",
         "suspend",
@@ -112,10 +113,10 @@ fn a_sale_is_put_aside_and_goes_on() {
 }
 
 #[test]
-fn a_sale_goes_on_half_paid() {
-    let aside = "in 101 1111 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
-    let mut lane = Lane::after(aside);
-    lane.all("scan S3-1-00000000 / cash 1.15");
+fn resumes_a_partly_paid_sale() {
+    let suspended = "in 101 1111 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
+    let mut lane = Lane::after(suspended);
+    lane.run("scan S3-1-00000000 / cash 1.15");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.tenders.len(), 2);
@@ -123,26 +124,26 @@ fn a_sale_goes_on_half_paid() {
 }
 
 #[test]
-fn a_sale_goes_on_another_lane() {
+fn resumes_a_sale_on_another_lane() {
     let first = Lane::after("in 101 1111 / scan 4006381333931 / cash 1 / suspend");
     let mut second = Lane::after("in 102 1111");
     second.shared = first.shared;
-    second.all("resume S3-1 / cash");
+    second.run("resume S3-1 / cash");
     let receipt = second.register.last_receipt.unwrap();
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.cashier_name, "Barbara");
 }
 
 #[test]
-fn what_was_paid_on_a_sale_put_aside_stays_in_the_drawer_it_went_into() {
+fn cash_on_a_suspended_sale_stays_in_its_original_drawer() {
     let check = |script: &str, first_minor: i64, second_minor: i64| {
-        let put_aside = "in 101 1111 / drawer 100 / scan 4006381333931 / cash 1 / suspend";
-        let first = Lane::after(put_aside);
+        let suspended = "in 101 1111 / drawer 100 / scan 4006381333931 / cash 1 / suspend";
+        let first = Lane::after(suspended);
         let mut second = Lane::after("in 102 1111 / drawer 50");
         let [in_first, in_second] = [&first, &second].map(|lane| lane.register.period.cash());
         assert_eq!((in_first, in_second), (10_100, 5_000), "{script}");
         second.shared = first.shared;
-        second.all(script);
+        second.run(script);
         for (register, expected) in [
             (first.register, first_minor),
             (second.register, second_minor),
@@ -155,14 +156,14 @@ fn what_was_paid_on_a_sale_put_aside_stays_in_the_drawer_it_went_into() {
             );
         }
     };
-    // 2.15 in all, 1.00 of it in the first drawer.
+    // The total is 2.15, of which 1.00 is in the first drawer.
     check("resume S3-1 / cash", 10_100, 5_115);
     check("resume S3-1 / take back / void sale", 10_100, 4_900);
     check("resume S3-1 / suspend", 10_100, 5_000);
 }
 
 #[test]
-fn a_drawer_is_opened_moved_and_counted() {
+fn opens_a_drawer_moves_cash_and_counts_it() {
     check(ADA, "drawer 100", "drawer of 101 with 100.00");
     refuse(DRAWER, "drawer 100", "has not been counted");
     refuse(ADA, "drawer x", "not an amount");
@@ -170,14 +171,14 @@ fn a_drawer_is_opened_moved_and_counted() {
     check(DRAWER, "drop 40", "Drop 40.00");
     check(DRAWER, "pay in 5 change", "PayIn 5.00");
     check(DRAWER, "pay out 5 window cleaner", "PayOut 5.00");
-    refuse(DRAWER, "pay out 5", "A reason is needed");
-    refuse(DRAWER, "pay in 5", "A reason is needed");
-    refuse(DRAWER, "drop 0", "move nothing");
-    refuse(DRAWER, "drop 100.01", "more than should be");
+    refuse(DRAWER, "pay out 5", "A reason is required");
+    refuse(DRAWER, "pay in 5", "A reason is required");
+    refuse(DRAWER, "drop 0", "cannot be zero");
+    refuse(DRAWER, "drop 100.01", "more than the expected cash");
     refuse(ADA, "drop 1", "No drawer is in use");
     refuse(ADA, "pay in 1 why", "needs a supervisor");
     check(DRAWER, "count 20x4 0.25x79", "counted 99.75 of 100.00");
-    refuse(DRAWER, "count 0x4", "cannot be counted");
+    refuse(DRAWER, "count 0x4", "not a valid count");
     refuse(ADA, "count 20x4", "No drawer is in use");
     check(DRAWER, "assign 101", "drawer to 101 by 103");
     refuse(DRAWER, "assign 999", "no employee 999");
@@ -186,14 +187,14 @@ fn a_drawer_is_opened_moved_and_counted() {
         "102: no sale change",
         "102 approved no-sale / no sale by 102: change",
     );
-    refuse(ADA, "102: no sale", "A reason is needed");
+    refuse(ADA, "102: no sale", "A reason is required");
     refuse(MILK, "102: no sale change", "A sale is open");
 }
 
 #[test]
-fn a_count_says_what_is_over_or_short() {
+fn drawer_count_reports_over_and_short() {
     let mut lane = Lane::after(DRAWER);
-    lane.all("scan 4006381333931 / cash 20 / drop 50 / pay in 5 change / pay out 1.15 stamps");
+    lane.run("scan 4006381333931 / cash 20 / drop 50 / pay in 5 change / pay out 1.15 stamps");
     // 100.00 + 2.15 − 50.00 + 5.00 − 1.15.
     let events = lane.submit("count 50x1 5x1 1x1").unwrap();
     assert_eq!(show(&events[0]), "counted 56.00 of 56.00");
@@ -204,23 +205,23 @@ fn a_count_says_what_is_over_or_short() {
 }
 
 #[test]
-fn what_should_be_in_the_drawer_is_not_shown() {
-    let lane = Lane::after(&format!("{DRAWER} / scan yogurt / with cheque 1001"));
+fn hides_the_expected_drawer_contents() {
+    let lane = Lane::after(&format!("{DRAWER} / scan yogurt / with check 1001"));
     let drawer = lane.register.drawer.as_ref().unwrap();
-    assert_eq!((drawer.cash_minor, drawer.others["cheque"]), (10_000, 100));
-    let shown = lane.register.shown().drawer.unwrap();
+    assert_eq!((drawer.cash_minor, drawer.others["check"]), (10_000, 100));
+    let shown = lane.register.redacted().drawer.unwrap();
     assert_eq!((shown.cash_minor, shown.others.len()), (0, 0));
-    let shown = lane.register.shown();
+    let shown = lane.register.redacted();
     assert_eq!(*shown.period, Tally::default());
 }
 
 #[test]
-fn only_the_drawers_cashier_takes_cash_where_the_store_wants_it() {
+fn drawer_can_be_restricted_to_its_assigned_cashier() {
     let mut lane = Lane::after("in 102 1111 / drawer 100 / assign 101 / scan 4006381333931");
-    lane.books.settings.drawer_per_cashier = true;
+    lane.reference.settings.drawer_per_cashier = true;
     let refusal = lane.submit("cash").unwrap_err().to_string();
-    assert_eq!(refusal, "The drawer is 101's.");
-    lane.all("void sale / assign 102 / scan 4006381333931 / cash");
+    assert_eq!(refusal, "The drawer is assigned to 101.");
+    lane.run("void sale / assign 102 / scan 4006381333931 / cash");
 }
 
 #[test]
@@ -228,9 +229,9 @@ fn a_business_day_is_opened_and_closed() {
     refuse(ADA, "open day", "needs a supervisor");
     check("in 103 1111", "open day", "day 2026-11-27 open");
     check("in 103 1111", "open day 2026-11-28", "day 2026-11-28 open");
-    refuse("in 103 1111", "open day 2026-02-30", "is not a day");
+    refuse("in 103 1111", "open day 2026-02-30", "is not a valid date");
     refuse("in 103 1111 / open day", "open day", "2026-11-27 is open");
-    refuse("in 103 1111", "close day", "No business day was opened");
+    refuse("in 103 1111", "close day", "No business day is open");
     check(
         "in 103 1111 / open day",
         "close day",
@@ -254,13 +255,17 @@ fn a_business_day_is_opened_and_closed() {
 }
 
 #[test]
-fn the_store_is_closed_with_lanes_missing() {
+fn closes_the_store_despite_missing_lanes() {
     let mut lane = Lane::after("in 103 1111");
-    let stands = [LaneStands::Closed, LaneStands::Open, LaneStands::Missing];
-    let lanes = (1..).zip(stands).map(|(number, stands)| LaneAtClose {
+    let status = [
+        LaneDayStatus::Closed,
+        LaneDayStatus::Open,
+        LaneDayStatus::Missing,
+    ];
+    let lanes = (1..).zip(status).map(|(number, status)| LaneAtClose {
         number,
         name: format!("Lane {number}"),
-        stands,
+        status,
     });
     lane.shared.lanes = lanes.collect();
     let events = lane.submit("close store").unwrap();
@@ -275,8 +280,8 @@ fn sales_belong_to_the_day_that_is_open() {
     let lane = Lane::after("in 103 1111 / open day 2026-11-26 / scan yogurt / cash");
     assert_eq!(lane.register.last_receipt.unwrap().day.0, "2026-11-26");
     let mut lane = Lane::after("in 103 1111");
-    lane.books.settings.day_starts_at_hour = 6;
-    lane.all("scan yogurt / cash");
+    lane.reference.settings.day_starts_at_hour = 6;
+    lane.run("scan yogurt / cash");
     // It is five in the morning.
     assert_eq!(lane.register.last_receipt.unwrap().day.0, "2026-11-26");
 }
@@ -287,13 +292,14 @@ fn a_z_report_ends_a_period() {
     let events = lane.submit("z").unwrap();
     assert_eq!(show(&events[0]), "Z 1: 2 receipts, 1170");
     assert_eq!(*lane.register.period, Tally::default());
-    lane.all("scan yogurt / cash");
+    lane.run("scan yogurt / cash");
     let events = lane.submit("z").unwrap();
     assert_eq!(show(&events[0]), "Z 2: 1 receipts, 100");
     refuse(MILK, "103: z", "A sale is open");
 }
 
-/// Found by `any_commands_leave_a_register_that_adds_up`: it counted in no report.
+/// Regression test found by `register_stays_consistent_under_any_commands`: the approval was not counted in
+/// any report.
 #[test]
 fn the_approval_of_a_report_is_in_that_report() {
     let lane = Lane::after("in 101 1111 / scan yogurt / cash / 103: z");
@@ -306,10 +312,10 @@ fn the_approval_of_a_report_is_in_that_report() {
 }
 
 #[test]
-fn a_report_has_every_sum() {
+fn report_includes_every_total() {
     let mut lane = Lane::after("in 102 1111 / customer 700 / age 21 / scan 96385074");
-    lane.all("scan yogurt x 3 / scan 036000291452 x 2 / scan book / price 4 10.70 / cash 50");
-    lane.all("scan yogurt / void 1 / void sale / no sale change");
+    lane.run("scan yogurt x 3 / scan 036000291452 x 2 / scan book / price 4 10.70 / cash 50");
+    lane.run("scan yogurt / void 1 / void sale / no sale change");
     let sums = lane.register.period.as_ref();
     let receipt = lane.register.last_receipt.as_ref().unwrap();
     let total = receipt.totals.total.minor();
@@ -335,14 +341,14 @@ fn a_report_has_every_sum() {
     assert_eq!(counts, (1, 1, 1, 1));
 }
 
-/// However a journal is divided, the sums of its parts are the sum of the whole.
+/// For any partition of a journal, the tallies of the parts add up to the tally of the whole.
 #[test]
-fn reports_of_parts_add_up() {
+fn partial_tallies_add_up_to_the_whole() {
     let mut lane = Lane::after("in 103 1111 / drawer 100");
     for round in 0..20 {
-        lane.all("scan yogurt x 3 / scan 4011 x 0.455 / cash 20 / pay in 1 why / 102: no sale why");
+        lane.run("scan yogurt x 3 / scan 4011 x 0.455 / cash 20 / pay in 1 why / 102: no sale why");
         if round % 3 == 0 {
-            lane.all("scan book / suspend / drop 5");
+            lane.run("scan book / suspend / drop 5");
         }
     }
     let whole = lane

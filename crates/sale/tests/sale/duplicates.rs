@@ -1,11 +1,11 @@
-//! The second receipt of a sale is voided without any money moving.
+//! Tests of voiding a duplicate receipt, which moves no money.
 
-use sale::{Duplicate, Event, Refusal, Tender, void_duplicate};
+use sale::{DuplicateReceipt, Event, Refusal, Tender, void_duplicate};
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-fn second(posted_twice: &[u32]) -> Duplicate {
-    Duplicate {
+fn second(posted_twice: &[u32]) -> DuplicateReceipt {
+    DuplicateReceipt {
         receipt: "3-000001".to_owned(),
         first: "1-000007".to_owned(),
         posted_twice: posted_twice.to_vec(),
@@ -13,7 +13,7 @@ fn second(posted_twice: &[u32]) -> Duplicate {
 }
 
 #[test]
-fn what_was_paid_once_comes_off_the_books_and_the_rest_is_credited() {
+fn reverses_shared_tenders_and_credits_the_rest() {
     // The book costs 10.70.
     let cases: [(&str, &[u32], i64); 5] = [
         ("with card / terminal approves", &[1], 0),
@@ -21,7 +21,7 @@ fn what_was_paid_once_comes_off_the_books_and_the_rest_is_credited() {
         ("cash 4 / cash 20", &[1], 670),
         ("with card 4 / terminal approves / cash", &[1], 670),
         (
-            "cash 1 / with cheque 77 4 / with card / terminal approves",
+            "cash 1 / with check 77 4 / with card / terminal approves",
             &[1, 2, 3],
             0,
         ),
@@ -32,9 +32,9 @@ fn what_was_paid_once_comes_off_the_books_and_the_rest_is_credited() {
         let events =
             void_duplicate(&lane.register, &second(posted_twice), &lane.context()).unwrap();
         let moves_money =
-            |event: &Event| matches!(event, Event::Tendered { .. } | Event::CardAsked { .. });
+            |event: &Event| matches!(event, Event::Tendered { .. } | Event::CardRequested { .. });
         assert!(!events.iter().any(moves_money), "{paid}");
-        lane.keep(events);
+        lane.append(events);
         let (register, report) = (&lane.register, &lane.register.period);
         assert_eq!(register.drawer, drawer, "{paid}");
         assert_eq!(
@@ -58,7 +58,7 @@ fn what_was_paid_once_comes_off_the_books_and_the_rest_is_credited() {
 }
 
 #[test]
-fn it_waits_for_an_open_sale_and_leaves_returned_goods_to_a_person() {
+fn refuses_during_a_sale_or_after_a_return() {
     let after = |more: &str| {
         let lane = Lane::after(&format!("in 103 1111 / scan book / cash / {more}"));
         void_duplicate(&lane.register, &second(&[]), &lane.context())

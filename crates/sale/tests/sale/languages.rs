@@ -1,18 +1,18 @@
-//! What is refused, in the languages of stores.
+//! Tests of localized refusal messages.
 
 use catalog::{Language, Role};
 use money::{Currency, Money, Quantity, Unit};
-use sale::{Reason, Refusal, name_of_tender};
+use sale::{Reason, Refusal, tender_name};
 
 fn dollars(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("an amount")
 }
 
 #[test]
-fn a_refusal_has_the_words_numbers_and_days_of_the_language() {
+fn localizes_text_numbers_and_dates() {
     let check = |refusal: Refusal, expected: [&str; 4]| {
-        let said = Language::ALL.map(|language| refusal.said(language).0);
-        assert_eq!(said, expected);
+        let messages = Language::ALL.map(|language| refusal.localize(language).0);
+        assert_eq!(messages, expected);
     };
     check(
         Refusal::Paying {
@@ -21,7 +21,7 @@ fn a_refusal_has_the_words_numbers_and_days_of_the_language() {
         },
         [
             "Payment has started: 12.50 of 20.00 is paid.",
-            "Das Bezahlen hat begonnen: 12,50 von 20,00 sind gezahlt.",
+            "Die Zahlung läuft: 12,50 von 20,00 sind gezahlt.",
             "Le paiement a commencé : 12,50 payés sur 20,00.",
             "El pago ha empezado: se han pagado 12,50 de 20,00.",
         ],
@@ -44,8 +44,8 @@ fn a_refusal_has_the_words_numbers_and_days_of_the_language() {
             left: dollars("0.05"),
         },
         [
-            "Without a receipt, no more than 0.05 is given back in cash.",
-            "Ohne Bon werden bar höchstens 0,05 zurückgegeben.",
+            "Without a receipt, no more than 0.05 can be refunded in cash.",
+            "Ohne Bon werden bar höchstens 0,05 erstattet.",
             "Sans ticket, le remboursement en espèces est limité à 0,05.",
             "Sin ticket, la devolución en efectivo se limita a 0,05.",
         ],
@@ -56,16 +56,16 @@ fn a_refusal_has_the_words_numbers_and_days_of_the_language() {
             left: dollars("0.54"),
         },
         [
-            "That needs a supervisor. Without one, 0.54 can still be taken off there.",
-            "Dafür braucht es die Kassenaufsicht. Sonst können dort noch 0,54 nachgelassen werden.",
-            "Il faut un responsable de caisse pour cela. Sans autorisation, vous pouvez encore y remettre 0,54.",
+            "That needs a supervisor. Without approval, the most you can still discount is 0.54.",
+            "Das muss die Kassenaufsicht freigeben. Ohne Freigabe sind noch 0,54 Rabatt möglich.",
+            "Il faut un responsable de caisse pour cela. Sans autorisation, la remise est limitée à 0,54.",
             "Para eso hace falta un supervisor. Sin autorización, ahí aún se pueden descontar 0,54.",
         ],
     );
     check(
-        Refusal::CouponNotNow {
+        Refusal::CouponOutsideValidity {
             coupon: "C-1".to_owned(),
-            good: Box::new(Reason::GoodUntil("2026-11-29".to_owned())),
+            good: Box::new(Reason::ValidUntil("2026-11-29".to_owned())),
         },
         [
             "The coupon C-1 is valid until 2026-11-29.",
@@ -80,7 +80,7 @@ fn a_refusal_has_the_words_numbers_and_days_of_the_language() {
             reason: Box::new(parsed.expect_err("half a piece").into()),
         },
         [
-            "This item is sold by the piece: '0.5' must be a whole number.",
+            "This item is sold by the unit: '0.5' must be a whole number.",
             "Dieser Artikel wird stückweise verkauft: „0.5“ muss eine ganze Zahl sein.",
             "Cet article se vend à la pièce : « 0.5 » doit être un nombre entier.",
             "Este artículo se vende por piezas: «0.5» debe ser un número entero.",
@@ -88,17 +88,17 @@ fn a_refusal_has_the_words_numbers_and_days_of_the_language() {
     );
 }
 
-/// A tender of a later release, or of a store's own, keeps its name.
+/// A tender kind from a later release, or one defined by the store, is shown by its id.
 #[test]
-fn what_has_no_name_here_keeps_its_own() {
-    let refusal = Refusal::TenderWhole {
+fn unknown_tender_falls_back_to_its_id() {
+    let refusal = Refusal::TenderMustCoverTotal {
         tender: "store-card".to_owned(),
         left: dollars("3"),
     };
     for language in Language::ALL {
-        assert_eq!(name_of_tender("store-card", language), None);
-        let (message, _) = refusal.said(language);
+        assert_eq!(tender_name("store-card", language), None);
+        let (message, _) = refusal.localize(language);
         assert!(message.contains("store-card"), "{message}");
     }
-    assert_eq!(name_of_tender("cash", Language::German), Some("Bar"));
+    assert_eq!(tender_name("cash", Language::German), Some("Bar"));
 }

@@ -1,14 +1,14 @@
-//! Promotions that are given only so often: what a sale is told is left, and what it then costs.
+//! Tests of promotion limits: how a sale learns the remaining uses, and how they affect its price.
 
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::{Receipt, price, used_up};
-use testkit::words::show;
+use sale::{Receipt, price, unavailable_promotions};
+use testkit::syntax::show;
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// Bread at 3.00 costs 1.00 for the first 50 in the store, wine 2.00 less on 4 a day, book 1.00 less once a
-/// customer and twice a customer and day for yogurt.
+/// Bread costs 1.00 instead of 3.00 for the first 50 in the store. Wine is 2.00 off for 4 units a day. A book
+/// is 1.00 off once per customer. Yogurt is 0.50 off twice per customer and day.
 const LIMITED: &str = r#"
 schema = 1
 
@@ -48,26 +48,26 @@ fn lane() -> Lane {
     lane
 }
 
-/// What a command leads to.
-fn said(lane: &mut Lane, command: &str) -> Vec<String> {
+/// Runs a command and returns its events as text.
+fn events_of(lane: &mut Lane, command: &str) -> Vec<String> {
     let events = lane.submit(command).unwrap();
     events.iter().map(show).collect()
 }
 
-fn off(lane: &Lane) -> i64 {
+fn discount(lane: &Lane) -> i64 {
     lane.totals().discount.minor()
 }
 
-/// Sells that, and gives what was taken off, in cents.
+/// Runs `commands`, pays in cash and returns the discount in cents.
 fn buy(lane: &mut Lane, commands: &str) -> i64 {
-    lane.all(commands);
+    lane.run(commands);
     pay(lane, "cash").totals.discount.minor()
 }
 
-/// Pays the open sale. Its receipt says all that decided on its price.
+/// Pays for the open sale and checks that its price can be recomputed from the receipt.
 fn pay(lane: &mut Lane, command: &str) -> Receipt {
     let mut cart = lane.register.cart.clone().unwrap();
-    lane.all(command);
+    lane.run(command);
     let receipt = lane.register.last_receipt.as_deref().unwrap();
     cart.lines.clone_from(&receipt.lines);
     cart.terms = receipt.detail.terms.clone();
@@ -80,50 +80,54 @@ fn pay(lane: &mut Lane, command: &str) -> Receipt {
 fn the_51st_unit_costs_the_full_price() {
     let mut lane = lane();
     assert_eq!(buy(&mut lane, "scan bread x 48"), 48 * 200);
-    // Two are left for three.
+    // Only two of the three units get the discount.
     assert_eq!(buy(&mut lane, "scan bread x 3"), 2 * 200);
-    let asked = |lane: &Lane| lane.price_check("bread").unwrap().totals.discount.minor();
+    let checked_discount = |lane: &Lane| lane.price_check("bread").unwrap().totals.discount.minor();
     assert_eq!(buy(&mut lane, "scan bread"), 0);
-    assert_eq!(asked(&lane), 0);
-    // As far as this lane knows: another gave it, or took some back.
-    lane.shared.given_elsewhere.insert("first-50".into(), -1);
-    assert_eq!(asked(&lane), 200);
+    assert_eq!(checked_discount(&lane), 0);
+    // The limit also reflects redemptions and returns at other lanes.
+    lane.shared.redeemed_elsewhere.insert("first-50".into(), -1);
+    assert_eq!(checked_discount(&lane), 200);
     assert_eq!(buy(&mut lane, "scan bread x 2"), 200);
-    lane.shared.given_elsewhere.insert("first-50".into(), -60);
+    lane.shared
+        .redeemed_elsewhere
+        .insert("first-50".into(), -60);
     assert_eq!(buy(&mut lane, "scan bread x 2"), 400);
 }
 
 #[test]
-fn what_is_left_is_looked_at_with_every_change_and_as_paying_begins() {
+fn rechecks_limits_on_every_change_and_at_payment() {
     let mut lane = lane();
     let elsewhere = |lane: &mut Lane, times: i64| {
-        lane.shared.given_elsewhere.insert("first-50".into(), times);
+        lane.shared
+            .redeemed_elsewhere
+            .insert("first-50".into(), times);
     };
-    assert_eq!(said(&mut lane, "scan 4006381333931").len(), 2);
-    let told = said(&mut lane, "scan bread");
-    assert_eq!(told[1..], ["left first-50 50 given"]);
-    // What the sale cannot have makes no difference.
+    assert_eq!(events_of(&mut lane, "scan 4006381333931").len(), 2);
+    let events_shown = events_of(&mut lane, "scan bread");
+    assert_eq!(events_shown[1..], ["left first-50 50 given"]);
+    // A change above what the sale could use produces no event.
     elsewhere(&mut lane, 40);
-    assert_eq!(said(&mut lane, "scan bread").len(), 1);
+    assert_eq!(events_of(&mut lane, "scan bread").len(), 1);
     elsewhere(&mut lane, 49);
-    let told = said(&mut lane, "scan 4006381333931");
-    assert_eq!(told[1..], ["left first-50 1 given"]);
-    assert_eq!(off(&lane), 200);
+    let events_shown = events_of(&mut lane, "scan 4006381333931");
+    assert_eq!(events_shown[1..], ["left first-50 1 given"]);
+    assert_eq!(discount(&lane), 200);
     elsewhere(&mut lane, 50);
     let events = lane.journal.len();
     let receipt = pay(&mut lane, "cash 20");
     assert_eq!(show(&lane.journal[events]), "left first-50 0 given");
     assert_eq!(receipt.totals.discount.minor(), 0);
-    assert_eq!(receipt.detail.terms.rights["first-50"], 0);
-    // While it is paid, nothing changes any more.
+    assert_eq!(receipt.detail.terms.remaining_uses["first-50"], 0);
+    // Limits are frozen once payment has begun.
     elsewhere(&mut lane, 0);
-    lane.all("scan bread / cash 0.50");
+    lane.run("scan bread / cash 0.50");
     elsewhere(&mut lane, 50);
     assert_eq!(buy(&mut lane, ""), 200);
 }
 
 #[test]
-fn days_and_customers_have_limits_of_their_own() {
+fn tracks_limits_per_day_and_per_customer() {
     let mut lane = lane();
     assert_eq!(buy(&mut lane, "age 21 / scan 96385074 x 3"), 600);
     assert_eq!(buy(&mut lane, "age 21 / scan 96385074 x 3"), 200);
@@ -141,14 +145,14 @@ fn days_and_customers_have_limits_of_their_own() {
     assert_eq!(buy(&mut lane, "customer 700 / scan yogurt"), 50);
 }
 
-/// Two sales of one customer that are open at once: the one that is paid first has it.
+/// If a customer has two open sales, the one that is paid first gets the promotion.
 #[test]
-fn a_customer_has_it_once_in_two_open_sales() {
+fn customer_limit_holds_across_two_open_sales() {
     let mut lane = lane();
-    lane.all("customer 700 / scan book / suspend");
+    lane.run("customer 700 / scan book / suspend");
     assert_eq!(buy(&mut lane, "customer 700 / scan book"), 100);
-    lane.all("resume S3-1");
-    assert_eq!(off(&lane), 100);
+    lane.run("resume S3-1");
+    assert_eq!(discount(&lane), 100);
     let events = lane.journal.len();
     let receipt = pay(&mut lane, "cash");
     assert_eq!(show(&lane.journal[events]), "left given once 1");
@@ -156,25 +160,25 @@ fn a_customer_has_it_once_in_two_open_sales() {
 }
 
 #[test]
-fn a_lane_that_is_cut_off_gives_no_more_than_its_share() {
-    let words = |lane: &Lane| -> Vec<String> {
+fn offline_lane_uses_no_more_than_its_share() {
+    let unavailable = |lane: &Lane| -> Vec<String> {
         let cart = lane.register.cart.as_ref().unwrap();
-        let used_up = used_up(cart, &lane.promotions, lane.now, lane.cut_off);
+        let used_up = unavailable_promotions(cart, &lane.promotions, lane.now, lane.is_offline);
         used_up.iter().map(ToString::to_string).collect()
     };
     let mut lane = lane();
-    lane.cut_off = true;
-    lane.all("customer 700 / scan bread / scan book");
-    // What is limited by customer alone is given all the same.
-    assert_eq!(off(&lane), 100);
-    lane.all("scan yogurt");
-    assert_eq!(off(&lane), 150);
-    lane.all("void 3");
+    lane.is_offline = true;
+    lane.run("customer 700 / scan bread / scan book");
+    // Promotions with only a per-customer limit still apply.
+    assert_eq!(discount(&lane), 100);
+    lane.run("scan yogurt");
+    assert_eq!(discount(&lane), 150);
+    lane.run("void 3");
     assert_eq!(
-        words(&lane),
-        ["The first 50: not while this lane is cut off"]
+        unavailable(&lane),
+        ["The first 50: unavailable while this lane is offline"]
     );
-    let what = sale::Scarce::Offer {
+    let resource = sale::LimitedResource::Offer {
         promotion: "first-50".to_owned(),
         day: None,
         customer: None,
@@ -186,26 +190,26 @@ fn a_lane_that_is_cut_off_gives_no_more_than_its_share() {
     };
     lane.shares.push(sale::Share {
         id,
-        right: sale::Right { what, units: 2 },
+        reservation: sale::Reservation { resource, units: 2 },
     });
-    lane.all("scan 4006381333931");
-    assert_eq!(off(&lane), 300);
-    lane.all("scan bread");
-    assert_eq!(off(&lane), 500);
-    lane.all("scan bread");
-    assert_eq!(off(&lane), 500);
-    // It keeps that as far as it is still left.
-    lane.shared.given_elsewhere.insert("first-50".into(), 49);
-    lane.all("scan 4006381333931");
-    assert_eq!(off(&lane), 300);
+    lane.run("scan 4006381333931");
+    assert_eq!(discount(&lane), 300);
+    lane.run("scan bread");
+    assert_eq!(discount(&lane), 500);
+    lane.run("scan bread");
+    assert_eq!(discount(&lane), 500);
+    // The lane's share is still capped by the overall remaining limit.
+    lane.shared.redeemed_elsewhere.insert("first-50".into(), 49);
+    lane.run("scan 4006381333931");
+    assert_eq!(discount(&lane), 300);
     assert_eq!(buy(&mut lane, ""), 300);
     assert_eq!(buy(&mut lane, "scan bread"), 0);
-    lane.cut_off = false;
-    lane.all("scan bread");
-    assert_eq!(words(&lane), ["The first 50: limit reached"]);
+    lane.is_offline = false;
+    lane.run("scan bread");
+    assert_eq!(unavailable(&lane), ["The first 50: limit reached"]);
 }
 
-/// Promotions that take nothing off.
+/// Promotions that give no discount.
 const GIFTS: &str = r#"
 schema = 1
 
@@ -234,7 +238,7 @@ fn points_and_coupons_are_limited_as_well() {
     let file = PromotionFile::parse(GIFTS).unwrap();
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
     let mut gets = |commands: &str| {
-        lane.all(commands);
+        lane.run(commands);
         let totals = pay(&mut lane, "cash").totals;
         (totals.points_total(), totals.next_coupons.len())
     };
@@ -244,6 +248,6 @@ fn points_and_coupons_are_limited_as_well() {
     assert_eq!(gets("customer 700 / scan bread"), (0, 0));
     assert_eq!(gets("customer 701 / scan bread"), (103, 0));
     lane.now.unix_ms += 24 * 60 * 60 * 1000;
-    lane.all("customer 700 / scan bread");
+    lane.run("customer 700 / scan bread");
     assert_eq!(pay(&mut lane, "cash").totals.points_total(), 3);
 }

@@ -1,12 +1,12 @@
-//! The register from outside: commands in, events or refusals out, and what a cart costs.
+//! Black-box tests of the register: commands, the resulting events or refusals, and cart totals.
 
 mod approvals;
 mod attempts;
 mod commands;
 mod day;
 mod duplicates;
-mod field;
-mod goods;
+mod fixture;
+mod items;
 mod languages;
 mod limits;
 mod needs;
@@ -14,11 +14,11 @@ mod offers;
 mod other_stores;
 mod pricing;
 mod properties;
-mod requotes;
+mod real_world;
+mod repricing;
 mod returns;
 mod sample;
 mod scenarios;
-mod shop;
 mod signing;
 mod taxes;
 mod tenders;

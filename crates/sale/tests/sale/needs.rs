@@ -1,38 +1,38 @@
-//! What a command needs that the store does not know: fetched, and the command decided again; or not to be had, and
-//! refused, or done without.
+//! Tests of commands that need external data. The data is fetched and the command is decided again. If the
+//! data is unavailable, the command is refused or proceeds without it.
 
 use money::{Quantity, Unit};
-use sale::{CartId, Need, ReturnedGoods, SoldReceipt};
+use sale::{CartId, Need, ReturnedQuantity, SoldReceipt};
 
-use crate::shop::{HeadOffice, LANE, Lane};
+use crate::fixture::{HeadOffice, LANE, Lane};
 
 /// The third line is a book for 10.70.
 const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
-/// What the barcode of another store's receipt says. This store has a receipt of the same number.
-const OTHERS: &str = "3-000001-K7QG";
+/// The code of another store's receipt. This store has a receipt with the same number.
+const OTHER_STORE_RECEIPT: &str = "3-000001-K7QG";
 
-/// Head office, which knows that receipt and holds a book of it.
+/// A head office that knows the other store's receipt and can reserve one book from it.
 fn head_office() -> HeadOffice {
     let mut sold = SoldReceipt::new(
         Lane::after(SOLD).shared.receipts["3-000001"]
             .receipt
             .clone(),
     );
-    sold.is_others = true;
+    sold.is_from_other_store = true;
     sold.receipt.detail.store = "K7QG".to_owned();
     sold.receipt.store_name = "Harbour Street Market".to_owned();
     HeadOffice {
-        receipts: [(OTHERS.to_owned(), sold)].into(),
-        left_milli: 1000,
+        receipts: [(OTHER_STORE_RECEIPT.to_owned(), sold)].into(),
+        reservable_milli: 1000,
     }
 }
 
 #[test]
-fn a_command_says_what_it_needs() {
+fn command_reports_the_data_it_needs() {
     let receipt = |code: &str| Need::Receipt(code.to_owned());
-    let hold = |code: &str, number, milli| Need::HoldReturn {
+    let hold = |code: &str, number, milli| Need::ReserveReturn {
         cart: CartId { lane: LANE, number },
-        goods: vec![ReturnedGoods {
+        items: vec![ReturnedQuantity {
             receipt: code.to_owned(),
             line: 3,
             milli,
@@ -41,7 +41,7 @@ fn a_command_says_what_it_needs() {
     let check = |before: &str, text: &str, expected: &[Need]| {
         let mut lane = Lane::after(&format!("{SOLD} / {before}"));
         lane.fetched.clear();
-        // Head office cannot be reached, and nothing is on the scale: most of this is refused.
+        // Head office is unreachable and the scale is empty, so most of these commands are refused.
         let _ = lane.submit(text);
         assert_eq!(lane.fetched, expected, "{before} / {text}");
     };
@@ -54,22 +54,26 @@ fn a_command_says_what_it_needs() {
     let back = [receipt(own), hold(own, 2, i64::MAX)];
     check("", "return 3-000001 3", &back);
     check("scan book", "return 3-000001 3", &back);
-    // What is refused reserves nothing.
+    // A refused command reserves nothing.
     check("", "return 3-000001 3 x 2", &[receipt(own)]);
-    check("", &format!("return {OTHERS} 3"), &[receipt(OTHERS)]);
+    check(
+        "",
+        &format!("return {OTHER_STORE_RECEIPT} 3"),
+        &[receipt(OTHER_STORE_RECEIPT)],
+    );
     check("", "return milk 3", &[]);
     let void = "void receipt 3-000001 wrong sale";
-    let goods = |line| ReturnedGoods {
+    let goods = |line| ReturnedQuantity {
         receipt: own.to_owned(),
         line,
         milli: i64::MAX,
     };
-    let all = Need::HoldReturn {
+    let all = Need::ReserveReturn {
         cart: CartId {
             lane: LANE,
             number: 2,
         },
-        goods: [1, 2, 3].map(goods).into(),
+        items: [1, 2, 3].map(goods).into(),
     };
     check("", void, &[receipt(own), all]);
     check("scan book", "cash", &[]);
@@ -81,17 +85,17 @@ fn a_command_says_what_it_needs() {
     check("train / return 3-000001 3", "cash", &[]);
     check("scan book", "with credit C1-000042", &[]);
     check("scan book", "with credit C1-000042-K7QF", &[]);
-    let credit = format!("with credit C{OTHERS}");
-    check("scan book", &credit, &[receipt(OTHERS)]);
+    let credit = format!("with credit C{OTHER_STORE_RECEIPT}");
+    check("scan book", &credit, &[receipt(OTHER_STORE_RECEIPT)]);
 }
 
 #[test]
-fn what_is_needed_is_fetched_or_the_command_refused() {
-    // What comes of the last command where everything can be fetched, and where nothing can.
-    let check = |commands: &str, fetched: &str, not_to_be_had: &str| {
-        let said = [true, false].map(|is_there| {
+fn fetches_needed_data_or_refuses() {
+    // Checks the result of the last command, first when all data is available and then when none is.
+    let check = |commands: &str, fetched: &str, unavailable: &str| {
+        let output = [true, false].map(|is_available| {
             let mut lane = Lane::after(SOLD);
-            if is_there {
+            if is_available {
                 lane.on_scale = Some(Quantity::thousandths(455, Unit::Kilogram));
                 lane.head_office = Some(head_office());
             }
@@ -99,45 +103,45 @@ fn what_is_needed_is_fetched_or_the_command_refused() {
             match done.last().expect("there are commands") {
                 Ok(events) => events
                     .iter()
-                    .map(testkit::words::show)
+                    .map(testkit::syntax::show)
                     .collect::<Vec<_>>()
                     .join(" / "),
                 Err(refusal) => refusal.to_string(),
             }
         });
-        for (said, expected) in said.iter().zip([fetched, not_to_be_had]) {
-            assert!(said.contains(expected), "{commands}: {said}");
+        for (output, expected) in output.iter().zip([fetched, unavailable]) {
+            assert!(output.contains(expected), "{commands}: {output}");
         }
     };
     check("scan 4011", "0.455 kg", "bananas is sold by weight");
-    let unknown = format!("Receipt {OTHERS} is from another store.");
-    let scanned = format!("That is receipt {OTHERS}.");
+    let unknown = format!("Receipt {OTHER_STORE_RECEIPT} is from another store.");
+    let scanned = format!("That is receipt {OTHER_STORE_RECEIPT}.");
     check("scan 3R1K7QG00000000", &scanned, &unknown);
-    check(&format!("return {OTHERS} 3"), "book", &unknown);
-    // This store's own goods are taken back in any case.
+    check(&format!("return {OTHER_STORE_RECEIPT} 3"), "book", &unknown);
+    // This store's own items can be returned either way.
     check(
         "return 3-000001 3 / cash",
         "receipt 3-000002",
         "receipt 3-000002",
     );
-    let credit = format!("scan book / with credit C{OTHERS}");
+    let credit = format!("scan book / with credit C{OTHER_STORE_RECEIPT}");
     check(&credit, "Harbour Street Market", "another store: K7QG");
 }
 
 #[test]
-fn goods_that_head_office_does_not_hold_are_not_paid_back() {
+fn refuses_a_refund_that_head_office_has_not_reserved() {
     let mut lane = Lane::after(SOLD);
     lane.head_office = Some(HeadOffice {
-        left_milli: 0,
+        reservable_milli: 0,
         ..head_office()
     });
-    lane.all(&format!("return {OTHERS} 3"));
+    lane.run(&format!("return {OTHER_STORE_RECEIPT} 3"));
     let refusal = lane.submit("cash").unwrap_err().to_string();
     assert!(
-        refusal.contains("0 of it can still be returned"),
+        refusal.contains("only 0 can still be returned"),
         "{refusal}"
     );
-    // It is asked anew with each try: the other sale may have been given up.
+    // Each attempt asks head office again, because the other sale may have been abandoned.
     lane.head_office = Some(head_office());
-    lane.all("cash");
+    lane.run("cash");
 }

@@ -1,16 +1,16 @@
-//! Promotions as shops write them, rung up at a register.
+//! End-to-end tests of realistic promotions at the register.
 
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 use sale::Receipt;
-use testkit::sums::assert_adds_up;
+use testkit::totals::assert_adds_up;
 
-use crate::shop::{Lane, usd};
+use crate::fixture::{Lane, usd};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Books and yogurt cost 10.00 with no tax added; milk costs 5.00 plus 8%.
-fn shop(promotions: &[&str]) -> Lane {
+fn store(promotions: &[&str]) -> Lane {
     let mut text = "schema = 1\n".to_owned();
     for (id, keys) in promotions.iter().enumerate() {
         text += &format!(
@@ -21,7 +21,7 @@ fn shop(promotions: &[&str]) -> Lane {
     let mut lane = Lane::after("in 102 1111");
     lane.promotions =
         CompiledBook::compile(&PromotionFile::parse(&text).unwrap(), Currency::USD).unwrap();
-    for item in &mut lane.books.items {
+    for item in &mut lane.reference.items {
         item.earlier_prices.clear();
         item.price = usd(if item.id.0 == "milk" { 500 } else { 1000 });
     }
@@ -34,23 +34,23 @@ fn receipt(lane: &Lane) -> &Receipt {
 
 #[track_caller]
 fn pays(lane: &mut Lane, commands: &str, cents: i64) {
-    lane.all(&format!("{commands} / cash"));
+    lane.run(&format!("{commands} / cash"));
     assert_adds_up(&receipt(lane).totals);
     assert_eq!(receipt(lane).totals.total.minor(), cents, "{commands}");
 }
 
 #[test]
-fn r1_a_department_is_understood_by_its_name() {
+fn matches_a_department_by_name() {
     pays(
-        &mut shop(&["percent_off = 10; everything = true; except.departments = ['Grocery']"]),
+        &mut store(&["percent_off = 10; everything = true; except.departments = ['Grocery']"]),
         "scan book",
         1000,
     );
 }
 
 #[test]
-fn r4_full_price_leaves_out_what_is_on_offer() {
-    let lane = &mut shop(&[
+fn full_price_excludes_discounted_items() {
+    let lane = &mut store(&[
         "percent_off = 10; everything = true; full_price = true",
         "percent_off = 5; items = ['book']",
     ]);
@@ -58,35 +58,35 @@ fn r4_full_price_leaves_out_what_is_on_offer() {
 }
 
 #[test]
-fn r5_one_coupon_is_for_one_piece() {
-    let lane = &mut shop(&["amount_off = 0.75; items = ['book']; coupon = 'C'"]);
+fn one_coupon_applies_to_one_unit() {
+    let lane = &mut store(&["amount_off = 0.75; items = ['book']; coupon = 'C'"]);
     pays(lane, "scan book x 20 / scan C", 19_925);
     pays(lane, "scan book x 2 / scan C:1 / scan C:2 / scan C:3", 1850);
     assert_eq!(receipt(lane).detail.coupons_used.len(), 2);
 }
 
 #[test]
-fn m16_tax_is_due_on_the_price_before_a_manufacturers_coupon() {
+fn taxes_the_price_before_a_manufacturer_coupon() {
     let coupon = "amount_off = 1; items = ['milk']; coupon = '0614141-123456'";
     let sale = "scan 4006381333931 / scan (8112)0106141411234560000001";
-    let lane = &mut shop(&[coupon]);
+    let lane = &mut store(&[coupon]);
     pays(lane, sale, 440);
     pays(lane, "scan 4006381333931 x 2 / coupon 0614141-123456", 980);
     pays(lane, "return 3-000002 1 x 1", -440);
     pays(lane, "return 3-000002 1 x 1", -540);
     pays(
-        &mut shop(&[&format!("{coupon}; funded_by = 'store'")]),
+        &mut store(&[&format!("{coupon}; funded_by = 'store'")]),
         sale,
         432,
     );
-    let lane = &mut shop(&[coupon]);
-    lane.books.settings.manufacturer_coupons_reduce_tax = true;
+    let lane = &mut store(&[coupon]);
+    lane.reference.settings.manufacturer_coupons_reduce_tax = true;
     pays(lane, sale, 432);
 }
 
 #[test]
-fn m24_returned_goods_earn_nothing() {
-    let lane = &mut shop(&["total_percent_off = 5; who = { spent = 100, spent_in = 'month' }"]);
+fn returned_items_do_not_count_as_spending() {
+    let lane = &mut store(&["total_percent_off = 5; who = { spent = 100, spent_in = 'month' }"]);
     pays(lane, "customer 700 / scan book x 10", 10_000);
     pays(lane, "customer 700 / scan yogurt", 950);
     pays(
@@ -98,8 +98,8 @@ fn m24_returned_goods_earn_nothing() {
 }
 
 #[test]
-fn r12_prorated_means_the_same_as_in_the_guide() {
-    let lane = &mut shop(&[
+fn prorated_return_matches_the_guide() {
+    let lane = &mut store(&[
         "set.parts = [{ units = 2, items = ['book'] }, { items = ['yogurt'], percent_off = 10 }]",
     ]);
     pays(lane, "scan book x 5 / scan yogurt x 3", 7800);
@@ -107,8 +107,8 @@ fn r12_prorated_means_the_same_as_in_the_guide() {
 }
 
 #[test]
-fn r9_a_stamp_card_fills_again_and_again() {
-    let lane = &mut shop(&["percent_off = 100; items = ['book']; stamp_card = 3"]);
+fn stamp_card_can_be_filled_repeatedly() {
+    let lane = &mut store(&["percent_off = 100; items = ['book']; stamp_card = 3"]);
     for cents in [2000, 1000, 1000, 2000] {
         pays(lane, "customer 700 / scan book x 2", cents);
     }
@@ -117,8 +117,8 @@ fn r9_a_stamp_card_fills_again_and_again() {
 }
 
 #[test]
-fn r9_an_allowance_runs_out_and_is_freed_by_returns() {
-    let lane = &mut shop(&[
+fn allowance_runs_out_and_is_restored_by_returns() {
+    let lane = &mut store(&[
         "percent_off = 20; everything = true; allowance = { amount = 3, per = 'year' }",
     ]);
     for cents in [800, 900, 1000] {
@@ -130,8 +130,8 @@ fn r9_an_allowance_runs_out_and_is_freed_by_returns() {
 }
 
 #[test]
-fn r9_a_limit_covers_all_items_of_a_same_item_offer() {
-    let lane = &mut shop(&[
+fn limit_covers_all_items_of_a_same_item_offer() {
+    let lane = &mut store(&[
         "cheapest.of = 2; departments = ['grocery']; same_item = true; limit.basket = 1",
     ]);
     pays(lane, "scan book / scan yogurt", 2000);
@@ -139,27 +139,29 @@ fn r9_a_limit_covers_all_items_of_a_same_item_offer() {
 }
 
 #[test]
-fn r9_printed_coupons_cannot_be_guessed_and_expire() {
-    let lane = &mut shop(&[
+fn printed_coupons_expire_and_cannot_be_guessed() {
+    let lane = &mut store(&[
         "next_coupon = { code = 'B', per_spend = 50, valid_days = 14 }",
         "total_amount_off = 5; coupon = 'B'",
     ]);
     pays(lane, "scan book x 15", 15_000);
     let printed = receipt(lane).detail.coupons_printed.iter();
-    let codes: Vec<String> = printed.map(|coupon| coupon.handed().to_string()).collect();
+    let codes: Vec<String> = printed
+        .map(|coupon| coupon.to_presented().to_string())
+        .collect();
     assert_eq!(codes.len(), 3);
     let refused = |lane: &mut Lane, code: &str, why: &str| {
-        let said = lane
+        let message = lane
             .submit(&format!("scan {code}"))
             .unwrap_err()
             .to_string();
-        assert!(said.contains(why), "{code}: {said}");
+        assert!(message.contains(why), "{code}: {message}");
     };
     for guess in ["B", "B:3-000001", "B:3-000001-AAAAAAAA"] {
         refused(lane, guess, "no record");
     }
-    // Whichever is scanned first, and however it is typed.
-    lane.all(&format!(
+    // The result does not depend on scan order or letter case.
+    lane.run(&format!(
         "scan book x 3 / scan {} / return 3-000001 1 x 1",
         codes[2].to_lowercase()
     ));
@@ -169,7 +171,7 @@ fn r9_printed_coupons_cannot_be_guessed_and_expire() {
             .to_string()
             .contains("were returned")
     );
-    lane.all("void sale");
+    lane.run("void sale");
     pays(lane, "return 3-000001 1 x 1", -1000);
     refused(lane, &codes[2], "were returned");
     lane.now.unix_ms += 14 * DAY_MS;
@@ -180,8 +182,8 @@ fn r9_printed_coupons_cannot_be_guessed_and_expire() {
 }
 
 #[test]
-fn r9_a_gift_adds_itself_while_it_is_earned() {
-    let lane = &mut shop(&[
+fn adds_a_free_gift_while_it_is_earned() {
+    let lane = &mut store(&[
         "percent_off = 100; items = ['yogurt']; add_gift = true; needs = [{ units = 2, items = ['book'] }]",
     ]);
     for (commands, cents, gifts) in [

@@ -1,14 +1,14 @@
-//! What a cart costs: promotions, deposits, tax added and tax included, to the cent.
+//! Tests of cart totals: promotions, deposits, added tax and included tax.
 
 use catalog::Tier;
 use money::{Currency, Money};
 use sale::{Cart, CartPhase, price};
-use testkit::sums::{assert_adds_up, assert_balances};
+use testkit::totals::{assert_adds_up, assert_balances};
 
-use crate::shop::{Lane, usd};
+use crate::fixture::{Lane, usd};
 
-/// After these commands the open cart costs this: gross, discount, deposits, tax added, tax
-/// included, total, in cents.
+/// Asserts the open cart's gross, discount, deposits, added tax, included tax and total, in cents, after
+/// running `commands`.
 #[track_caller]
 fn check(commands: &str, expected: [i64; 6]) {
     let lane = Lane::after(&format!("in 102 1111 / open / {commands}"));
@@ -29,7 +29,7 @@ fn check(commands: &str, expected: [i64; 6]) {
 fn tax_is_added_line_by_line() {
     check("scan 4006381333931", [199, 0, 0, 16, 0, 215]);
     check("scan 4006381333931 x 2", [398, 0, 0, 32, 0, 430]);
-    // 8 % of 1.99 is 0.1592: rounded on each line, as the lines are shown.
+    // 8% of 1.99 is 0.1592, which is rounded on each line.
     check(
         "scan 4006381333931 / scan 4006381333931 / scan 4006381333931",
         [597, 0, 0, 48, 0, 645],
@@ -38,7 +38,7 @@ fn tax_is_added_line_by_line() {
 }
 
 #[test]
-fn tax_that_a_price_contains_is_told_and_not_added() {
+fn included_tax_is_reported_but_not_added() {
     check("scan book", [1070, 0, 0, 0, 70, 1070]);
     check("scan book / scan 4006381333931", [1269, 0, 0, 16, 70, 1285]);
 }
@@ -60,7 +60,7 @@ fn deposits_are_charged_by_the_piece_and_never_taxed() {
 }
 
 #[test]
-fn promotions_come_off_before_tax() {
+fn promotions_apply_before_tax() {
     check("scan yogurt x 3", [300, 50, 0, 0, 0, 250]);
     check(
         "scan yogurt / scan yogurt / scan yogurt",
@@ -69,7 +69,7 @@ fn promotions_come_off_before_tax() {
     check("scan yogurt x 4", [400, 50, 0, 0, 0, 350]);
     check("scan yogurt x 3 / void 1", [0, 0, 0, 0, 0, 0]);
     check("scan yogurt x 3 / line 1 x 2", [200, 0, 0, 0, 0, 200]);
-    // 10 % off 12.00, and 8 % on the 10.80 that are left.
+    // 10% off 12.00, then 8% tax on the remaining 10.80.
     check(
         "age 21 / scan 96385074 / customer 700",
         [1200, 120, 0, 86, 0, 1166],
@@ -115,29 +115,29 @@ fn receipts_balance() {
 }
 
 #[test]
-fn prices_are_fixed_when_paying_begins() {
+fn prices_are_fixed_when_payment_begins() {
     let mut lane = Lane::after("in 101 1111 / scan yogurt x 3 / cash 1");
     lane.now.unix_ms += 86_400_000;
-    lane.all("cash");
+    lane.run("cash");
     let receipt = lane.register.last_receipt.unwrap();
     assert_eq!(receipt.totals.total, usd(250));
     assert!(lane.now.unix_ms - receipt.priced_at.unix_ms > 86_000_000);
 }
 
-/// A receipt has all that its price depends on, the promotions apart.
+/// A receipt contains every input to its price except the promotion book.
 #[test]
-fn a_sale_is_priced_again_from_its_receipt() {
+fn price_can_be_recomputed_from_the_receipt() {
     let mut lane = Lane::after(
         "in 102 1111 / customer 700 / age 21 / scan tea x 2 / scan bread x 7 / scan delivery / \
          scan 2112345006789 x 2 / scan 036000291452 x 3 / scan lamp / scan 96385074 / off 5% dented",
     );
-    lane.all("cash");
+    lane.run("cash");
     let receipt = lane.register.last_receipt.as_deref().unwrap();
     assert_eq!(receipt.totals.promotions.len(), 5);
     let cart = Cart {
         offers: Vec::new(),
-        rights: Vec::new(),
-        turn: 0,
+        reservations: Vec::new(),
+        takeovers: 0,
         id: receipt.cart,
         book: receipt.book,
         day: receipt.day.clone(),
@@ -150,9 +150,9 @@ fn a_sale_is_priced_again_from_its_receipt() {
         tenders: Vec::new(),
         notes: Vec::new(),
         terms: receipt.detail.terms.clone(),
-        kept: None,
-        slip_secret: None,
-        refund_otherwise: None,
+        document: None,
+        ticket_secret: None,
+        refund_override: None,
         voids: None,
     };
     let again = price(&cart, &lane.promotions, receipt.priced_at, Currency::USD);

@@ -1,4 +1,4 @@
-//! What holds after any commands at all.
+//! Property tests of invariants that hold after any sequence of commands.
 
 use std::collections::BTreeMap;
 
@@ -6,11 +6,11 @@ use catalog::ItemId;
 use money::Quantity;
 use proptest::prelude::*;
 use sale::{CartPhase, Event, Refusal, Register, Tally, evolve, price};
-use testkit::sums::{assert_adds_up, assert_balances};
+use testkit::totals::{assert_adds_up, assert_balances};
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// What people and machines may send, sensible and not.
+/// A mix of valid and invalid commands.
 const COMMANDS: [&str; 90] = [
     "in 101 1111",
     "in 102 1111",
@@ -73,7 +73,7 @@ const COMMANDS: [&str; 90] = [
     "return 3-000001 1 x 1",
     "return 3-000002 2",
     "with voucher V-1 5",
-    "with cheque 7 1",
+    "with check 7 1",
     "with account",
     "with credit -",
     "with credit C3-000002-00000000 0.50",
@@ -110,8 +110,8 @@ fn fold(events: &[Event]) -> Register {
     register
 }
 
-/// An event as it comes back from a journal, and from the API.
-fn read_back(event: &Event) -> (Event, Event) {
+/// Round-trips an event through the journal's encoding and the API's encoding.
+fn round_trip(event: &Event) -> (Event, Event) {
     let cbor = cbor4ii::serde::to_vec(Vec::new(), event).unwrap();
     let json = serde_json::to_string(event).unwrap();
     (
@@ -121,7 +121,11 @@ fn read_back(event: &Event) -> (Event, Event) {
 }
 
 fn check_register(lane: &Lane) {
-    assert_eq!(lane.register, fold(&lane.journal), "the state is the fold");
+    assert_eq!(
+        lane.register,
+        fold(&lane.journal),
+        "the state is the fold of the journal"
+    );
     check_cash(lane);
     let Some(cart) = &lane.register.cart else {
         return;
@@ -129,7 +133,7 @@ fn check_register(lane: &Lane) {
     assert!(lane.register.cashier.is_some(), "no cart without a cashier");
     let totals = lane.totals();
     assert_adds_up(&totals);
-    assert_eq!(totals, lane.totals(), "the same cart costs the same again");
+    assert_eq!(totals, lane.totals(), "pricing is deterministic");
     match cart.phase {
         CartPhase::Selling => assert!(cart.tenders.is_empty()),
         CartPhase::Paying { at, due } => {
@@ -141,12 +145,12 @@ fn check_register(lane: &Lane) {
             } else {
                 paid < due
             };
-            assert!(open, "else it is done");
+            assert!(open, "a fully paid sale must be completed");
         }
     }
 }
 
-/// What should be in the drawer is the sum of the facts about cash since it was opened.
+/// Checks that the expected cash equals the sum of all cash events since the drawer was opened.
 fn check_cash(lane: &Lane) {
     let Some(drawer) = &lane.register.drawer else {
         return;
@@ -160,15 +164,15 @@ fn check_cash(lane: &Lane) {
     assert_eq!(drawer.cash_minor, facts.cash());
 }
 
-/// Each Z is the sum of what was reported of its period before, however that was divided: here where
-/// `cuts` say, counted in thousandths of the period.
+/// Checks that each Z report equals the merged tallies of its period. The period is split at `cuts`, given in
+/// thousandths of its length.
 fn check_reports(lane: &Lane, cuts: &[usize]) {
     let is_z = |event: &Event| matches!(event, Event::ReportedZ { .. });
     let mut periods = lane.journal.split_inclusive(is_z).peekable();
     while let Some(period) = periods.next() {
         let (report, facts) = match period.split_last() {
             Some((Event::ReportedZ { report, .. }, facts)) => (report.as_ref(), facts),
-            // The last one is still open: what an X would say.
+            // The last period is still open, so compare with its X report.
             _ => (lane.register.period.as_ref(), period),
         };
         let mut bounds: Vec<usize> = cuts.iter().map(|cut| facts.len() * cut / 1000).collect();
@@ -187,8 +191,8 @@ fn check_reports(lane: &Lane, cuts: &[usize]) {
     }
 }
 
-/// Stock is what came in and was counted, less what was sold, and what came back to it; a kit is its
-/// parts. Worked out here from the receipts.
+/// Recomputes stock from the journal, as stock movements minus sales plus restocked returns, and compares it
+/// with the lane's. Kits count as their components.
 fn check_stock(lane: &Lane) {
     let mut stock: BTreeMap<&str, i64> = BTreeMap::new();
     for event in &lane.journal {
@@ -200,10 +204,10 @@ fn check_stock(lane: &Lane) {
             Event::Completed { receipt, .. } => receipt,
             _ => continue,
         };
-        let is_goods = |line: &&sale::Line| !line.detail.fee && !line.is_money();
-        for line in receipt.lines.iter().filter(is_goods) {
+        let is_stocked = |line: &&sale::Line| !line.detail.fee && !line.is_non_merchandise();
+        for line in receipt.lines.iter().filter(is_stocked) {
             let back = line.detail.returned.as_ref();
-            let held = line.detail.holds.map_or(1000, Quantity::milli);
+            let held = line.detail.package_quantity.map_or(1000, Quantity::milli);
             let whole = line.quantity.milli() * held / 1000;
             let milli = match back {
                 None => -whole,
@@ -226,7 +230,7 @@ fn check_stock(lane: &Lane) {
 
 proptest! {
     #[test]
-    fn any_commands_leave_a_register_that_adds_up(
+    fn register_stays_consistent_under_any_commands(
         commands in prop::collection::vec(prop::sample::select(&COMMANDS[..]), 0..80),
         cuts in prop::collection::vec(0_usize..1000, 0..4),
     ) {
@@ -237,7 +241,7 @@ proptest! {
             match lane.submit(command) {
                 Ok(events) => {
                     for event in &events {
-                        let (cbor, json) = read_back(event);
+                        let (cbor, json) = round_trip(event);
                         prop_assert_eq!(&cbor, event);
                         prop_assert_eq!(&json, event);
                         if let Event::Completed { receipt, .. } = event {
@@ -262,8 +266,7 @@ proptest! {
         check_stock(&lane);
     }
 
-    /// Two carts with the same lines in another order cost the same: no rounding and no promotion
-    /// depends on who comes first.
+    /// Scan order does not affect the total, through either rounding or promotions.
     #[test]
     fn the_order_of_scanning_does_not_change_the_total(
         scans in prop::sample::subsequence(
@@ -282,13 +285,13 @@ proptest! {
         prop_assert_eq!(total(&scans), total(&sorted));
     }
 
-    /// Events that do not fit change nothing and break nothing: a damaged journal must not stop a
-    /// lane from starting.
+    /// Events that do not fit the state must not cause a panic, so that a corrupt journal cannot stop a lane
+    /// from starting.
     #[test]
     fn no_order_of_events_makes_folding_panic(picks in prop::collection::vec(any::<prop::sample::Index>(), 0..60)) {
         let mut lane = Lane::after("in 102 1111 / scan yogurt x 3 / age 21 / scan 96385074 / line 1 x 2");
-        lane.all("price 2 1.00 / customer 700 / cash 1 / take back / void 1 / cash 50");
-        lane.all("scan book / void sale / out");
+        lane.run("price 2 1.00 / customer 700 / cash 1 / take back / void 1 / cash 50");
+        lane.run("scan book / void sale / out");
         let mixed: Vec<Event> = picks.iter().map(|pick| pick.get(&lane.journal).clone()).collect();
         let register = fold(&mixed);
         prop_assert!(register.receipts <= mixed.len() as u64);

@@ -1,12 +1,12 @@
-//! Goods that come back: exactly what was paid, in any parts and order, and never more.
+//! Tests of returns. Partial returns in any order refund exactly what was paid, and never more.
 
-use catalog::PartReturns;
+use catalog::PartialReturns;
 use proptest::prelude::*;
 use sale::LineTotal;
-use testkit::sums::{assert_adds_up, assert_balances};
+use testkit::totals::{assert_adds_up, assert_balances};
 
 use crate::commands::refuse;
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
 /// Three yogurts for 2.50, two colas with deposit and tax, a book with tax included.
 const SOLD: &str = "in 102 1111 / scan yogurt x 3 / scan 036000291452 x 2 / scan book / cash";
@@ -19,7 +19,7 @@ fn total(commands: &str) -> i64 {
 }
 
 #[test]
-fn a_line_comes_back_for_what_was_paid() {
+fn refunds_the_amount_paid_for_a_line() {
     assert_eq!(total("return 3-000001 1"), -250);
     // 3.00, deposits of 0.50 and tax of 0.24.
     assert_eq!(total("return 3-000001 2"), -374);
@@ -34,7 +34,7 @@ fn a_line_comes_back_for_what_was_paid() {
 }
 
 #[test]
-fn an_exchange_is_even_or_not() {
+fn supports_even_and_uneven_exchanges() {
     assert_eq!(total("return 3-000001 3 / scan book"), 0);
     assert_eq!(total("return 3-000001 1 x 1 / scan yogurt"), 17);
     let lane = Lane::after(&format!("{SOLD} / return 3-000001 3 / scan book / cash"));
@@ -44,10 +44,10 @@ fn an_exchange_is_even_or_not() {
 }
 
 #[test]
-fn cash_goes_back_out_of_the_drawer() {
+fn cash_refund_comes_out_of_the_drawer() {
     let mut lane = Lane::after(&format!("in 102 1111 / drawer 50 / out / {SOLD}"));
     let before = lane.register.drawer.as_ref().unwrap().cash_minor;
-    lane.all("return 3-000001 3 / cash");
+    lane.run("return 3-000001 3 / cash");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
     assert_balances(receipt);
     assert_eq!(receipt.totals.total.minor(), -1070);
@@ -56,32 +56,32 @@ fn cash_goes_back_out_of_the_drawer() {
 }
 
 #[test]
-fn nothing_comes_back_twice() {
+fn refuses_to_return_an_item_twice() {
     let once = format!("{SOLD} / return 3-000001 1 x 2 / cash");
     refuse(
         &once,
         "return 3-000001 1 x 2",
-        "1 of it can still be returned",
+        "only 1 can still be returned",
     );
     let here = format!("{SOLD} / return 3-000001 1 x 2");
     refuse(
         &here,
         "return 3-000001 1 x 2",
-        "1 of it can still be returned",
+        "only 1 can still be returned",
     );
     let all = format!("{SOLD} / return 3-000001 1 / cash");
-    refuse(&all, "return 3-000001 1", "0 of it can still be returned");
-    // What was taken back is no sale that could come back.
+    refuse(&all, "return 3-000001 1", "only 0 can still be returned");
+    // A return line cannot itself be returned.
     refuse(&all, "return 3-000002 1", "no line 1");
     // A return that was voided can be made again.
     let voided = format!("{SOLD} / return 3-000001 1 / void 1");
     let mut lane = Lane::after(&voided);
-    lane.all("return 3-000001 1");
+    lane.run("return 3-000001 1");
     assert_eq!(lane.totals().total.minor(), -250);
 }
 
 #[test]
-fn a_voided_return_line_does_not_hide_what_another_lane_took_back() {
+fn voided_return_line_does_not_hide_another_lanes_return() {
     let back = "return 3-000002 1";
     let mut lane = Lane::after(&format!(
         "{SOLD} / scan book x 10 / cash / {back} x 9 / {back} x 1 / void 1 / {back} x 9"
@@ -90,25 +90,25 @@ fn a_voided_return_line_does_not_hide_what_another_lane_took_back() {
     sold.returned_milli.insert(1, 9_000);
     let refusal = lane.submit("cash").unwrap_err().to_string();
     assert!(
-        refusal.contains("1 of it can still be returned"),
+        refusal.contains("only 1 can still be returned"),
         "{refusal}"
     );
 }
 
 #[test]
-fn a_piece_that_came_back_without_its_receipt_is_not_refunded_again() {
+fn serialized_item_returned_without_a_receipt_is_not_refunded_again() {
     let sold = "in 103 1111 / sell phone no S1 / cash";
     let mut lane = Lane::after(&format!("{sold} / return 3-000001 1 no s1"));
     assert!(matches!(
         lane.submit("back phone no S1 by passport why broken"),
         Err(sale::Refusal::AlreadyReturned { .. })
     ));
-    lane.shared.pieces_back.insert("S1".to_owned());
+    lane.shared.returned_serials.insert("S1".to_owned());
     assert!(matches!(
         lane.submit("cash"),
         Err(sale::Refusal::AlreadyReturned { .. })
     ));
-    lane.all("void sale");
+    lane.run("void sale");
     assert!(matches!(
         lane.submit("void receipt 3-000001 wrong"),
         Err(sale::Refusal::NotVoidable { .. })
@@ -120,7 +120,7 @@ fn a_piece_that_came_back_without_its_receipt_is_not_refunded_again() {
 }
 
 #[test]
-fn what_another_lane_took_back_meanwhile_is_not_paid_for() {
+fn refuses_items_that_another_lane_returned_in_the_meantime() {
     let check = |meanwhile: u32, milli: i64, expected: Option<&str>| {
         for pay in ["cash", "with credit -"] {
             let mut lane = Lane::after(&format!("{SOLD} / return 3-000001 1 x 2"));
@@ -135,22 +135,22 @@ fn what_another_lane_took_back_meanwhile_is_not_paid_for() {
     };
     check(1, 0, None);
     check(2, 1_000, None);
-    check(1, 2_000, Some("1 of it can still be returned"));
-    check(1, 3_000, Some("0 of it can still be returned"));
-    // Two are left, but what two give back depends on which they are.
-    check(1, 1_000, Some("2 of it can still be returned"));
-    // Voided and taken back again, they are paid for.
+    check(1, 2_000, Some("only 1 can still be returned"));
+    check(1, 3_000, Some("only 0 can still be returned"));
+    // Two units remain, but their refund depends on which units they are.
+    check(1, 1_000, Some("only 2 can still be returned"));
+    // After the line is voided and entered again, the refund succeeds.
     let mut lane = Lane::after(&format!("{SOLD} / return 3-000001 1 x 2"));
     let sold = lane.shared.receipts.get_mut("3-000001").unwrap();
     sold.returned_milli.insert(1, 1_000);
-    lane.all("void 1 / return 3-000001 1 x 2 / cash");
+    lane.run("void 1 / return 3-000001 1 x 2 / cash");
     let receipt = lane.register.last_receipt.unwrap();
     assert_eq!(receipt.totals.total.minor(), -167);
 }
 
 #[test]
-fn returns_are_refused_with_words() {
-    refuse(SOLD, "return 3-000009 1", "No receipt 3-000009");
+fn invalid_returns_get_a_specific_message() {
+    refuse(SOLD, "return 3-000009 1", "3-000009 was not found");
     refuse(SOLD, "return 3-000001 9", "no line 9");
     refuse(SOLD, "return 3-000001 1 x 0", "out of range");
     refuse(SOLD, "return 3-000001 1 x 1.5", "whole number");
@@ -160,34 +160,34 @@ fn returns_are_refused_with_words() {
         "needs a supervisor",
     );
     let open = format!("{SOLD} / return 3-000001 1");
-    refuse(&open, "line 1 x 2", "takes goods back");
-    refuse(&open, "price 1 99", "takes goods back");
-    refuse(&open, "tax 1 food why", "takes goods back");
-    refuse(&open, "cash 2.51", "No more than 2.50");
-    refuse(&open, "with voucher V-1", "not given back that way");
+    refuse(&open, "line 1 x 2", "is a return");
+    refuse(&open, "price 1 99", "is a return");
+    refuse(&open, "tax 1 food why", "is a return");
+    refuse(&open, "cash 2.51", "cannot be more than 2.50");
+    refuse(&open, "with voucher V-1", "cannot be used for refunds");
     let mut lane = Lane::after(SOLD);
-    for item in &mut lane.books.items {
+    for item in &mut lane.reference.items {
         item.selling.not_returnable = item.id.0 == "book";
     }
-    let words = lane.submit("return 3-000001 3").unwrap_err().to_string();
-    assert_eq!(words, "book cannot be returned.");
+    let message = lane.submit("return 3-000001 3").unwrap_err().to_string();
+    assert_eq!(message, "book cannot be returned.");
 }
 
 #[test]
-fn goods_come_back_by_what_was_set_when_they_were_sold() {
-    let check = |sold: PartReturns, back: PartReturns, expected: i64| {
+fn return_uses_the_policy_from_the_time_of_sale() {
+    let check = |sold: PartialReturns, back: PartialReturns, expected: i64| {
         let mut lane = Lane::new();
-        lane.books.settings.part_returns = sold;
-        lane.all("in 102 1111 / scan yogurt x 4 / cash");
-        lane.books.settings.part_returns = back;
-        lane.all("return 3-000001 1 x 1");
+        lane.reference.settings.partial_returns = sold;
+        lane.run("in 102 1111 / scan yogurt x 4 / cash");
+        lane.reference.settings.partial_returns = back;
+        lane.run("return 3-000001 1 x 1");
         assert_eq!(lane.totals().total.minor(), expected, "{sold:?} {back:?}");
     };
-    check(PartReturns::Prorated, PartReturns::KeepBenefit, -83);
-    check(PartReturns::KeepBenefit, PartReturns::Prorated, -100);
+    check(PartialReturns::Prorated, PartialReturns::KeepBenefit, -83);
+    check(PartialReturns::KeepBenefit, PartialReturns::Prorated, -100);
 }
 
-/// Adds what a line total says to sums of extended, discount, deposit and tax.
+/// Adds a line's extended price, discount, deposit and tax to `sums`.
 fn add(sums: &mut [i64; 4], total: &LineTotal) {
     let parts = [total.extended, total.discount, total.deposit, total.tax];
     for (sum, part) in sums.iter_mut().zip(parts) {
@@ -196,10 +196,10 @@ fn add(sums: &mut [i64; 4], total: &LineTotal) {
 }
 
 proptest! {
-    /// Whatever was sold, in whatever parts and order it comes back: all of it gives back exactly
-    /// what was paid, and at no time more.
+    /// For any sale and any sequence of partial returns, the refunds add up to exactly the amount paid and
+    /// never exceed it.
     #[test]
-    fn all_parts_give_back_exactly_what_was_paid(
+    fn partial_refunds_add_up_to_the_amount_paid(
         scans in prop::collection::vec(
             prop::sample::select(vec![
                 "scan 4006381333931", "scan 4006381333931 x 7", "scan yogurt x 3",
@@ -215,16 +215,16 @@ proptest! {
     ) {
         let mut lane = Lane::new();
         if by_invoice {
-            lane.books.settings.tax_rounding = catalog::TaxRounding::Invoice;
-            lane.books.settings.deposits_taxed = true;
+            lane.reference.settings.tax_rounding = catalog::TaxRounding::Invoice;
+            lane.reference.settings.deposits_taxed = true;
         }
         let mut sale = scans.join(" / ");
         if keeps_benefit {
-            lane.books.settings.part_returns = PartReturns::KeepBenefit;
-            // The pieces of nearly every line differ by a cent then.
+            lane.reference.settings.partial_returns = PartialReturns::KeepBenefit;
+            // This makes the units of almost every line differ in price by a cent.
             sale.push_str(" / off 7% dented");
         }
-        lane.all(&format!("in 102 1111 / customer 700 / {sale} / cash"));
+        lane.run(&format!("in 102 1111 / customer 700 / {sale} / cash"));
         let sold = lane.register.last_receipt.clone().unwrap();
         let mut left: Vec<(u32, i64)> = sold
             .lines
@@ -244,7 +244,7 @@ proptest! {
             if take == 0 {
                 continue;
             }
-            lane.all(&format!("return 3-000001 {line} x {take}"));
+            lane.run(&format!("return 3-000001 {line} x {take}"));
             left.iter_mut().find(|(n, _)| *n == line).unwrap().1 -= take;
             if pay {
                 refunded += pay_out(&mut lane, &mut back);
@@ -256,19 +256,19 @@ proptest! {
                 rest.push(format!("return 3-000001 {line}"));
             }
         }
-        lane.all(&rest.join(" / "));
+        lane.run(&rest.join(" / "));
         refunded += pay_out(&mut lane, &mut back);
         prop_assert_eq!(refunded, sold.totals.total.minor());
         prop_assert_eq!(back.map(|minor| -minor), paid);
     }
 }
 
-/// Gives back what the open cart owes, and returns it.
+/// Refunds the open cart in cash and returns the amount.
 fn pay_out(lane: &mut Lane, back: &mut [i64; 4]) -> i64 {
     if lane.register.cart.is_none() {
         return 0;
     }
-    lane.all("cash");
+    lane.run("cash");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
     assert_balances(receipt);
     assert_adds_up(&receipt.totals);
@@ -278,6 +278,11 @@ fn pay_out(lane: &mut Lane, back: &mut [i64; 4]) -> i64 {
         .iter()
         .for_each(|total| add(back, total));
     let parts = receipt.totals.lines.iter();
-    parts.for_each(|part| assert!(part.net().minor() <= 0, "a part costs something: {part:?}"));
+    parts.for_each(|part| {
+        assert!(
+            part.net().minor() <= 0,
+            "a return line has a positive amount: {part:?}"
+        )
+    });
     -receipt.totals.total.minor()
 }

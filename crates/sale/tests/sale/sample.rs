@@ -1,13 +1,13 @@
-//! The sample store's promotions at the register.
+//! Tests of the sample store's promotions at the register.
 
 use catalog::{Import, Item, ItemCode, Record};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use testkit::sums::assert_adds_up;
+use testkit::totals::assert_adds_up;
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// A lane of the sample store; its items are untaxed here.
+/// Creates a lane with the sample store's catalog, but without tax.
 fn lane() -> Lane {
     let pins = Box::new(|_: &str| String::new());
     let text = include_str!("../../../demo/sample/items.csv");
@@ -25,18 +25,18 @@ fn lane() -> Lane {
     let text = include_str!("../../../demo/sample/promotions.toml");
     let file = PromotionFile::parse(text).unwrap();
     let mut lane = Lane::new();
-    lane.books.items = items;
+    lane.reference.items = items;
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
-    lane.all("in 101 1111 / age 21");
+    lane.run("in 101 1111 / age 21");
     lane
 }
 
-/// After these commands the open cart has these promotions, with what they take off in cents; those
-/// that give points have 0. It is a Friday, five in the morning.
+/// Asserts the promotions applied to the open cart after `commands`, with their discounts in cents.
+/// Promotions that award points have a discount of 0. The time is Friday at 5 a.m.
 #[track_caller]
 fn check(commands: &str, expected: &[(&str, i64)]) {
     let mut lane = lane();
-    lane.all(commands);
+    lane.run(commands);
     let totals = lane.totals();
     assert_adds_up(&totals);
     let money = totals.promotions.iter();

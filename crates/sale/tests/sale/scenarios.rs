@@ -1,16 +1,16 @@
-//! The scripted day: scenarios as readable data in `tests/scenarios/*.toml`, run against the register.
-//! How they are written stands in `testkit`. At the end of each the register is the fold of its journal.
+//! Runs the scenarios in `tests/scenarios/*.toml` against the register. See `testkit::scenario` for the
+//! format. After each scenario, the register must equal the fold of its journal.
 
 use catalog::Settings;
 use sale::{Event, PriceCheck, Refusal, Register, Totals, evolve};
-use testkit::scenario::{File, SaleScript, Till, failure, files, run};
+use testkit::scenario::{File, SaleScript, ScenarioTarget, files, format_failure, run};
 
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// No fewer scenarios than this make up the day.
+/// The minimum number of scenarios, to catch files that fail to load.
 const SCENARIOS_MIN: usize = 150;
 
-impl Till for Lane {
+impl ScenarioTarget for Lane {
     fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
         Lane::submit(self, text)
     }
@@ -27,7 +27,7 @@ impl Till for Lane {
         self.register.cart.as_ref().map(|_| Lane::totals(self))
     }
 
-    fn wrong(&self) -> Option<String> {
+    fn invariant_violation(&self) -> Option<String> {
         let mut folded = Register::default();
         self.journal
             .iter()
@@ -37,21 +37,21 @@ impl Till for Lane {
     }
 }
 
-fn run_here(scenario: &SaleScript) -> Vec<String> {
+fn run_on_register(scenario: &SaleScript) -> Vec<String> {
     let mut lane = Lane::new();
-    lane.books.settings = scenario.settings.clone();
+    lane.reference.settings = scenario.settings.clone();
     run(scenario, &mut lane)
 }
 
 #[test]
-fn the_scripted_day() {
-    let (mut failures, mut names, mut on_a_lane) = (Vec::new(), Vec::new(), 0);
+fn all_scenarios_pass() {
+    let (mut failures, mut names, mut end_to_end) = (Vec::new(), Vec::new(), 0);
     for (file, scenarios) in files() {
         for scenario in &scenarios {
-            let wrong = run_here(scenario);
-            on_a_lane += usize::from(scenario.on_a_lane);
+            let wrong = run_on_register(scenario);
+            end_to_end += usize::from(scenario.end_to_end);
             if !wrong.is_empty() {
-                failures.push(failure(&file, scenario, &wrong));
+                failures.push(format_failure(&file, scenario, &wrong));
             }
             names.push(scenario.name.clone());
         }
@@ -63,21 +63,21 @@ fn the_scripted_day() {
         failures.concat()
     );
     let count = names.len();
-    assert!(count >= SCENARIOS_MIN, "only {count} scenarios are left");
+    assert!(count >= SCENARIOS_MIN, "only {count} scenarios were found");
     assert!(
-        10 * on_a_lane >= count,
-        "only {on_a_lane} of {count} run on a lane"
+        10 * end_to_end >= count,
+        "only {end_to_end} of {count} scenarios run end to end"
     );
     names.sort();
     names.dedup();
-    assert_eq!(names.len(), count, "each scenario has a name of its own");
+    assert_eq!(names.len(), count, "scenario names must be unique");
 }
 
 #[test]
-fn a_scenario_can_fail() {
+fn runner_reports_failed_expectations() {
     let check = |text: &str, expected: &str| {
         let file: File = toml::from_str(&format!("[[scenario]]\nname = 'x'\n{text}")).unwrap();
-        let wrong = run_here(&file.scenario[0]).join("\n");
+        let wrong = run_on_register(&file.scenario[0]).join("\n");
         assert!(wrong.contains(expected), "{text}: {wrong}");
     };
     let when = "given = 'in 101 1111'\nwhen = 'scan yogurt'\n";
@@ -118,7 +118,7 @@ fn a_scenario_can_fail() {
         "expected A sale is open",
     );
     check(
-        &format!("{refused}refused = 'No one is signed in on this lane.'\nhint = 'Wait.'"),
+        &format!("{refused}refused = 'No one is signed in at this register.'\nhint = 'Wait.'"),
         "expected Wait.",
     );
     check(
@@ -130,14 +130,14 @@ fn a_scenario_can_fail() {
     );
 }
 
-/// The guide names the settings with their defaults.
+/// The default settings shown in the README match the real defaults.
 #[test]
-fn the_guide_tells_the_defaults() {
+fn readme_shows_the_default_settings() {
     let guide = include_str!("../../README.md");
     let written = guide.split("```toml\n").nth(1).unwrap();
     let written = written.split("```").next().unwrap();
-    let told: Settings = toml::from_str(written).unwrap();
-    let usual = Settings::default();
+    let documented: Settings = toml::from_str(written).unwrap();
+    let defaults = Settings::default();
     let limits = |settings: &Settings| {
         let (of, usd) = (&settings.unreceipted_returns, settings.currency);
         (
@@ -147,7 +147,7 @@ fn the_guide_tells_the_defaults() {
             of.tenders.clone(),
         )
     };
-    assert_eq!(limits(&told), limits(&usual));
+    assert_eq!(limits(&documented), limits(&defaults));
     let action = catalog::Permission::ReturnUnreceipted;
-    assert_eq!(told.role_for(action), usual.role_for(action));
+    assert_eq!(documented.role_for(action), defaults.role_for(action));
 }

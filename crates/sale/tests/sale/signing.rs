@@ -1,33 +1,33 @@
-//! What a register remembers of its signing device.
+//! Tests of the register's fiscal signing state.
 
-use sale::{Event, Signature, Signed, Signing, evolve, signing};
+use sale::{Event, Signature, SignatureLink, SigningEvent, evolve, signing_events};
 
-use crate::shop::{Lane, at};
+use crate::fixture::{Lane, at};
 
 const SELL: &str = "scan 4006381333931 / cash";
 
-fn begun(key: &str) -> Signing {
-    Signing::Begun {
+fn started(key: &str) -> SigningEvent {
+    SigningEvent::Started {
         signer: "A device".to_owned(),
         key: key.to_owned(),
         after: 9,
     }
 }
 
-fn signed(number: u64, entry: u64, receipt: Option<&str>) -> Signing {
-    let link = Box::new(Signed {
+fn signed(number: u64, entry: u64, receipt: Option<&str>) -> SigningEvent {
+    let link = Box::new(SignatureLink {
         number,
         entry,
         receipt: receipt.map(str::to_owned),
         text: format!("text {number}"),
         signature: "s".to_owned(),
     });
-    Signing::Signed { link }
+    SigningEvent::Signed { link }
 }
 
-/// Writes it down; whether there was something to write.
-fn write(lane: &mut Lane, what: Signing) -> bool {
-    let events = signing(&lane.register, what, at(60));
+/// Applies a signing event and returns whether it was accepted.
+fn apply(lane: &mut Lane, signing_event: SigningEvent) -> bool {
+    let events = signing_events(&lane.register, signing_event, at(60));
     for event in &events {
         evolve(&mut lane.register, event);
     }
@@ -35,81 +35,88 @@ fn write(lane: &mut Lane, what: Signing) -> bool {
 }
 
 fn last(lane: &Lane) -> Option<Signature> {
-    let receipt = lane.register.working().last_receipt.as_ref();
+    let receipt = lane.register.active().last_receipt.as_ref();
     receipt.expect("a receipt").detail.signature.clone()
 }
 
 #[test]
-fn receipts_are_signed_in_their_order_and_never_twice() {
+fn signs_receipts_in_order_and_only_once() {
     let mut lane = Lane::after("in 103 1111");
-    lane.all(SELL);
+    lane.run(SELL);
     assert_eq!(last(&lane), None, "without a device nothing is signed");
-    assert!(write(&mut lane, begun("a")));
-    assert!(!write(&mut lane, begun("a")), "it is at work already");
+    assert!(apply(&mut lane, started("a")));
+    assert!(
+        !apply(&mut lane, started("a")),
+        "signing has already started"
+    );
     let state = |lane: &Lane| {
         let known = &lane.register.signatures;
-        (known.next(), known.through, known.due)
+        (known.next(), known.signed_through, known.pending)
     };
-    assert_eq!(state(&lane), (1, 9, 1), "that it begins is signed, too");
-    lane.all(SELL);
-    assert_eq!(last(&lane), Some(Signature::Due));
-    lane.all("scan 4006381333931 / void sale");
+    assert_eq!(
+        state(&lane),
+        (1, 9, 1),
+        "the start of signing is signed too"
+    );
+    lane.run(SELL);
+    assert_eq!(last(&lane), Some(Signature::Pending));
+    lane.run("scan 4006381333931 / void sale");
     assert_eq!(state(&lane), (1, 9, 3));
-    assert!(write(&mut lane, signed(1, 10, None)));
-    assert!(!write(&mut lane, signed(1, 12, Some("3-000002"))));
-    assert!(!write(&mut lane, signed(3, 12, Some("3-000002"))));
-    assert_eq!(last(&lane), Some(Signature::Due));
+    assert!(apply(&mut lane, signed(1, 10, None)));
+    assert!(!apply(&mut lane, signed(1, 12, Some("3-000002"))));
+    assert!(!apply(&mut lane, signed(3, 12, Some("3-000002"))));
+    assert_eq!(last(&lane), Some(Signature::Pending));
     let id = lane.register.last_receipt.as_ref().unwrap().id.clone();
-    assert!(write(&mut lane, signed(2, 14, Some(&id))));
+    assert!(apply(&mut lane, signed(2, 14, Some(&id))));
     let Some(Signature::Signed(link)) = last(&lane) else {
         panic!("the receipt is signed");
     };
     assert_eq!(link.code(), "text 2_s");
-    assert!(write(&mut lane, signed(3, 17, None)));
+    assert!(apply(&mut lane, signed(3, 17, None)));
     assert_eq!(state(&lane), (4, 17, 0));
     assert!(
-        !write(&mut lane, signed(4, 18, None)),
-        "nothing waits for it"
+        !apply(&mut lane, signed(4, 18, None)),
+        "no entry is waiting for a signature"
     );
 }
 
 #[test]
-fn what_a_device_left_is_signed_by_the_next_one() {
+fn new_device_signs_entries_left_by_the_old_one() {
     let mut lane = Lane::after("in 103 1111");
-    assert!(!write(&mut lane, Signing::Ended));
-    write(&mut lane, begun("a"));
-    lane.all(SELL);
-    assert!(write(&mut lane, Signing::Ended));
-    lane.all(SELL);
+    assert!(!apply(&mut lane, SigningEvent::Ended));
+    apply(&mut lane, started("a"));
+    lane.run(SELL);
+    assert!(apply(&mut lane, SigningEvent::Ended));
+    lane.run(SELL);
     assert_eq!(last(&lane), None);
-    let again = Signing::Begun {
+    let again = SigningEvent::Started {
         signer: "Another".to_owned(),
         key: "b".to_owned(),
         after: 99,
     };
-    assert!(write(&mut lane, again));
+    assert!(apply(&mut lane, again));
     let known = &lane.register.signatures;
-    assert_eq!((known.through, known.due), (9, 3));
+    assert_eq!((known.signed_through, known.pending), (9, 3));
 }
 
 #[test]
-fn receipts_of_a_training_are_in_the_chain_and_marked() {
+fn training_receipts_are_signed_and_marked() {
     let mut lane = Lane::after("in 103 1111");
-    write(&mut lane, begun("a"));
-    lane.all("train");
-    lane.all(SELL);
-    assert_eq!(last(&lane), Some(Signature::Due));
+    apply(&mut lane, started("a"));
+    lane.run("train");
+    lane.run(SELL);
+    assert_eq!(last(&lane), Some(Signature::Pending));
     let paid = lane.journal.last().expect("events");
-    let to_sign = paid.to_sign().expect("it is signed");
+    let to_sign = paid.signing_input().expect("a training receipt is signed");
     assert_eq!(to_sign.kind, "training");
-    assert_eq!(lane.register.signatures.due, 2);
-    write(&mut lane, signed(1, 10, None));
-    write(&mut lane, signed(2, 14, Some("T3-000001")));
-    let id = lane.register.working().last_receipt.as_ref().unwrap();
+    assert_eq!(lane.register.signatures.pending, 2);
+    apply(&mut lane, signed(1, 10, None));
+    apply(&mut lane, signed(2, 14, Some("T3-000001")));
+    let id = lane.register.active().last_receipt.as_ref().unwrap();
     assert_eq!(id.id, "T3-000001");
     assert!(matches!(last(&lane), Some(Signature::Signed(_))));
     let scanned = Event::Training {
         event: Box::new(Event::SignedOut { at: at(0) }),
     };
-    assert!(scanned.to_sign().is_none());
+    assert!(scanned.signing_input().is_none());
 }

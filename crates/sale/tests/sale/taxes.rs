@@ -1,13 +1,13 @@
-//! Taxes of several authorities, thresholds, holidays, exemptions, taxed deposits, and rounding on
-//! the line or once for the receipt: to the cent, also in what comes back.
+//! Tests of sales tax on sales and returns: multiple authorities, thresholds, holidays, exemptions, taxed
+//! deposits, and rounding per line or per receipt.
 
 use catalog::TaxRounding;
 use sale::{Tally, Totals};
-use testkit::sums::{assert_adds_up, assert_balances};
+use testkit::totals::{assert_adds_up, assert_balances};
 
-use crate::shop::{Lane, at};
+use crate::fixture::{Lane, at};
 
-/// `tax total: part taxable amount, …` for each tax of a sale, and the total.
+/// Formats each tax of a sale as `tax taxable amount: part taxable amount, …`, followed by the total.
 fn shown(totals: &Totals) -> Vec<String> {
     assert_adds_up(totals);
     let taxes = totals.taxes.iter().map(|tax| {
@@ -24,19 +24,19 @@ fn shown(totals: &Totals) -> Vec<String> {
     taxes.chain([total]).collect()
 }
 
-/// A lane whose store rounds once a receipt and taxes deposits, or does not.
+/// Creates a lane with the given tax rounding and deposit tax settings.
 fn lane(rounding: TaxRounding, deposits_taxed: bool) -> Lane {
     let mut lane = Lane::new();
-    lane.books.settings.tax_rounding = rounding;
-    lane.books.settings.deposits_taxed = deposits_taxed;
-    lane.all("in 102 1111 / open");
+    lane.reference.settings.tax_rounding = rounding;
+    lane.reference.settings.deposits_taxed = deposits_taxed;
+    lane.run("in 102 1111 / open");
     lane
 }
 
 #[track_caller]
 fn check(rounding: TaxRounding, deposits_taxed: bool, commands: &str, expected: &[&str]) {
     let mut lane = lane(rounding, deposits_taxed);
-    lane.all(commands);
+    lane.run(commands);
     assert_eq!(shown(&lane.totals()), expected, "{commands}");
 }
 
@@ -46,7 +46,7 @@ fn by_line(commands: &str, expected: &[&str]) {
 }
 
 #[test]
-fn each_authority_takes_its_part() {
+fn computes_tax_per_authority() {
     // 4 %, 0.375 % and 4.5 % of 1.01 are 4.04, 0.37875 and 4.545 cents.
     by_line(
         "scan pen",
@@ -62,7 +62,7 @@ fn each_authority_takes_its_part() {
             "total 3.30",
         ],
     );
-    // 5 % and 7 % are in 11.20: 11.20 × 5/112 and 11.20 × 7/112.
+    // 11.20 includes 5% and 7% tax: 11.20 × 5/112 and 11.20 × 7/112.
     by_line(
         "scan maple",
         &[
@@ -73,7 +73,7 @@ fn each_authority_takes_its_part() {
 }
 
 #[test]
-fn thresholds_are_about_the_price_of_a_piece() {
+fn thresholds_apply_to_the_unit_price() {
     by_line(
         "scan shirt x 2",
         &[
@@ -102,7 +102,7 @@ fn thresholds_are_about_the_price_of_a_piece() {
             "total 119.35",
         ],
     );
-    // Only what is above 175.00 a piece.
+    // Only the amount above 175.00 per piece is taxed.
     by_line(
         "scan ring x 2",
         &["luxury 400.00 3.13: State 50.00 3.13", "total 403.13"],
@@ -114,7 +114,7 @@ fn thresholds_are_about_the_price_of_a_piece() {
 }
 
 #[test]
-fn what_a_discount_leaves_decides_on_a_threshold() {
+fn thresholds_apply_to_the_discounted_price() {
     by_line(
         "scan coat / off 1 10% dented",
         &[
@@ -125,7 +125,7 @@ fn what_a_discount_leaves_decides_on_a_threshold() {
 }
 
 #[test]
-fn holidays_are_days_of_the_store() {
+fn tax_holidays_use_local_time() {
     let on = &[
         "school 800.00 36.00: State 0.00 0.00, City 800.00 36.00",
         "total 836.00",
@@ -143,8 +143,8 @@ fn holidays_are_days_of_the_store() {
         ],
     );
     let mut lane = lane(TaxRounding::Line, false);
-    lane.all("scan laptop");
-    // Until midnight where the store is, not in Greenwich.
+    lane.run("scan laptop");
+    // The holiday ends at local midnight, not at midnight UTC.
     let midnight = 19 * 3600;
     for (second, expected) in [(midnight - 1, on), (midnight, off)] {
         lane.now = at(second);
@@ -153,32 +153,32 @@ fn holidays_are_days_of_the_store() {
 }
 
 #[test]
-fn nothing_is_added_for_who_is_exempt() {
+fn exempt_customer_pays_no_added_tax() {
     by_line(
         "scan pen / customer 702",
         &["local exempt 1.01 0.00: ", "total 1.01"],
     );
-    // What a price contains stays in it.
+    // The exemption does not apply to included tax.
     by_line(
         "scan book / customer 702",
         &["vat 10.70 0.70: ", "total 10.70"],
     );
-    // Another customer, another tax.
+    // Switching to a non-exempt customer restores the tax.
     by_line(
         "scan 4006381333931 / customer 702 / customer 701",
         &["standard 1.99 0.16: ", "total 2.15"],
     );
     let mut lane = lane(TaxRounding::Line, false);
-    lane.all("scan 4006381333931 / customer 702 / cash");
+    lane.run("scan 4006381333931 / customer 702 / cash");
     let receipt = lane.register.last_receipt.clone().unwrap();
     assert_balances(&receipt);
-    let certificate = receipt.detail.terms.standing.exemption.as_deref();
+    let certificate = receipt.detail.terms.customer_snapshot.exemption.as_deref();
     assert_eq!(certificate, Some("EX-17"));
     let period = &lane.register.period;
     assert_eq!(period.taxable["standard 8% exempt"].amount, 199);
     assert_eq!(period.taxes["standard 8% exempt"].amount, 0);
-    // It was bought without tax, and goes back without tax, whoever brings it.
-    lane.all("return 3-000001 1");
+    // An item bought without tax is refunded without tax, no matter who returns it.
+    lane.run("return 3-000001 1");
     assert_eq!(
         shown(&lane.totals()),
         ["standard exempt -1.99 0.00: ", "total -1.99"]
@@ -186,17 +186,17 @@ fn nothing_is_added_for_who_is_exempt() {
 }
 
 #[test]
-fn deposits_are_taxed_where_that_is_set() {
+fn taxes_deposits_if_configured() {
     let colas = "scan 036000291452 x 6";
     by_line(colas, &["standard 9.00 0.72: ", "total 11.22"]);
     let taxed = &["standard 10.50 0.84: ", "total 11.34"];
     check(TaxRounding::Line, true, colas, taxed);
-    // As it was set when the sale began.
+    // The sale uses the setting from when it was opened.
     let mut lane = lane(TaxRounding::Line, true);
-    lane.books.settings.deposits_taxed = false;
-    lane.all(colas);
+    lane.reference.settings.deposits_taxed = false;
+    lane.run(colas);
     assert_eq!(shown(&lane.totals()), taxed);
-    lane.all("cash / return 3-000001 1 x 1 / return 3-000001 1 x 5");
+    lane.run("cash / return 3-000001 1 x 1 / return 3-000001 1 x 5");
     assert_eq!(
         shown(&lane.totals()),
         ["standard -10.50 -0.84: ", "total -11.34"]
@@ -204,9 +204,9 @@ fn deposits_are_taxed_where_that_is_set() {
 }
 
 #[test]
-fn a_receipt_may_be_rounded_once() {
+fn tax_can_be_rounded_once_per_receipt() {
     let three = "scan 4006381333931 / scan 4006381333931 / scan 4006381333931";
-    // 8 % of 1.99 is 15.92 cents: 16 three times, or 47.76 once.
+    // 8% of 1.99 is 15.92 cents. Three lines give 3 × 16 when rounded per line, or 47.76 when rounded once.
     by_line(three, &["standard 5.97 0.48: ", "total 6.45"]);
     let ten = "scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen / scan pen";
     by_line(
@@ -226,7 +226,7 @@ fn a_receipt_may_be_rounded_once() {
             "total 10.99",
         ],
     );
-    // An authority rounds once for all goods it takes one rate of: 4 % of 121.01.
+    // Each authority rounds once for all items with the same rate: 4% of 121.01.
     check(
         TaxRounding::Invoice,
         false,
@@ -250,9 +250,9 @@ fn a_receipt_may_be_rounded_once() {
 }
 
 #[test]
-fn reports_say_what_each_authority_took() {
+fn reports_show_tax_per_authority() {
     let mut lane = lane(TaxRounding::Line, false);
-    lane.all("scan pen x 3 / scan coat / cash / return 3-000001 2 / cash");
+    lane.run("scan pen x 3 / scan coat / cash / return 3-000001 2 / cash");
     let period: &Tally = &lane.register.period;
     let got: Vec<String> = period
         .tax_parts
@@ -271,11 +271,11 @@ fn reports_say_what_each_authority_took() {
 }
 
 #[test]
-fn what_comes_back_gives_back_each_part() {
+fn return_refunds_the_tax_of_each_authority() {
     let mut lane = lane(TaxRounding::Invoice, false);
-    lane.all("scan pen x 7 / scan pen / cash");
+    lane.run("scan pen x 7 / scan pen / cash");
     let sold = lane.register.last_receipt.clone().unwrap();
-    lane.all("return 3-000001 1 x 3 / return 3-000001 2 / return 3-000001 1 x 4 / cash");
+    lane.run("return 3-000001 1 x 3 / return 3-000001 2 / return 3-000001 1 x 4 / cash");
     let back = lane.register.last_receipt.clone().unwrap();
     assert_balances(&back);
     let of = |totals: &Totals| {
@@ -290,7 +290,7 @@ fn what_comes_back_gives_back_each_part() {
 }
 
 #[test]
-fn another_tax_brings_its_parts() {
+fn tax_override_uses_the_new_categorys_authorities() {
     by_line(
         "scan 4006381333931 / tax 1 local asked",
         &[

@@ -1,29 +1,29 @@
-//! Every way of paying, in parts and over, and the rounding of cash.
+//! Tests of each tender type, split payments, overpayment and cash rounding.
 
-use catalog::{ForeignRate, PointsWorth};
+use catalog::{ForeignRate, PointsValue};
 use sale::{Event, Refusal, Tender};
-use testkit::sums::assert_balances;
-use testkit::words::show;
+use testkit::syntax::show;
+use testkit::totals::assert_balances;
 
 use crate::commands::{check, refuse};
-use crate::shop::Lane;
+use crate::fixture::Lane;
 
-/// 1.99 and tax of 0.16: 2.15 are due.
+/// The total is 2.15: 1.99 plus 0.16 tax.
 const MILK: &str = "in 102 1111 / scan 4006381333931";
 
-/// A lane whose store rounds cash to 0.05 and takes euros.
+/// Creates a lane whose store rounds cash to 0.05 and accepts euros.
 fn swiss(commands: &str) -> Lane {
     let mut lane = Lane::new();
-    lane.books.settings.cash_rounding_minor = 5;
-    lane.books.settings.foreign_cash = vec![ForeignRate {
+    lane.reference.settings.cash_rounding_minor = 5;
+    lane.reference.settings.foreign_cash = vec![ForeignRate {
         currency: "EUR".parse().unwrap(),
         rate: "1.25".to_owned(),
     }];
-    lane.all(commands);
+    lane.run(commands);
     lane
 }
 
-/// What the last receipt was paid with, and the change.
+/// Asserts the last receipt's tenders and change.
 #[track_caller]
 fn paid(lane: &Lane, expected: &str) {
     let receipt = lane.register.last_receipt.as_ref().unwrap();
@@ -38,40 +38,44 @@ fn paid(lane: &Lane, expected: &str) {
 }
 
 #[test]
-fn tenders_are_split_in_any_number() {
+fn splits_payment_across_tenders() {
     let mut lane = Lane::after(MILK);
-    lane.all("with voucher V-1 0.50 / with cheque 1001 0.50 / cash 0.15 / cash 5");
+    lane.run("with voucher V-1 0.50 / with check 1001 0.50 / cash 0.15 / cash 5");
     paid(
         &lane,
-        "voucher 0.50, cheque 0.50, cash 0.15, cash 5.00; change 4.00",
+        "voucher 0.50, check 0.50, cash 0.15, cash 5.00; change 4.00",
     );
     let cents = "/ cash 0.01".repeat(50);
-    refuse(&format!("{MILK} {cents}"), "cash 0.01", "at most 50 parts");
+    refuse(
+        &format!("{MILK} {cents}"),
+        "cash 0.01",
+        "at most 50 payments",
+    );
 }
 
 #[test]
-fn over_tender_follows_the_kind() {
-    refuse(MILK, "with cheque 1001 2.16", "No more than 2.15");
+fn overpayment_rules_depend_on_the_tender() {
+    refuse(MILK, "with check 1001 2.16", "No more than 2.15");
     let mut lane = Lane::after(MILK);
-    lane.all("with voucher V-1 10");
-    // What a voucher is worth beyond the sale is lost, and kept as its face value.
+    lane.run("with voucher V-1 10");
+    // A voucher's excess value is forfeited, but its face value is recorded.
     paid(&lane, "voucher 2.15; change 0.00");
     let receipt = lane.register.last_receipt.as_ref().unwrap();
     assert!(matches!(&receipt.tenders[0], Tender::Voucher { face, .. } if face.minor() == 1000));
     check(MILK, "with voucher V-1 1", "due 2.15 / voucher 1.00");
-    refuse(MILK, "with voucher V-1 0", "Nothing");
+    refuse(MILK, "with voucher V-1 0", "No amount was tendered");
     refuse(MILK, "with voucher 4111111111111111 1", "cannot be stored");
     refuse(MILK, "with voucher", "cannot be stored");
     refuse(
         "in 101 1111 / scan yogurt",
-        "with cheque 1001",
+        "with check 1001",
         "needs a supervisor",
     );
     refuse("in 101 1111", "with voucher V-1 1", "no open sale");
 }
 
 #[test]
-fn an_account_is_for_customers_who_have_one() {
+fn account_tender_requires_an_account_customer() {
     refuse(MILK, "with account", "no customer who may buy on account");
     refuse(
         "in 102 1111 / customer 701 / scan yogurt",
@@ -80,22 +84,22 @@ fn an_account_is_for_customers_who_have_one() {
     );
     let mut lane = Lane::after("in 102 1111 / customer 700 / scan yogurt / with account");
     paid(&lane, "account 1.00; change 0.00");
-    lane.all("customer 700 / return 3-000001 1 / with account");
+    lane.run("customer 700 / return 3-000001 1 / with account");
     paid(&lane, "account -1.00; change 0.00");
 }
 
 #[test]
-fn foreign_cash_is_changed_in_the_stores_own() {
+fn gives_change_for_foreign_cash_in_local_currency() {
     let mut lane = swiss(MILK);
-    lane.all("with eur 10");
+    lane.run("with eur 10");
     paid(&lane, "foreign-cash 12.50; change 10.35");
-    refuse(MILK, "with eur 10", "EUR is not taken here");
+    refuse(MILK, "with eur 10", "EUR is not accepted here");
     let mut lane = swiss(MILK);
-    let words = lane.submit("with eur").unwrap_err().to_string();
-    assert!(words.contains("Say how much"), "{words}");
-    let words = lane.submit("with eur 0").unwrap_err().to_string();
-    assert!(words.contains("cannot be taken"), "{words}");
-    lane.all("with eur 1 / cash 1");
+    let message = lane.submit("with eur").unwrap_err().to_string();
+    assert!(message.contains("Enter the amount tendered"), "{message}");
+    let message = lane.submit("with eur 0").unwrap_err().to_string();
+    assert!(message.contains("cannot be accepted"), "{message}");
+    lane.run("with eur 1 / cash 1");
     paid(
         &lane,
         "foreign-cash 1.25, cash 1.00, rounding -0.10; change 0.00"
@@ -109,7 +113,7 @@ fn foreign_cash_is_changed_in_the_stores_own() {
 fn only_cash_is_rounded() {
     let check = |price: &str, commands: &str, expected: &str| {
         let mut lane = swiss("in 102 1111 / scan book");
-        lane.all(&format!("price 1 {price} / {commands}"));
+        lane.run(&format!("price 1 {price} / {commands}"));
         paid(&lane, expected);
     };
     check("10.01", "cash", "cash 10.00, rounding 0.01; change 0.00");
@@ -126,17 +130,17 @@ fn only_cash_is_rounded() {
         "cash 20",
         "cash 20.00, rounding -0.02; change 9.95",
     );
-    check("10.02", "with cheque 1", "cheque 10.02; change 0.00");
+    check("10.02", "with check 1", "check 10.02; change 0.00");
     check(
         "10.02",
-        "with cheque 1 5.01 / cash",
-        "cheque 5.01, cash 5.00, rounding 0.01; change 0.00",
+        "with check 1 5.01 / cash",
+        "check 5.01, cash 5.00, rounding 0.01; change 0.00",
     );
     check("0.02", "cash", "cash 0.00, rounding 0.02; change 0.00");
 }
 
 #[test]
-fn a_tender_is_given_back() {
+fn voids_a_single_tender() {
     check(
         &format!("{MILK} / cash 1"),
         "untender 1",
@@ -148,9 +152,9 @@ fn a_tender_is_given_back() {
     let mut lane = Lane::after(&format!(
         "{MILK} / cash 1 / with voucher V-1 1 / untender 1"
     ));
-    lane.all("cash 1.15");
+    lane.run("cash 1.15");
     paid(&lane, "voucher 1.00, cash 1.15; change 0.00");
-    // The sale goes on where the only tender was given back.
+    // Voiding the only tender returns the sale to scanning.
     let lane = Lane::after(&format!(
         "{MILK} / cash 1 / untender 1 / scan yogurt / cash"
     ));
@@ -158,7 +162,7 @@ fn a_tender_is_given_back() {
 }
 
 #[test]
-fn store_credit_is_made_and_spent() {
+fn issues_and_spends_store_credit() {
     let mut lane = Lane::after("in 102 1111 / scan yogurt x 3 / cash / return 3-000001 1");
     let events = lane.submit("with credit -").unwrap();
     let shown: Vec<String> = events.iter().map(show).collect();
@@ -174,23 +178,23 @@ fn store_credit_is_made_and_spent() {
         panic!("{events:?}");
     };
     assert_eq!(number, "C3-000002-00000000");
-    lane.all("scan yogurt / with credit C3-000002-00000000");
+    lane.run("scan yogurt / with credit C3-000002-00000000");
     paid(&lane, "store-credit 1.00; change 0.00");
-    lane.all("scan yogurt x 2");
-    let words = lane
+    lane.run("scan yogurt x 2");
+    let message = lane
         .submit("with credit C3-000002-00000000 1.51")
         .unwrap_err()
         .to_string();
-    assert_eq!(words, "The credit note holds 1.50.");
-    lane.all("with credit C3-000002-00000000 1");
-    let words = lane
+    assert_eq!(message, "The store credit balance is 1.50.");
+    lane.run("with credit C3-000002-00000000 1");
+    let message = lane
         .submit("with credit C3-000002-00000000 0.60")
         .unwrap_err()
         .to_string();
-    assert_eq!(words, "The credit note holds 0.50.");
-    let words = lane.submit("with credit C3-9").unwrap_err().to_string();
-    assert_eq!(words, "There is no credit note C3-9.");
-    lane.all("with credit C3-000002-00000000 0.50 / cash");
+    assert_eq!(message, "The store credit balance is 0.50.");
+    let message = lane.submit("with credit C3-9").unwrap_err().to_string();
+    assert_eq!(message, "There is no store credit C3-9.");
+    lane.run("with credit C3-000002-00000000 0.50 / cash");
     paid(
         &lane,
         "store-credit 1.00, store-credit 0.50, cash 0.50; change 0.00",
@@ -198,36 +202,39 @@ fn store_credit_is_made_and_spent() {
 }
 
 #[test]
-fn a_lane_without_a_terminal_takes_all_but_cards() {
+fn lane_without_a_terminal_refuses_only_cards() {
     let mut lane = Lane::after("in 101 1111 / scan 4006381333931");
     lane.terminal = None;
     let before = lane.register.clone();
     assert_eq!(lane.submit("with card"), Err(Refusal::NoTerminal));
-    assert_eq!(lane.register, before, "nothing is left of it");
-    lane.all("cash");
+    assert_eq!(
+        lane.register, before,
+        "the refusal must not change the register"
+    );
+    lane.run("cash");
     assert_eq!(lane.register.receipts, 1);
-    // A charge of before the terminal was taken away stays on the sale.
+    // A charge made before the terminal was removed stays on the sale.
     let mut lane =
         Lane::after("in 101 1111 / scan 4006381333931 / with card 1 / terminal approves");
     lane.terminal = None;
     assert_eq!(lane.submit("untender 1"), Err(Refusal::NoTerminal));
-    lane.all("cash");
+    lane.run("cash");
     assert_eq!(lane.register.last_receipt.unwrap().tenders.len(), 2);
 }
 
 #[test]
-fn a_lane_that_is_cut_off_takes_no_points() {
+fn offline_lane_refuses_points() {
     let mut lane = Lane::new();
-    lane.books.settings.points = PointsWorth {
+    lane.reference.settings.points = PointsValue {
         step: 7,
-        worth_minor: 50,
+        value_minor: 50,
     };
-    lane.all("in 101 1111 / scan book / customer 701 / cash / scan bread / customer 701");
-    lane.cut_off = true;
+    lane.run("in 101 1111 / scan book / customer 701 / cash / scan bread / customer 701");
+    lane.is_offline = true;
     assert!(matches!(
         lane.submit("with points"),
         Err(Refusal::RiskNeeded { .. })
     ));
-    lane.cut_off = false;
-    lane.all("with points");
+    lane.is_offline = false;
+    lane.run("with points");
 }

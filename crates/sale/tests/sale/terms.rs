@@ -1,27 +1,28 @@
-//! Coupons, discounts by hand, who and where, and quotes for a tender: what reaches the promotions.
+//! Tests of the promotion inputs other than lines: coupons, manual discounts, customer, location and the
+//! quoted tender.
 
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 use sale::{Receipt, Totals, price};
-use testkit::sums::{assert_adds_up, assert_balances};
-use testkit::words::show;
+use testkit::syntax::show;
+use testkit::totals::{assert_adds_up, assert_balances};
 
-use crate::shop::{Lane, usd};
+use crate::fixture::{Lane, usd};
 
-/// After these commands the next one says this, or is refused with these words.
+/// Runs `before`, then asserts that the events or the refusal message of `command` contain `expected`.
 #[track_caller]
 fn check(before: &str, command: &str, expected: &str) {
     let mut lane = Lane::after(before);
-    let said = match lane.submit(command) {
+    let output = match lane.submit(command) {
         Ok(events) => events.iter().map(show).collect::<Vec<_>>().join(" / "),
         Err(refusal) => refusal.to_string(),
     };
-    assert!(said.contains(expected), "'{command}': {said}");
+    assert!(output.contains(expected), "'{command}': {output}");
 }
 
-/// After these commands the open cart has these promotions, in cents.
+/// Asserts the promotions applied to the open cart after `commands`, with their discounts in cents.
 #[track_caller]
-fn check_off(commands: &str, expected: &[(&str, i64)]) -> Totals {
+fn check_discounts(commands: &str, expected: &[(&str, i64)]) -> Totals {
     let totals = Lane::after(&format!("in 101 1111 / {commands}")).totals();
     assert_adds_up(&totals);
     let got: Vec<(&str, i64)> = totals
@@ -38,7 +39,7 @@ fn receipt(lane: &Lane) -> &Receipt {
 }
 
 const BOOK: &str = "in 101 1111 / scan book";
-const MAKER: &str = "(8110)10036000123456275110110";
+const MANUFACTURER_COUPON: &str = "(8110)10036000123456275110110";
 const GLOBAL: &str = "(255)9501101021501123";
 
 #[test]
@@ -51,16 +52,20 @@ fn coupons_are_scanned_or_typed() {
     check(
         BOOK,
         "coupon SPRINGS",
-        "No promotion here takes the coupon SPRINGS",
+        "The coupon SPRINGS does not match any promotion here",
     );
-    check(BOOK, "coupon book", "No promotion here takes");
-    check(BOOK, "scan SPRING x 2", "one by one");
-    check(BOOK, &format!("scan {MAKER}"), "coupon 0036000-123456");
+    check(BOOK, "coupon book", "does not match any promotion");
+    check(BOOK, "scan SPRING x 2", "one at a time");
+    check(
+        BOOK,
+        &format!("scan {MANUFACTURER_COUPON}"),
+        "coupon 0036000-123456",
+    );
     check(BOOK, &format!("scan {GLOBAL}"), "coupon 9501101021501:123");
     check(
         BOOK,
         "scan (8110)106141416543212751101103201231",
-        "No promotion here takes the coupon 0614141-654321",
+        "The coupon 0614141-654321 does not match any promotion here",
     );
     check(
         BOOK,
@@ -87,54 +92,57 @@ fn coupons_count_once_unless_a_promotion_counts_them() {
         "coupon SPRING:1-000007",
         "already in this sale",
     );
-    check_off("scan book / coupon SPRING", &[("Spring coupon", 50)]);
-    check_off("scan book / coupon SPRING / uncoupon 1", &[]);
-    check_off("scan 4006381333931 / coupon SPRING", &[]);
-    let maker = format!("scan {MAKER}");
-    check_off(
-        &format!("scan 036000291452 x 2 / {maker} / {maker}"),
+    check_discounts("scan book / coupon SPRING", &[("Spring coupon", 50)]);
+    check_discounts("scan book / coupon SPRING / uncoupon 1", &[]);
+    check_discounts("scan 4006381333931 / coupon SPRING", &[]);
+    let scan_coupon = format!("scan {MANUFACTURER_COUPON}");
+    check_discounts(
+        &format!("scan 036000291452 x 2 / {scan_coupon} / {scan_coupon}"),
         &[("The maker's coupon", 200)],
     );
 }
 
 #[test]
-fn a_makers_coupon_gives_something_for_what_it_asks_for() {
+fn manufacturer_coupon_requires_its_qualifying_purchase() {
     let off = [("The maker's coupon", 100)];
-    let maker = format!("scan {MAKER}");
-    check_off(&format!("scan book / {maker}"), &[]);
-    check_off(&format!("scan 036000291452 / {maker}"), &off);
-    check_off(&format!("{maker} / scan 036000291452"), &off);
-    check_off(&format!("{maker} / scan (01)00036000291452(10)L7"), &off);
-    check_off(&format!("scan 036000291452 / {maker} / void 1"), &[]);
-    // One of company 0036000, and two of 4006381.
+    let scan_coupon = format!("scan {MANUFACTURER_COUPON}");
+    check_discounts(&format!("scan book / {scan_coupon}"), &[]);
+    check_discounts(&format!("scan 036000291452 / {scan_coupon}"), &off);
+    check_discounts(&format!("{scan_coupon} / scan 036000291452"), &off);
+    check_discounts(
+        &format!("{scan_coupon} / scan (01)00036000291452(10)L7"),
+        &off,
+    );
+    check_discounts(&format!("scan 036000291452 / {scan_coupon} / void 1"), &[]);
+    // This coupon requires one item from company 0036000 and two from company 4006381.
     let two = "scan (8110)1003600012345627511011011120850140063813261231";
-    check_off(&format!("scan 036000291452 / {two}"), &[]);
+    check_discounts(&format!("scan 036000291452 / {two}"), &[]);
     let milk = "scan 4006381333931";
-    check_off(&format!("scan 036000291452 / {two} / {milk}"), &[]);
-    check_off(&format!("scan 036000291452 / {two} / {milk} x 2"), &off);
-    // Of two coupons of which one has its purchase, the other stays the customer's.
+    check_discounts(&format!("scan 036000291452 / {two} / {milk}"), &[]);
+    check_discounts(&format!("scan 036000291452 / {two} / {milk} x 2"), &off);
+    // With two coupons but only one qualifying purchase, the customer keeps the second coupon.
     let mut lane = Lane::after("in 101 1111 / scan 036000291452");
-    lane.all(&format!("{maker} / {maker} / cash"));
+    lane.run(&format!("{scan_coupon} / {scan_coupon} / cash"));
     assert_balances(receipt(&lane));
     assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
-    assert!(receipt(&lane).detail.coupons_used[0].asks.is_some());
+    assert!(receipt(&lane).detail.coupons_used[0].requirements.is_some());
 }
 
 #[test]
-fn a_coupon_with_a_number_is_used_once_and_only_where_it_gave_something() {
+fn single_use_coupon_is_redeemed_once_and_only_if_it_applies() {
     let mut lane = Lane::after("in 101 1111 / scan book / scan SPRING:7 / cash");
     assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
     assert_balances(receipt(&lane));
-    lane.all("scan book");
+    lane.run("scan book");
     let refused = lane.submit("scan SPRING:7").unwrap_err().to_string();
     assert_eq!(refused, "The coupon SPRING:7 was used on receipt 3-000001.");
-    lane.all("scan SPRING:8 / void 1 / scan yogurt / cash");
+    lane.run("scan SPRING:8 / void 1 / scan yogurt / cash");
     assert_eq!(receipt(&lane).detail.coupons_used, []);
-    lane.all("scan book / scan SPRING:8");
+    lane.run("scan book / scan SPRING:8");
 }
 
 #[test]
-fn discounts_by_hand_have_limits_by_role() {
+fn manual_discounts_are_limited_by_role() {
     check(BOOK, "off 5% dented", "5% off the sale by 101: dented");
     check(BOOK, "off 1 0.54 dented", "0.54 off line 1 by 101: dented");
     check(BOOK, "off 6% dented", "needs a supervisor");
@@ -144,17 +152,21 @@ fn discounts_by_hand_have_limits_by_role() {
         "102: off 6% dented",
         "102 approved discount / 6% off the sale by 102",
     );
-    check(BOOK, "102: off 21% dented", "more than anyone may");
-    check(BOOK, "off 5%", "A reason is needed");
-    check(BOOK, "off 0% why", "That would take nothing off");
+    check(
+        BOOK,
+        "102: off 21% dented",
+        "over the limit for manual discounts",
+    );
+    check(BOOK, "off 5%", "A reason is required");
+    check(BOOK, "off 0% why", "The discount cannot be zero");
     check(BOOK, "off 2 5% why", "There is no line 2");
     check("in 101 1111", "off 5% why", "There is no open sale");
-    // The second is counted on what the first left.
-    check_off(
+    // The second discount applies to the price after the first.
+    check_discounts(
         "scan book / off 3% dented / off 1 2% torn",
         &[("dented", 32), ("torn", 21)],
     );
-    check_off("scan book / off 5% dented / on 1", &[]);
+    check_discounts("scan book / off 5% dented / on 1", &[]);
     let lane = Lane::after("in 101 1111 / scan book / 102: off 20% damaged / cash");
     assert_eq!(receipt(&lane).totals.discount, usd(214));
     assert_eq!(receipt(&lane).detail.terms.discounts[0].by.0, "102");
@@ -162,49 +174,53 @@ fn discounts_by_hand_have_limits_by_role() {
 }
 
 #[test]
-fn discounts_by_hand_stay_within_the_role_together() {
+fn role_limit_applies_to_combined_manual_discounts() {
     let twice = format!("{BOOK} / off 1 5% dented");
     check(&twice, "off 1 5% torn", "needs a supervisor");
     check(&twice, "off 5% torn", "needs a supervisor");
     check(&twice, "102: off 5% torn", "5% off the sale by 102");
-    check(&twice, "102: off 1 16% torn", "more than anyone may");
+    check(
+        &twice,
+        "102: off 1 16% torn",
+        "over the limit for manual discounts",
+    );
     let sale = format!("{BOOK} / off 5% dented");
     check(&sale, "off 1 5% torn", "needs a supervisor");
     check(&sale, "off 0.01 torn", "needs a supervisor");
-    // What is taken off one line leaves the others their own.
+    // A discount on one line does not use up the limit for other lines.
     let two = format!("{twice} / scan bread x 100");
     check(&two, "off 2 5% torn", "5% off line 2");
     check(&two, "off 5% torn", "needs a supervisor");
-    // Once it is taken back, another can be given.
+    // Removing a discount frees up the limit.
     check(&format!("{twice} / on 1"), "off 5% torn", "5% off the sale");
 }
 
 #[test]
-fn who_buys_and_where_reach_the_promotions() {
-    check_off("scan bread / customer 700", &[("Bread at lane 3", 25)]);
-    check_off("scan bread", &[]);
-    // Once 5.00 were spent, and then once.
+fn promotions_depend_on_customer_and_location() {
+    check_discounts("scan bread / customer 700", &[("Bread at lane 3", 25)]);
+    check_discounts("scan bread", &[]);
+    // This promotion applies only once, after the customer has spent 5.00.
     let mut lane = Lane::after("in 101 1111 / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(0));
-    lane.all("scan book / cash / customer 701 / scan 4011 x 1");
+    lane.run("scan book / cash / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(99));
-    lane.all("cash / customer 701 / scan 4011 x 1");
+    lane.run("cash / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(0));
     let points = Lane::after("in 101 1111 / scan book / cash");
     assert_eq!(receipt(&points).totals.points_total(), 7);
 }
 
 #[test]
-fn what_a_tender_changes_is_told_before_the_money_is_taken() {
+fn tender_discount_must_be_quoted_before_payment() {
     let sale = "in 101 1111 / customer 700 / scan book";
     check(
         sale,
         "with account",
-        "Paid on account it costs 10.16, but the customer was told 10.70.",
+        "The total on account is 10.16, but the customer was told 10.70.",
     );
     check(sale, "cash", "due 10.70");
     check(sale, "quote account", "10.70 with account is 10.16");
-    check(sale, "quote Account", "not the name of a tender");
+    check(sale, "quote Account", "not a valid tender name");
     let quoted = format!("{sale} / quote account");
     check(
         &quoted,
@@ -214,16 +230,16 @@ fn what_a_tender_changes_is_told_before_the_money_is_taken() {
     check(
         &quoted,
         "cash",
-        "Paid in cash it costs 10.70, but the customer was told 10.16.",
+        "The total in cash is 10.70, but the customer was told 10.16.",
     );
     check(&format!("{quoted} / quote"), "cash", "due 10.70");
-    // Part of it on account, the rest otherwise: the price was for all of it.
+    // The quoted price requires paying the whole amount on account.
     check(
         &format!("{quoted} / with account 1"),
         "cash",
-        "Paid in cash it costs 10.70",
+        "The total in cash is 10.70",
     );
-    // Who pays a part in cash was told the price without.
+    // A customer who has already paid part in cash keeps the undiscounted price.
     check(
         &format!("{sale} / cash 1"),
         "with account",
@@ -233,9 +249,9 @@ fn what_a_tender_changes_is_told_before_the_money_is_taken() {
     assert_balances(receipt(&lane));
 }
 
-/// The price with each tender is known before the money is taken; of what brand a card is, its terminal says.
+/// A tender's price is quoted before payment. A card's brand is only known when the terminal responds.
 #[test]
-fn a_price_is_for_any_tender_or_brand_of_card() {
+fn quotes_a_price_for_any_tender_or_card_brand() {
     const OFF: &str = r#"
 schema = 1
 
@@ -245,60 +261,60 @@ name = "10% off"
 total_percent_off = 10
 tender = "TENDER"
 "#;
-    // A book costs 10.70, and 1.07 less.
+    // A book costs 10.70, and the discount is 1.07.
     let check = |tender: &str, commands: &str, expected: &str| {
         let mut lane = Lane::after("in 101 1111 / customer 700");
         let file = PromotionFile::parse(&OFF.replace("TENDER", tender)).unwrap();
         lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
-        lane.all("scan book");
+        lane.run("scan book");
         let (before, last) = commands.rsplit_once(" / ").unwrap();
-        lane.all(before);
-        let said = match lane.submit(last) {
+        lane.run(before);
+        let output = match lane.submit(last) {
             Ok(events) => events.iter().map(show).collect::<Vec<_>>().join(" / "),
             Err(refusal) => refusal.to_string(),
         };
-        assert!(said.contains(expected), "{tender}, {commands}: {said}");
+        assert!(output.contains(expected), "{tender}, {commands}: {output}");
         lane
     };
     check(
         "points",
         "quote / with points",
-        "Paid with points it costs 9.63",
+        "The total with points is 9.63",
     );
     check(
         "gift-card",
         "quote / with gift-card G-1",
-        "Paid by gift card it costs 9.63",
+        "The total by gift card is 9.63",
     );
     check(
         "store-credit",
         "quote / with credit 1",
-        "Paid with store credit it costs 9.63",
+        "The total with store credit is 9.63",
     );
-    check("card", "quote / with card", "Paid by card it costs 9.63");
+    check("card", "quote / with card", "The total by card is 9.63");
     check("card", "quote card / with card", "card 1 asked for 9.63");
     check("visa", "quote / with card", "card 1 asked for 10.70");
     check("visa", "quote visa / with card", "card 1 asked for 9.63");
-    check("visa", "quote visa / cash", "Paid in cash it costs 10.70");
+    check("visa", "quote visa / cash", "The total in cash is 10.70");
     check(
         "visa",
         "quote visa / with card / terminal approves",
         "receipt 3-000001, total 9.63",
     );
-    // Another card than it was quoted for.
-    let told = "card 1 declined: the price is for our-card, and the card is VISA / \
+    // The card's brand differs from the quoted one.
+    let expected_events = "card 1 declined: the price is for our-card, and the card is VISA / \
                 card 2 to take back 9.63 of t1";
     let mut lane = check(
         "our-card",
         "quote our-card / with card / terminal approves",
-        told,
+        expected_events,
     );
     let refused = lane.submit("cash").unwrap_err().to_string();
     assert_eq!(
         refused,
-        "Paid in cash it costs 10.70, but the customer was told 9.63."
+        "The total in cash is 10.70, but the customer was told 9.63."
     );
-    lane.all("take back / quote / cash");
+    lane.run("take back / quote / cash");
     assert_eq!(receipt(&lane).totals.total, usd(1070));
     assert_balances(receipt(&lane));
 }
@@ -309,18 +325,18 @@ fn a_suspended_sale_keeps_its_terms() {
         "in 101 1111 / customer 700 / scan book / coupon SPRING / off 5% torn / quote account",
     );
     let before = lane.totals();
-    lane.all("suspend / resume S3-1");
+    lane.run("suspend / resume S3-1");
     assert_eq!(lane.totals(), before);
     assert_eq!(before.discount, usd(54 + 50 + 48));
 }
 
 #[test]
-fn a_receipt_can_be_priced_again_from_itself() {
+fn receipt_terms_reproduce_the_price() {
     let mut lane = Lane::after(
         "in 101 1111 / customer 700 / scan book x 2 / coupon SPRING / off 1 5% torn / scan bread",
     );
     let cart = lane.register.cart.clone().unwrap();
-    lane.all("cash");
+    lane.run("cash");
     let receipt = receipt(&lane);
     let mut again = cart.clone();
     again.lines.clone_from(&receipt.lines);
@@ -331,7 +347,7 @@ fn a_receipt_can_be_priced_again_from_itself() {
 }
 
 #[test]
-fn what_a_customer_bought_before_reaches_the_promotions() {
+fn promotions_depend_on_purchase_history() {
     let file = PromotionFile::parse(
         r#"
 schema = 1
@@ -349,10 +365,10 @@ who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
     let mut lane = Lane::after("in 102 1111");
     lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
     let mut buy = |commands: &str| {
-        lane.all(commands);
-        lane.all("cash");
+        lane.run(commands);
+        lane.run("cash");
         let receipt = receipt(&lane);
-        let bought = receipt.detail.terms.standing.bought.iter();
+        let bought = receipt.detail.terms.customer_snapshot.bought.iter();
         let bought: Vec<(&str, u32)> = bought.map(|(item, n)| (item.0.as_str(), *n)).collect();
         let bought = bought
             .first()
@@ -361,7 +377,7 @@ who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
     };
     let bought = |text: &str| Some(text.to_owned());
     assert_eq!(buy("customer 700 / scan yogurt x 2"), (usd(0), None));
-    // Somebody else, and something else.
+    // Neither another customer's purchases nor other items count.
     assert_eq!(buy("scan yogurt x 5"), (usd(0), None));
     assert_eq!(
         buy("customer 700 / scan bread x 5"),

@@ -1,4 +1,4 @@
-//! Damaged, newer and half-made database files.
+//! Tests for damaged, newer and partly created database files.
 
 use std::fs;
 use std::path::Path;
@@ -8,21 +8,21 @@ use futures::executor::block_on;
 use ledger::{Table, TableError, Tables};
 use rusqlite::{Connection, params};
 
-use super::{Folder, LANE, STORE, Writer, overwrite, truncate};
+use super::{LANE, STORE, TestDir, Writer, overwrite, truncate};
 use crate::database::{self, Limits};
 use crate::raft_log::RAFT_LOG;
 use crate::{
-    Journal, OfflineJournal, RaftLogDb, RaftWrite, Room, SetAside, Snapshots, StateDb,
-    StorageError, check_databases,
+    Journal, OfflineJournal, QuarantinedFile, RaftLogDb, RaftWrite, Snapshots, StateDb,
+    StorageError, WriteRetry, check_databases,
 };
 
 const ENTRIES: usize = 200;
 const VOTE: &[u8] = b"for lane 2";
 
-/// A lane's folder with something in each database, closed in good order.
-fn filled() -> Folder {
-    let folder = Folder::new();
-    let disk = folder.disk();
+/// Returns a cleanly closed data directory with data in each database.
+fn filled() -> TestDir {
+    let dir = TestDir::new();
+    let disk = dir.disk();
     let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
     block_on(journal.append(Writer::new(LANE).entries(ENTRIES))).unwrap();
     let (mut state, _) = StateDb::open(disk.clone()).unwrap();
@@ -37,32 +37,32 @@ fn filled() -> Folder {
             tables.set_applied_index(1)
         })
         .unwrap();
-    let (log, _) = RaftLogDb::open(disk, Room::never_waited_for()).unwrap();
+    let (log, _) = RaftLogDb::open(disk, WriteRetry::disabled()).unwrap();
     let entries = (1..=200).map(|i| (i, vec![i as u8; 500])).collect();
     block_on(log.submit(RaftWrite::Append(entries), |done| done.unwrap()));
     let vote = RaftWrite::Set("vote", VOTE.to_vec());
     block_on(log.submit(vote, |done| done.unwrap()));
     drop((journal, state, log));
-    drop(folder.disk());
-    folder
+    drop(dir.disk());
+    dir
 }
 
 /// Opens the database `file`, reads all of it, and closes it again.
-fn open_and_read(folder: &Folder, file: &str) -> Result<Option<SetAside>, StorageError> {
-    let disk = folder.disk();
+fn open_and_read(dir: &TestDir, file: &str) -> Result<Option<QuarantinedFile>, StorageError> {
+    let disk = dir.disk();
     match file {
         "journal.db" => {
-            let (journal, set_aside) = Journal::open(disk, STORE)?;
+            let (journal, quarantined) = Journal::open(disk, STORE)?;
             journal.read(LANE, 1, ENTRIES, usize::MAX)?;
-            Ok(set_aside)
+            Ok(quarantined)
         }
         "store.db" => {
-            let (state, set_aside) = StateDb::open(disk)?;
+            let (state, quarantined) = StateDb::open(disk)?;
             let rows = state
                 .reader
                 .read(|tables| tables.scan(Table::Item, &[], 5000))?;
             match rows {
-                Ok(_) => Ok(set_aside),
+                Ok(_) => Ok(quarantined),
                 Err(error) => Err(StorageError::Damaged {
                     file: file.to_owned(),
                     reason: error.to_string(),
@@ -70,33 +70,38 @@ fn open_and_read(folder: &Folder, file: &str) -> Result<Option<SetAside>, Storag
             }
         }
         _ => {
-            let (log, set_aside) = RaftLogDb::open(disk, Room::never_waited_for())?;
+            let (log, quarantined) = RaftLogDb::open(disk, WriteRetry::disabled())?;
             log.read(0..u64::MAX, usize::MAX)?;
-            Ok(set_aside)
+            Ok(quarantined)
         }
     }
 }
 
-fn check_set_aside(file: &str, set_aside: &SetAside, folder: &Folder, damaged: Option<&[u8]>) {
-    assert_eq!(set_aside.file, file);
+fn check_quarantined(
+    file: &str,
+    quarantined: &QuarantinedFile,
+    dir: &TestDir,
+    damaged: Option<&[u8]>,
+) {
+    assert_eq!(quarantined.file, file);
     let moved_to = damaged.map(|_| format!("{file}.damaged-1"));
-    assert_eq!(set_aside.moved_to, moved_to, "{set_aside}");
+    assert_eq!(quarantined.moved_to, moved_to, "{quarantined}");
     if let (Some(name), Some(bytes)) = (moved_to, damaged) {
-        assert_eq!(fs::read(folder.file(&name)).unwrap(), bytes, "{name}");
+        assert_eq!(fs::read(dir.file(&name)).unwrap(), bytes, "{name}");
     }
-    // What was begun in its place works, and is not damaged again at the next start.
-    assert_eq!(open_and_read(folder, file).unwrap(), None);
+    // The replacement database works and is not reported as damaged at the next start.
+    assert_eq!(open_and_read(dir, file).unwrap(), None);
 }
 
 const FILES: [&str; 3] = ["journal.db", "store.db", "raft.db"];
 
-/// Otherwise a copy of the file alone would lack the newest commits.
+/// Otherwise, a copy of the database file without its write-ahead log would lack the latest commits.
 #[test]
-fn connections_that_close_at_once_leave_everything_in_the_file() {
-    let folder = Folder::new();
+fn closing_connections_concurrently_still_checkpoints_the_wal() {
+    let dir = TestDir::new();
     for _ in 0..100 {
         let (database, writer, _) =
-            database::open(&folder.disk(), &RAFT_LOG, Limits::default()).unwrap();
+            database::open(&dir.disk(), &RAFT_LOG, Limits::default()).unwrap();
         let reader = database.connect_reader().unwrap();
         let ready = AtomicUsize::new(0);
         std::thread::scope(|scope| {
@@ -111,21 +116,21 @@ fn connections_that_close_at_once_leave_everything_in_the_file() {
                 });
             }
         });
-        assert!(!folder.file("raft.db-wal").exists());
+        assert!(!dir.file("raft.db-wal").exists());
     }
 }
 
 #[test]
-fn damage_seen_at_the_start_sets_the_file_aside() {
+fn quarantines_a_file_found_damaged_at_startup() {
     let check = |what: &str, damage: &dyn Fn(&Path)| {
         for file in FILES {
-            let folder = filled();
-            let path = folder.file(file);
+            let dir = filled();
+            let path = dir.file(file);
             damage(&path);
             let damaged = fs::read(&path).ok();
-            let set_aside = open_and_read(&folder, file).unwrap();
-            let set_aside = set_aside.unwrap_or_else(|| panic!("{file} {what} went unnoticed"));
-            check_set_aside(file, &set_aside, &folder, damaged.as_deref());
+            let quarantined = open_and_read(&dir, file).unwrap();
+            let quarantined = quarantined.unwrap_or_else(|| panic!("{file} {what} went unnoticed"));
+            check_quarantined(file, &quarantined, &dir, damaged.as_deref());
         }
     };
     check("with a header overwritten", &|path| {
@@ -141,25 +146,25 @@ fn damage_seen_at_the_start_sets_the_file_aside() {
 }
 
 #[test]
-fn damage_met_later_is_reported_and_set_aside_at_the_next_start() {
+fn reports_later_damage_and_quarantines_the_file_at_the_next_start() {
     for file in FILES {
-        let folder = filled();
-        let path = folder.file(file);
+        let dir = filled();
+        let path = dir.file(file);
         let pages = fs::metadata(&path).unwrap().len() / 4096;
         overwrite(&path, pages / 2 * 4096, &[0x55; 4096]);
         let damaged = fs::read(&path).unwrap();
-        let met = open_and_read(&folder, file).unwrap_err();
-        assert!(matches!(met, StorageError::Damaged { .. }), "{met}");
-        let set_aside = open_and_read(&folder, file).unwrap().unwrap();
-        check_set_aside(file, &set_aside, &folder, Some(&damaged));
+        let error = open_and_read(&dir, file).unwrap_err();
+        assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
+        let quarantined = open_and_read(&dir, file).unwrap().unwrap();
+        check_quarantined(file, &quarantined, &dir, Some(&damaged));
     }
 }
 
-/// SQLite sees no damage in a row of which one bit has changed; the chain of the entries does.
+/// SQLite does not detect a flipped bit in a row, but the hash chain does.
 #[test]
-fn an_entry_of_which_a_bit_changed_is_never_given_out() {
-    let flip = |folder: &Folder, seq: usize| {
-        let connection = Connection::open(folder.file("journal.db")).unwrap();
+fn never_returns_a_corrupted_entry() {
+    let flip = |dir: &TestDir, seq: usize| {
+        let connection = Connection::open(dir.file("journal.db")).unwrap();
         let read = "SELECT bytes FROM entry WHERE seq = ?1";
         let mut bytes: Vec<u8> = connection.query_row(read, [seq], |row| row.get(0)).unwrap();
         let middle = bytes.len() / 2;
@@ -168,107 +173,111 @@ fn an_entry_of_which_a_bit_changed_is_never_given_out() {
         connection.execute(write, params![bytes, seq]).unwrap();
     };
     for seq in [1, 2, ENTRIES / 2, ENTRIES - 1, ENTRIES] {
-        let folder = filled();
-        let (journal, _) = Journal::open(folder.disk(), STORE).unwrap();
-        flip(&folder, seq);
+        let dir = filled();
+        let (journal, _) = Journal::open(dir.disk(), STORE).unwrap();
+        flip(&dir, seq);
         let at = seq as u64;
         let read = |from: u64, count: usize| journal.read(LANE, from, count, usize::MAX);
-        for met in [read(1, ENTRIES), read(at, 1), read(at, 2)] {
-            let met = met.unwrap_err();
-            assert!(matches!(met, StorageError::Damaged { .. }), "{met}");
+        for error in [read(1, ENTRIES), read(at, 1), read(at, 2)] {
+            let error = error.unwrap_err();
+            assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
             assert!(matches!(
                 journal.damage(),
                 Some(StorageError::Damaged { .. })
             ));
         }
-        // What lies before it is as it was; nobody can say so of the one right before.
+        // Earlier entries are still readable, except the one just before, which can no longer be verified.
         if seq > 2 {
             assert_eq!(read(1, seq - 2).unwrap().len(), seq - 2, "before {seq}");
         }
         drop(journal);
-        // The end of a chain has nothing behind it that would tell, once nobody remembers it.
+        // After a restart, damage to the last entry is undetectable, because no later entry holds its hash.
         if seq < ENTRIES {
-            let set_aside = open_and_read(&folder, "journal.db").unwrap().unwrap();
-            assert!(set_aside.moved_to.is_some(), "{set_aside}");
+            let quarantined = open_and_read(&dir, "journal.db").unwrap().unwrap();
+            assert!(quarantined.moved_to.is_some(), "{quarantined}");
         }
     }
 }
 
 #[test]
-fn a_suspicion_without_damage_moves_nothing() {
+fn keeps_a_suspect_file_that_passes_its_check() {
     for file in FILES {
-        let folder = filled();
-        let status = folder.file(&format!("{file}.status"));
+        let dir = filled();
+        let status = dir.file(&format!("{file}.status"));
         fs::write(&status, "check: a loose cable").unwrap();
-        assert_eq!(open_and_read(&folder, file).unwrap(), None);
-        assert_eq!(fs::read_to_string(&status).unwrap(), "made");
+        assert_eq!(open_and_read(&dir, file).unwrap(), None);
+        assert_eq!(fs::read_to_string(&status).unwrap(), "created");
     }
 }
 
 #[test]
-fn a_move_that_a_crash_interrupted_is_finished() {
+fn finishes_a_quarantine_interrupted_by_a_crash() {
     for file in FILES {
-        let folder = filled();
-        fs::write(folder.file(&format!("{file}.status")), "aside: it was bent").unwrap();
-        fs::write(folder.file(&format!("{file}-wal")), "what a crash left").unwrap();
-        let damaged = fs::read(folder.file(file)).unwrap();
-        let set_aside = open_and_read(&folder, file).unwrap().unwrap();
-        assert_eq!(set_aside.reason, "it was bent");
-        let wal = folder.file(&format!("{file}-wal.damaged-1"));
+        let dir = filled();
+        fs::write(
+            dir.file(&format!("{file}.status")),
+            "quarantine: it was bent",
+        )
+        .unwrap();
+        fs::write(dir.file(&format!("{file}-wal")), "what a crash left").unwrap();
+        let damaged = fs::read(dir.file(file)).unwrap();
+        let quarantined = open_and_read(&dir, file).unwrap().unwrap();
+        assert_eq!(quarantined.reason, "it was bent");
+        let wal = dir.file(&format!("{file}-wal.damaged-1"));
         assert_eq!(fs::read_to_string(wal).unwrap(), "what a crash left");
-        check_set_aside(file, &set_aside, &folder, Some(&damaged));
+        check_quarantined(file, &quarantined, &dir, Some(&damaged));
     }
 }
 
 #[test]
 fn a_newer_format_is_refused_and_left_alone() {
     for file in FILES {
-        let folder = filled();
-        let connection = Connection::open(folder.file(file)).unwrap();
+        let dir = filled();
+        let connection = Connection::open(dir.file(file)).unwrap();
         connection.pragma_update(None, "user_version", 99).unwrap();
         drop(connection);
-        let refused = open_and_read(&folder, file).unwrap_err();
+        let refused = open_and_read(&dir, file).unwrap_err();
         assert_eq!(
             refused.to_string(),
             format!(
-                "{file} was written by a newer release (format 99, this one knows 1): \
-                 upgrade this lane"
+                "{file} was written by a newer release (format 99, but this release \
+                 supports 1): upgrade this lane"
             )
         );
-        assert!(folder.file(file).exists());
+        assert!(dir.file(file).exists());
     }
 }
 
 #[test]
-fn an_offline_reader_names_damage_and_changes_nothing() {
-    let folder = filled();
-    let checked = |folder: &Folder| check_databases(&folder.path);
-    assert!(checked(&folder).iter().all(|(_, outcome)| outcome.is_ok()));
-    overwrite(&folder.file("journal.db"), 0, &[0x55; 100]);
-    overwrite(&folder.file("store.db"), 3 * 4096, &[0x55; 4096]);
-    let error = OfflineJournal::open(&folder.path).err().unwrap();
+fn an_offline_reader_reports_damage_and_changes_nothing() {
+    let dir = filled();
+    let checked = |dir: &TestDir| check_databases(&dir.path);
+    assert!(checked(&dir).iter().all(|(_, outcome)| outcome.is_ok()));
+    overwrite(&dir.file("journal.db"), 0, &[0x55; 100]);
+    overwrite(&dir.file("store.db"), 3 * 4096, &[0x55; 4096]);
+    let error = OfflineJournal::open(&dir.path).err().unwrap();
     assert!(matches!(error, StorageError::Damaged { .. }), "{error}");
-    for (file, outcome) in checked(&folder) {
+    for (file, outcome) in checked(&dir) {
         match (file, outcome) {
             ("raft.db", outcome) => assert_eq!(outcome, Ok(())),
             (_, Err(StorageError::Damaged { .. })) => {}
             (_, outcome) => panic!("{file}: {outcome:?}"),
         }
     }
-    let status = fs::read_to_string(folder.file("journal.db.status")).unwrap();
-    assert_eq!(status, "made");
+    let status = fs::read_to_string(dir.file("journal.db.status")).unwrap();
+    assert_eq!(status, "created");
     let missing = OfflineJournal::open(Path::new("/nowhere")).err().unwrap();
     assert!(matches!(missing, StorageError::Io { .. }), "{missing}");
 }
 
-/// What is read of an open database, piece by piece, each under its place.
+/// The contents of a database as key-value pairs.
 type Content = Vec<(Vec<u8>, Vec<u8>)>;
 
-/// A database that is open, and what reads all of it.
-type Reading = Box<dyn Fn() -> Result<Content, StorageError>>;
+/// A closure that owns an open database and reads all of its contents.
+type ReadAll = Box<dyn Fn() -> Result<Content, StorageError>>;
 
-fn reading(folder: &Folder, file: &str) -> Result<Reading, StorageError> {
-    let disk = folder.disk();
+fn open_reader(dir: &TestDir, file: &str) -> Result<ReadAll, StorageError> {
+    let disk = dir.disk();
     Ok(match file {
         "journal.db" => {
             let (journal, _) = Journal::open(disk, STORE)?;
@@ -295,7 +304,7 @@ fn reading(folder: &Folder, file: &str) -> Result<Reading, StorageError> {
             })
         }
         _ => {
-            let (log, _) = RaftLogDb::open(disk, Room::never_waited_for())?;
+            let (log, _) = RaftLogDb::open(disk, WriteRetry::disabled())?;
             Box::new(move || {
                 let entries = log.read(0..u64::MAX, usize::MAX)?.into_iter();
                 let vote = log.value("vote")?.map(|vote| (b"vote".to_vec(), vote));
@@ -308,8 +317,8 @@ fn reading(folder: &Folder, file: &str) -> Result<Reading, StorageError> {
     })
 }
 
-/// Numbers that look random (splitmix64).
-fn numbers(seed: u64) -> impl FnMut(u64) -> u64 {
+/// Returns a seeded pseudorandom number generator (SplitMix64).
+fn rng(seed: u64) -> impl FnMut(u64) -> u64 {
     let mut state = seed;
     move |below| {
         state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -319,79 +328,79 @@ fn numbers(seed: u64) -> impl FnMut(u64) -> u64 {
     }
 }
 
-/// Flips one bit behind the first page, which is read at every start.
+/// Flips one random bit outside the first page, which is read at every start.
 fn flip(path: &Path, seed: u64) {
-    let mut below = numbers(seed);
+    let mut below = rng(seed);
     let mut bytes = fs::read(path).unwrap();
     let place = 4096 + below(bytes.len() as u64 - 4096) as usize;
     bytes[place] ^= 1 << below(8);
     overwrite(path, place as u64, &bytes[place..=place]);
 }
 
-/// One bit of a cold page flips under an open database, 200 times anew: what is read is what was
-/// written, or an error that names the file, and then the next start sets it aside.
+/// Flips one bit in an uncached page of an open database, for 200 seeds. Each read must return either
+/// uncorrupted data or an error that names the file. After an error, the next start must quarantine the file.
 fn check_flipped_bits(file: &str) {
     let whole = filled();
-    let read = reading(&whole, file).unwrap();
+    let read = open_reader(&whole, file).unwrap();
     let written = read().unwrap();
     drop(read);
     let (mut noticed, mut fewer) = (0, 0);
     for seed in 0..200 {
-        let folder = Folder::new();
-        drop(folder.disk());
+        let dir = TestDir::new();
+        drop(dir.disk());
         for name in [file.to_owned(), format!("{file}.status")] {
-            fs::copy(whole.file(&name), folder.file(&name)).unwrap();
+            fs::copy(whole.file(&name), dir.file(&name)).unwrap();
         }
-        let read = reading(&folder, file).unwrap();
-        flip(&folder.file(file), seed);
-        let met = match read() {
+        let read = open_reader(&dir, file).unwrap();
+        flip(&dir.file(file), seed);
+        let error = match read() {
             Ok(content) => {
                 let known = |piece| written.contains(piece);
                 assert!(content.iter().all(known), "seed {seed}");
                 fewer += usize::from(content.len() < written.len());
                 continue;
             }
-            Err(met) => met.to_string(),
+            Err(error) => error.to_string(),
         };
-        assert!(met.contains(file), "seed {seed}: {met}");
-        assert!(met.contains("Restart this lane"), "seed {seed}: {met}");
+        assert!(error.contains(file), "seed {seed}: {error}");
+        assert!(error.contains("Restart this lane"), "seed {seed}: {error}");
         drop(read);
-        let set_aside = open_and_read(&folder, file).unwrap();
-        // The end of a chain has nothing behind it that would tell, once nobody remembers it.
+        let quarantined = open_and_read(&dir, file).unwrap();
+        // After a restart, damage to the last entry is undetectable, because no later entry holds its hash.
         assert!(
-            set_aside.is_some() || met.contains("the last entry"),
-            "seed {seed}: {met}"
+            quarantined.is_some() || error.contains("the last entry"),
+            "seed {seed}: {error}"
         );
         noticed += 1;
     }
     assert!(noticed > 100, "{noticed}");
-    assert!(fewer <= 1, "rows went out of sight {fewer} times");
+    assert!(fewer <= 1, "rows were hidden {fewer} times");
 }
 
 #[test]
-fn of_a_journal_in_which_a_bit_flips_nothing_else_is_read_than_was_written() {
+fn bit_flips_in_the_journal_never_yield_corrupted_data() {
     check_flipped_bits("journal.db");
 }
 
 #[test]
-fn of_a_state_in_which_a_bit_flips_nothing_else_is_read_than_was_written() {
+fn bit_flips_in_the_state_never_yield_corrupted_data() {
     check_flipped_bits("store.db");
 }
 
 #[test]
-fn of_a_raft_log_in_which_a_bit_flips_nothing_else_is_read_than_was_written() {
+fn bit_flips_in_the_raft_log_never_yield_corrupted_data() {
     check_flipped_bits("raft.db");
 }
 
-/// What has changed in a state is in no snapshot of it.
+/// Corruption in the state must not spread into a snapshot.
 #[test]
-fn of_a_state_with_a_changed_row_no_snapshot_is_made() {
-    let folder = filled();
-    let connection = Connection::open(folder.file("store.db")).unwrap();
+fn refuses_to_snapshot_a_corrupted_state() {
+    let dir = filled();
+    let connection = Connection::open(dir.file("store.db")).unwrap();
     let changed = "UPDATE kv SET value = x'08' WHERE key = x'00000007'";
     assert_eq!(connection.execute(changed, []).unwrap(), 1);
     drop(connection);
-    let disk = folder.disk();
+    let disk = dir.disk();
     let (state, _) = StateDb::open(disk.clone()).unwrap();
     let snapshots = Snapshots::open(disk).unwrap();
     let refused = snapshots.build(&state.reader).err().unwrap();
@@ -403,42 +412,42 @@ fn of_a_state_with_a_changed_row_no_snapshot_is_made() {
     assert!(snapshots.current().is_none());
 }
 
-/// Goes through all of a state as a running lane does; says whether it came to the end.
-fn check_all(state: &StateDb) -> Result<(), StorageError> {
+/// Scrubs the whole state the way a running lane does.
+fn scrub_all(state: &StateDb) -> Result<(), StorageError> {
     let mut place = None;
     loop {
-        place = state.reader.check_some(place.as_ref())?;
+        place = state.reader.scrub(place.as_ref())?;
         if place.is_none() {
             return Ok(());
         }
     }
 }
 
-/// A row that is hidden behind a changed key is missed by whoever only reads; whoever writes is not
-/// misled by that, and the check of the running lane finds it.
+/// A reader may miss a row that is hidden by a corrupted key, but a writer and the scrub both detect the
+/// damage.
 #[test]
-fn a_changed_key_misleads_no_writer_and_is_found_by_the_check() {
+fn writers_and_the_scrub_detect_a_corrupted_key() {
     let rows = [1, 63, 64, 127, 128, 1000, 1998, 1999_u32];
-    for (row, is_behind) in rows.into_iter().flat_map(|row| [(row, true), (row, false)]) {
-        let folder = filled();
-        let (mut state, _) = StateDb::open(folder.disk()).unwrap();
-        check_all(&state).unwrap();
+    for (row, sorts_after) in rows.into_iter().flat_map(|row| [(row, true), (row, false)]) {
+        let dir = filled();
+        let (mut state, _) = StateDb::open(dir.disk()).unwrap();
+        scrub_all(&state).unwrap();
         assert_eq!(state.reader.damage(), None);
-        // One that keeps its place among the others: nothing is out of order.
+        // Corrupt the key in a way that preserves the sort order.
         let key = row.to_be_bytes();
-        let changed = match is_behind {
+        let changed = match sorts_after {
             true => [&key[..], &[0]].concat(),
             false => [&(row - 1).to_be_bytes()[..], &[0]].concat(),
         };
-        let connection = Connection::open(folder.file("store.db")).unwrap();
+        let connection = Connection::open(dir.file("store.db")).unwrap();
         let change = "UPDATE kv SET key = ?1 WHERE tbl = ?2 AND key = ?3";
         let item = Table::Item as u8;
         let rows = connection.execute(change, params![changed, item, &key[..]]);
         assert_eq!(rows.unwrap(), 1);
         drop(connection);
         let read = state.reader.read(|tables| tables.get(Table::Item, &key));
-        // The row that the search comes to is the changed one where that lies behind the place.
-        match is_behind {
+        // The search ends at the corrupted row only if that row sorts after the original key.
+        match sorts_after {
             true => assert!(matches!(read, Err(StorageError::Damaged { .. })), "{row}"),
             false => assert_eq!(read.unwrap().unwrap(), None, "{row}"),
         }
@@ -451,44 +460,44 @@ fn a_changed_key_misleads_no_writer_and_is_found_by_the_check() {
             matches!(written, Err(StorageError::Damaged { .. })),
             "{row}"
         );
-        let found = check_all(&state).unwrap_err();
+        let found = scrub_all(&state).unwrap_err();
         assert!(
             matches!(found, StorageError::Damaged { .. }),
             "{row}: {found}"
         );
         assert!(state.reader.damage().is_some());
         drop(state);
-        let (_, set_aside) = StateDb::open(folder.disk()).unwrap();
-        assert!(set_aside.is_some(), "{row}");
+        let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
+        assert!(quarantined.is_some(), "{row}");
     }
 }
 
-/// A page whose directory has lost its last row: no row that is found is wrong, and one is missing.
+/// If a page's cell index loses its last row, all visible rows are valid but one is missing.
 #[test]
-fn a_page_that_hides_a_row_is_found_by_the_check() {
+fn the_scrub_detects_a_page_that_hides_a_row() {
     const PAGE: usize = 4096;
-    /// The first byte of a page of an index that leads to no other page.
+    /// The type byte of an index leaf page.
     const LEAF: u8 = 0x0A;
-    let folder = filled();
-    let (state, _) = StateDb::open(folder.disk()).unwrap();
-    check_all(&state).unwrap();
-    let path = folder.file("store.db");
+    let dir = filled();
+    let (state, _) = StateDb::open(dir.disk()).unwrap();
+    scrub_all(&state).unwrap();
+    let path = dir.file("store.db");
     let bytes = fs::read(&path).unwrap();
     let counts_odd = |page: usize| {
         let at = page * PAGE;
         bytes[at] == LEAF && bytes[at + 4] % 2 == 1 && bytes[at + 4] > 1
     };
-    // Behind the pages that every reader has kept.
+    // Search from the end to avoid pages that readers have cached.
     let mut pages = (1..bytes.len() / PAGE).rev();
     let page = pages
         .find(|page| counts_odd(*page))
         .expect("a page of rows");
     let count = page * PAGE + 4;
     overwrite(&path, count as u64, &[bytes[count] - 1]);
-    let found = check_all(&state).unwrap_err();
+    let found = scrub_all(&state).unwrap_err();
     assert!(matches!(found, StorageError::Damaged { .. }), "{found}");
     assert_eq!(state.reader.damage(), Some(found));
     drop(state);
-    let (_, set_aside) = StateDb::open(folder.disk()).unwrap();
-    assert!(set_aside.is_some());
+    let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
+    assert!(quarantined.is_some());
 }

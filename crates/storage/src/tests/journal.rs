@@ -1,4 +1,4 @@
-//! Appending, copying and reading back.
+//! Tests for appending, replicating and reading journal entries.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,37 +6,37 @@ use futures::executor::block_on;
 use futures::future::join_all;
 use ledger::{EntryError, Head};
 
-use super::{Folder, LANE, SIBLING, STORE, Writer};
+use super::{LANE, PEER, STORE, TestDir, Writer};
 use crate::database::Limits;
 use crate::{Journal, OfflineJournal, StorageError};
 
-fn open(folder: &Folder) -> Journal {
-    let (journal, set_aside) = Journal::open(folder.disk(), STORE).unwrap();
-    assert_eq!(set_aside, None);
+fn open(dir: &TestDir) -> Journal {
+    let (journal, quarantined) = Journal::open(dir.disk(), STORE).unwrap();
+    assert_eq!(quarantined, None);
     journal
 }
 
 #[test]
-fn what_was_appended_is_there_after_an_abrupt_drop() {
-    let folder = Folder::new();
+fn appended_entries_survive_an_abrupt_drop() {
+    let dir = TestDir::new();
     let mut lane = Writer::new(LANE);
     let entries = lane.entries(5);
-    let journal = open(&folder);
+    let journal = open(&dir);
     block_on(journal.append(entries[..2].to_vec())).unwrap();
     drop(journal);
-    let journal = open(&folder);
+    let journal = open(&dir);
     assert_eq!(journal.head(LANE).next_seq, 3);
     block_on(journal.append(entries[2..].to_vec())).unwrap();
     drop(journal);
-    let journal = open(&folder);
+    let journal = open(&dir);
     assert_eq!(journal.read(LANE, 1, 100, 1 << 20).unwrap(), entries);
     assert_eq!(journal.heads(), BTreeMap::from([(LANE, lane.head)]));
 }
 
 #[test]
 fn a_read_is_bounded_by_entries_and_bytes() {
-    let folder = Folder::new();
-    let journal = open(&folder);
+    let dir = TestDir::new();
+    let journal = open(&dir);
     let entries = Writer::new(LANE).entries(10);
     let bytes = entries[0].bytes.len();
     block_on(journal.append(entries)).unwrap();
@@ -50,32 +50,32 @@ fn a_read_is_bounded_by_entries_and_bytes() {
     check(11, 3, 1 << 20, &[]);
     check(4, 100, 2 * bytes, &[4, 5]);
     check(4, 100, 0, &[4]);
-    assert_eq!(journal.read(SIBLING, 1, 9, 9).unwrap(), []);
+    assert_eq!(journal.read(PEER, 1, 9, 9).unwrap(), []);
 }
 
 #[test]
-fn copies_that_wait_together_share_commits() {
-    let folder = Folder::new();
-    let journal = open(&folder);
+fn concurrent_replica_batches_share_commits() {
+    let dir = TestDir::new();
+    let journal = open(&dir);
     let commits = journal.subscribe();
-    let mut sibling = Writer::new(SIBLING);
-    let copies = sibling.entries(300);
-    let stored = copies
+    let mut peer = Writer::new(PEER);
+    let replicas = peer.entries(300);
+    let stored = replicas
         .iter()
-        .map(|entry| journal.store_copies(vec![entry.clone()]));
+        .map(|entry| journal.store_replicas(vec![entry.clone()]));
     let outcomes = block_on(join_all(stored));
     assert!(outcomes.iter().all(Result::is_ok));
     assert!(*commits.borrow() < 300, "{} commits", *commits.borrow());
-    assert_eq!(journal.head(SIBLING), sibling.head);
+    assert_eq!(journal.head(PEER), peer.head);
 }
 
 #[test]
-fn entries_are_appended_whole_or_not_at_all() {
-    let folder = Folder::new();
-    let journal = open(&folder);
+fn append_is_atomic() {
+    let dir = TestDir::new();
+    let journal = open(&dir);
     let mut lane = Writer::new(LANE);
-    let mut sibling = Writer::new(SIBLING);
-    let (good, other) = (lane.entries(3), sibling.entries(2));
+    let mut peer = Writer::new(PEER);
+    let (good, other) = (lane.entries(3), peer.entries(2));
     block_on(journal.append(good.clone())).unwrap();
     let broken = vec![other[0].clone(), good[0].clone()];
     let refused = block_on(journal.append(broken));
@@ -87,28 +87,28 @@ fn entries_are_appended_whole_or_not_at_all() {
         "{refused:?}"
     );
     assert_eq!(journal.head(LANE), lane.head);
-    assert_eq!(journal.head(SIBLING), Head::default());
-    // The sibling's chain was not touched by the refused request.
+    assert_eq!(journal.head(PEER), Head::default());
+    // The refused request did not change the peer's chain.
     block_on(journal.append(other)).unwrap();
 }
 
 #[test]
 fn an_entry_of_another_store_is_refused() {
-    let folder = Folder::new();
-    let (journal, _) = Journal::open(folder.disk(), sale::StoreId([9; 16])).unwrap();
+    let dir = TestDir::new();
+    let (journal, _) = Journal::open(dir.disk(), sale::StoreId([9; 16])).unwrap();
     let refused = block_on(journal.append(Writer::new(LANE).entries(1))).unwrap_err();
     assert!(matches!(refused, StorageError::Refused(_)), "{refused}");
 }
 
 #[test]
-fn copies_are_idempotent_and_take_only_what_continues() {
-    let folder = Folder::new();
-    let journal = open(&folder);
+fn storing_replicas_is_idempotent_and_skips_gaps() {
+    let dir = TestDir::new();
+    let journal = open(&dir);
     let a = Writer::new(LANE).entries(4);
-    let b = Writer::new(SIBLING).entries(4);
-    let check = |copies: &[&ledger::Entry], expected: &[(sale::LaneId, u64)]| {
-        let copies = copies.iter().map(|entry| (*entry).clone()).collect();
-        let wanted = block_on(journal.store_copies(copies)).unwrap();
+    let b = Writer::new(PEER).entries(4);
+    let check = |replicas: &[&ledger::Entry], expected: &[(sale::LaneId, u64)]| {
+        let replicas = replicas.iter().map(|entry| (*entry).clone()).collect();
+        let wanted = block_on(journal.store_replicas(replicas)).unwrap();
         assert_eq!(wanted, expected.iter().copied().collect());
         let heads = journal.heads();
         for (lane, next) in wanted {
@@ -117,22 +117,22 @@ fn copies_are_idempotent_and_take_only_what_continues() {
     };
     check(&[&a[0], &a[1]], &[(LANE, 3)]);
     check(&[&a[0], &a[1]], &[(LANE, 3)]);
-    check(&[&a[1], &a[2], &b[1]], &[(LANE, 4), (SIBLING, 1)]);
+    check(&[&a[1], &a[2], &b[1]], &[(LANE, 4), (PEER, 1)]);
     let mut forged = b[0].clone();
     forged.bytes[20] ^= 1;
-    check(&[&forged, &b[1]], &[(SIBLING, 1)]);
-    check(&[&b[0], &b[1], &b[3], &a[3]], &[(LANE, 5), (SIBLING, 3)]);
+    check(&[&forged, &b[1]], &[(PEER, 1)]);
+    check(&[&b[0], &b[1], &b[3], &a[3]], &[(LANE, 5), (PEER, 3)]);
     assert_eq!(journal.read(LANE, 1, 9, 1 << 20).unwrap(), a);
-    assert_eq!(journal.read(SIBLING, 1, 9, 1 << 20).unwrap(), b[..2]);
+    assert_eq!(journal.read(PEER, 1, 9, 1 << 20).unwrap(), b[..2]);
 }
 
 #[test]
-fn a_full_disk_loses_nothing_acknowledged_and_stops_nothing_else() {
-    let folder = Folder::new();
+fn a_full_disk_loses_no_acknowledged_entries() {
+    let dir = TestDir::new();
     let limits = Limits {
         pages_max: Some(12),
     };
-    let (journal, _) = Journal::open_limited(folder.disk(), STORE, limits).unwrap();
+    let (journal, _) = Journal::open_limited(dir.disk(), STORE, limits).unwrap();
     let mut lane = Writer::new(LANE);
     let name = "x".repeat(1000);
     let mut durable = Vec::new();
@@ -144,22 +144,25 @@ fn a_full_disk_loses_nothing_acknowledged_and_stops_nothing_else() {
         }
     };
     let message = format!(
-        "journal.db could not be made durable: the disk is full: free space on {}, \
-         nothing acknowledged was lost",
-        folder.path.display()
+        "journal.db could not be made durable: the disk is full: free up space in {}; no \
+         acknowledged data was lost",
+        dir.path.display()
     );
     assert_eq!(error.to_string(), message);
     assert!(matches!(
         error,
-        StorageError::NotDurable { may_pass: true, .. }
+        StorageError::NotDurable {
+            is_retryable: true,
+            ..
+        }
     ));
     assert!(!durable.is_empty());
     assert_eq!(journal.head(LANE).next_seq, failed.seq);
     assert_eq!(journal.read(LANE, 1, 100, 1 << 20).unwrap(), durable);
-    // The next append is tried afresh, and fails for the same reason.
+    // The next append is attempted and fails for the same reason.
     assert!(block_on(journal.append(vec![failed.clone()])).is_err());
     drop(journal);
-    let journal = open(&folder);
+    let journal = open(&dir);
     block_on(journal.append(vec![failed.clone()])).unwrap();
     durable.push(failed);
     assert_eq!(journal.read(LANE, 1, 100, 1 << 20).unwrap(), durable);
@@ -167,57 +170,58 @@ fn a_full_disk_loses_nothing_acknowledged_and_stops_nothing_else() {
 
 #[test]
 fn another_process_can_read_while_the_lane_writes() {
-    let folder = Folder::new();
-    let disk = folder.disk();
+    let dir = TestDir::new();
+    let disk = dir.disk();
     let (journal, _) = Journal::open(disk, STORE).unwrap();
     let mut lane = Writer::new(LANE);
     block_on(journal.append(lane.entries(3))).unwrap();
-    let offline = OfflineJournal::open(&folder.path).unwrap();
+    let offline = OfflineJournal::open(&dir.path).unwrap();
     let seen = lane.head;
     block_on(journal.append(lane.entries(3))).unwrap();
     assert_eq!(offline.heads().unwrap(), BTreeMap::from([(LANE, seen)]));
     assert_eq!(offline.read(LANE, 2, 9, 1 << 20).unwrap().len(), 2);
-    let later = OfflineJournal::open(&folder.path).unwrap();
+    let later = OfflineJournal::open(&dir.path).unwrap();
     assert_eq!(later.heads().unwrap(), journal.heads());
 }
 
 #[test]
-fn a_branch_that_the_store_does_not_have_is_forgotten_and_its_place_taken() {
-    let folder = Folder::new();
-    let journal = open(&folder);
-    let mut sibling = Writer::new(SIBLING);
-    let (start, keep) = (sibling.entries(2), sibling.head);
+fn a_forked_branch_can_be_deleted_and_replaced() {
+    let dir = TestDir::new();
+    let journal = open(&dir);
+    let mut peer = Writer::new(PEER);
+    let (start, keep) = (peer.entries(2), peer.head);
     let mut copy = Writer {
-        lane: SIBLING,
+        lane: PEER,
         head: keep,
     };
     let branch = [start.clone(), vec![copy.entry("copy"), copy.entry("more")]].concat();
-    let entries = [start, vec![sibling.entry("original")]].concat();
-    block_on(journal.store_copies(branch)).unwrap();
-    assert_eq!(journal.doubted(), BTreeSet::new());
-    // As long as the branch is held, nothing else is taken, and it is known that there is.
+    let entries = [start, vec![peer.entry("original")]].concat();
+    block_on(journal.store_replicas(branch)).unwrap();
+    assert_eq!(journal.unverified(), BTreeSet::new());
+    // While the forked branch is stored, entries of the other branch are skipped and the lane is marked as
+    // unverified.
     let third = vec![entries[2].clone()];
-    let due = BTreeMap::from([(SIBLING, 5)]);
-    assert_eq!(block_on(journal.store_copies(third.clone())), Ok(due));
+    let due = BTreeMap::from([(PEER, 5)]);
+    assert_eq!(block_on(journal.store_replicas(third.clone())), Ok(due));
     let mut fourth = Writer {
-        lane: SIBLING,
-        head: sibling.head,
+        lane: PEER,
+        head: peer.head,
     };
     fourth.entry("4");
-    block_on(journal.store_copies(vec![fourth.entry("5")])).unwrap();
-    assert_eq!(journal.doubted(), BTreeSet::from([SIBLING]));
-    let forget = |end| block_on(journal.forget_branch(SIBLING, keep, end)).unwrap();
-    assert!(!forget(keep), "it ends elsewhere");
+    block_on(journal.store_replicas(vec![fourth.entry("5")])).unwrap();
+    assert_eq!(journal.unverified(), BTreeSet::from([PEER]));
+    let forget = |end| block_on(journal.delete_branch(PEER, keep, end)).unwrap();
+    assert!(!forget(keep), "the head does not match");
     assert!(forget(copy.head));
-    assert_eq!(journal.head(SIBLING), keep);
-    block_on(journal.store_copies(third)).unwrap();
-    journal.trust(SIBLING);
+    assert_eq!(journal.head(PEER), keep);
+    block_on(journal.store_replicas(third)).unwrap();
+    journal.mark_verified(PEER);
     drop(journal);
-    let journal = open(&folder);
-    assert_eq!(journal.read(SIBLING, 1, 9, 1 << 20).unwrap(), entries);
+    let journal = open(&dir);
+    assert_eq!(journal.read(PEER, 1, 9, 1 << 20).unwrap(), entries);
     assert_eq!(
-        journal.doubted(),
-        BTreeSet::from([SIBLING]),
-        "not looked at yet"
+        journal.unverified(),
+        BTreeSet::from([PEER]),
+        "not verified since reopening"
     );
 }

@@ -1,4 +1,4 @@
-//! The databases on real files: durability, damage, and reading while writing.
+//! Tests of the databases on real files: durability, damage, and concurrent reads and writes.
 
 use std::fs::OpenOptions;
 use std::io::{Seek, SeekFrom, Write};
@@ -18,24 +18,24 @@ mod state;
 
 const STORE: StoreId = StoreId([1; 16]);
 const LANE: LaneId = LaneId([2; 16]);
-const SIBLING: LaneId = LaneId([3; 16]);
+const PEER: LaneId = LaneId([3; 16]);
 
-/// A lane's folder that is gone after the test.
-struct Folder {
+/// A temporary data directory.
+struct TestDir {
     path: PathBuf,
     _temporary: tempfile::TempDir,
 }
 
-impl Folder {
-    fn new() -> Folder {
+impl TestDir {
+    fn new() -> TestDir {
         let temporary = tempfile::tempdir().unwrap();
-        Folder {
+        TestDir {
             path: temporary.path().join("lane"),
             _temporary: temporary,
         }
     }
 
-    /// Takes the folder, once the workers of whoever had it before have ended.
+    /// Locks the directory, first waiting for the previous owner's workers to exit.
     fn disk(&self) -> SharedDisk {
         loop {
             match FileDisk::new(&self.path) {
@@ -64,7 +64,7 @@ fn truncate(file: &Path, bytes: u64) {
     file.set_len(bytes).unwrap();
 }
 
-/// A lane that writes entries.
+/// Generates a chain of entries for one lane.
 struct Writer {
     lane: LaneId,
     head: Head,

@@ -1,4 +1,4 @@
-//! The Raft log and vote.
+//! Tests for the Raft log and vote.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -10,13 +10,13 @@ use futures::future::{BoxFuture, join_all, ready};
 use providers::Clock;
 use tokio::sync::oneshot;
 
-use super::Folder;
+use super::TestDir;
 use crate::database::Limits;
-use crate::{RaftLogDb, RaftWrite, Room, StorageError};
+use crate::{RaftLogDb, RaftWrite, StorageError, WriteRetry};
 
-fn open(folder: &Folder) -> RaftLogDb {
-    let (log, set_aside) = RaftLogDb::open(folder.disk(), Room::never_waited_for()).unwrap();
-    assert_eq!(set_aside, None);
+fn open(dir: &TestDir) -> RaftLogDb {
+    let (log, quarantined) = RaftLogDb::open(dir.disk(), WriteRetry::disabled()).unwrap();
+    assert_eq!(quarantined, None);
     log
 }
 
@@ -43,9 +43,9 @@ fn indexes(log: &RaftLogDb) -> Vec<u64> {
 }
 
 #[test]
-fn writes_are_there_after_an_abrupt_drop() {
-    let folder = Folder::new();
-    let log = open(&folder);
+fn writes_survive_an_abrupt_drop() {
+    let dir = TestDir::new();
+    let log = open(&dir);
     assert_eq!(log.last_index().unwrap(), None);
     block_on(async {
         write(&log, RaftWrite::Set("vote", b"one".to_vec()))
@@ -62,7 +62,7 @@ fn writes_are_there_after_an_abrupt_drop() {
             .unwrap();
     });
     drop(log);
-    let log = open(&folder);
+    let log = open(&dir);
     assert_eq!(log.value("vote").unwrap(), Some(b"two".to_vec()));
     assert_eq!(log.value("committed").unwrap(), Some(b"3".to_vec()));
     assert_eq!(indexes(&log), [0, 1, 2, 3, 4]);
@@ -73,9 +73,9 @@ fn writes_are_there_after_an_abrupt_drop() {
 }
 
 #[test]
-fn writes_are_done_in_the_order_of_their_submission() {
-    let folder = Folder::new();
-    let log = open(&folder);
+fn writes_complete_in_submission_order() {
+    let dir = TestDir::new();
+    let log = open(&dir);
     let order = Arc::new(Mutex::new(Vec::new()));
     block_on(async {
         let writes = (0..500).map(|i| {
@@ -97,9 +97,9 @@ fn writes_are_done_in_the_order_of_their_submission() {
 }
 
 #[test]
-fn a_purge_hides_at_once_and_frees_in_time() {
-    let folder = Folder::new();
-    let log = open(&folder);
+fn purged_entries_are_hidden_immediately() {
+    let dir = TestDir::new();
+    let log = open(&dir);
     block_on(async {
         write(&log, append(0..5000)).await.unwrap();
         let purge = RaftWrite::PurgeTo(4989, "purged", b"id".to_vec());
@@ -113,15 +113,15 @@ fn a_purge_hides_at_once_and_frees_in_time() {
         write(&log, append(6001..6002)).await.unwrap();
     });
     drop(log);
-    let log = open(&folder);
+    let log = open(&dir);
     assert_eq!(indexes(&log), [6001]);
     assert_eq!(log.last_index().unwrap(), Some(6001));
 }
 
-/// A clock whose sleepers wake at once, and which closes the lane after some sleeps.
+/// A clock whose sleeps complete immediately. After a set number of sleeps, it simulates a lane shutdown.
 struct ClosingClock {
     sleeps_left: AtomicU32,
-    room: Mutex<Room>,
+    retry: Mutex<WriteRetry>,
 }
 
 impl Clock for ClosingClock {
@@ -135,7 +135,7 @@ impl Clock for ClosingClock {
 
     fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
         if self.sleeps_left.fetch_sub(1, Ordering::Relaxed) == 1 {
-            self.room.lock().unwrap().give_up();
+            self.retry.lock().unwrap().give_up();
         }
         Box::pin(ready(()))
     }
@@ -143,15 +143,15 @@ impl Clock for ClosingClock {
 
 #[test]
 fn on_a_full_disk_a_write_waits_until_the_lane_closes() {
-    let folder = Folder::new();
+    let dir = TestDir::new();
     let clock = Arc::new(ClosingClock {
         sleeps_left: AtomicU32::new(3),
-        room: Mutex::new(Room::never_waited_for()),
+        retry: Mutex::new(WriteRetry::disabled()),
     });
-    let room = Room::new(clock.clone());
-    *clock.room.lock().unwrap() = room.clone();
+    let retry = WriteRetry::new(clock.clone());
+    *clock.retry.lock().unwrap() = retry.clone();
     let limits = Limits { pages_max: Some(8) };
-    let (log, _) = RaftLogDb::open_limited(folder.disk(), room, limits).unwrap();
+    let (log, _) = RaftLogDb::open_limited(dir.disk(), retry, limits).unwrap();
     let written = block_on(write(&log, append_large(0)));
     let failed = block_on(async {
         let mut index = 1;
@@ -171,10 +171,9 @@ fn append_large(index: u64) -> RaftWrite {
 
 #[test]
 fn after_a_failed_write_nothing_more_is_written() {
-    let folder = Folder::new();
+    let dir = TestDir::new();
     let limits = Limits { pages_max: Some(8) };
-    let (log, _) =
-        RaftLogDb::open_limited(folder.disk(), Room::never_waited_for(), limits).unwrap();
+    let (log, _) = RaftLogDb::open_limited(dir.disk(), WriteRetry::disabled(), limits).unwrap();
     block_on(async {
         let mut index = 0;
         let error = loop {
@@ -184,10 +183,16 @@ fn after_a_failed_write_nothing_more_is_written() {
             }
         };
         assert!(
-            matches!(error, StorageError::NotDurable { may_pass: true, .. }),
+            matches!(
+                error,
+                StorageError::NotDurable {
+                    is_retryable: true,
+                    ..
+                }
+            ),
             "{error}"
         );
-        // One that would fit must not leave a hole before it.
+        // A smaller write that would fit must also fail, or the log would have a hole.
         let later = write(&log, RaftWrite::Append(vec![(index + 1, vec![])])).await;
         assert_eq!(later, Err(error));
         assert_eq!(log.last_index().unwrap(), index.checked_sub(1));

@@ -1,22 +1,22 @@
-//! The applied state: transactions, readers, snapshots.
+//! Tests for the applied state: transactions, readers and snapshots.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ledger::{Table, Tables, computed_hash};
 
-use super::{Folder, overwrite};
+use super::{TestDir, overwrite};
 use crate::{
     OfflineState, SnapshotChunk, SnapshotFile, Snapshots, StateDb, StateReader, StateWriter,
     StorageError,
 };
 
-fn open(folder: &Folder) -> StateDb {
-    let (state, set_aside) = StateDb::open(folder.disk()).unwrap();
-    assert_eq!(set_aside, None);
+fn open(dir: &TestDir) -> StateDb {
+    let (state, quarantined) = StateDb::open(dir.disk()).unwrap();
+    assert_eq!(quarantined, None);
     state
 }
 
-/// Writes `rows` rows that all say `index`, and the applied index.
+/// Writes `rows` rows with the value `index`, and sets the applied index to `index`.
 fn apply(writer: &mut StateWriter, index: u64, rows: u32) {
     let value = index.to_be_bytes();
     writer
@@ -32,16 +32,16 @@ fn apply(writer: &mut StateWriter, index: u64, rows: u32) {
         .unwrap();
 }
 
-/// What every row says, after checking that they agree; and how many there are.
-fn agreed(reader: &StateReader) -> (u64, usize) {
+/// Checks that all rows have the same value, and returns that value and the row count.
+fn common_value(reader: &StateReader) -> (u64, usize) {
     reader
         .read(|tables| {
             let rows = tables.scan(Table::Item, &[], 1 << 20).unwrap();
-            let says = |value: &[u8]| u64::from_be_bytes(value.try_into().unwrap());
-            let first = rows.first().map_or(0, |(_, value)| says(value));
+            let decode = |value: &[u8]| u64::from_be_bytes(value.try_into().unwrap());
+            let first = rows.first().map_or(0, |(_, value)| decode(value));
             assert!(
-                rows.iter().all(|(_, value)| says(value) == first),
-                "half a transaction"
+                rows.iter().all(|(_, value)| decode(value) == first),
+                "saw a partial transaction"
             );
             (first, rows.len())
         })
@@ -49,9 +49,9 @@ fn agreed(reader: &StateReader) -> (u64, usize) {
 }
 
 #[test]
-fn a_transaction_is_all_or_nothing_and_is_kept() {
-    let folder = Folder::new();
-    let mut state = open(&folder);
+fn transactions_are_atomic_and_persistent() {
+    let dir = TestDir::new();
+    let mut state = open(&dir);
     assert_eq!(state.reader.applied_index().unwrap(), 0);
     apply(&mut state.writer, 7, 10);
     let failed = state.writer.transaction(|tables| {
@@ -61,10 +61,10 @@ fn a_transaction_is_all_or_nothing_and_is_kept() {
         Err::<(), _>(StorageError::Closed { file: "x".into() })
     });
     assert!(failed.is_err());
-    assert_eq!(agreed(&state.reader), (7, 10));
+    assert_eq!(common_value(&state.reader), (7, 10));
     drop(state);
-    let state = open(&folder);
-    assert_eq!(agreed(&state.reader), (7, 10));
+    let state = open(&dir);
+    assert_eq!(common_value(&state.reader), (7, 10));
     assert_eq!(state.writer.applied_index().unwrap(), 7);
     assert_eq!(
         state.writer.private("members").unwrap(),
@@ -74,9 +74,9 @@ fn a_transaction_is_all_or_nothing_and_is_kept() {
 }
 
 #[test]
-fn tables_are_apart_and_scans_are_in_order() {
-    let folder = Folder::new();
-    let mut state = open(&folder);
+fn tables_are_isolated_and_scans_are_ordered() {
+    let dir = TestDir::new();
+    let mut state = open(&dir);
     state
         .writer
         .transaction(|tables| {
@@ -109,8 +109,8 @@ fn tables_are_apart_and_scans_are_in_order() {
 
 #[test]
 fn readers_see_whole_transactions_while_the_writer_writes() {
-    let folder = Folder::new();
-    let StateDb { mut writer, reader } = open(&folder);
+    let dir = TestDir::new();
+    let StateDb { mut writer, reader } = open(&dir);
     apply(&mut writer, 1, 50);
     let stop = Stop::default();
     std::thread::scope(|scope| {
@@ -120,7 +120,7 @@ fn readers_see_whole_transactions_while_the_writer_writes() {
             scope.spawn(move || {
                 let mut last = 0;
                 while !stop.0.load(Ordering::Relaxed) {
-                    let (index, rows) = agreed(&reader);
+                    let (index, rows) = common_value(&reader);
                     assert!(index >= last && rows == 50);
                     last = index;
                 }
@@ -130,10 +130,10 @@ fn readers_see_whole_transactions_while_the_writer_writes() {
             apply(&mut writer, index, 50);
         }
     });
-    assert_eq!(agreed(&reader), (299, 50));
+    assert_eq!(common_value(&reader), (299, 50));
 }
 
-/// Tells threads to stop, also when the test fails.
+/// A flag that tells threads to stop, even if the test fails.
 #[derive(Default)]
 struct Stop(AtomicBool);
 
@@ -145,11 +145,11 @@ impl Drop for StopGuard<'_> {
     }
 }
 
-/// Sends a snapshot into another folder, stopping once in the middle.
+/// Transfers a snapshot to another data directory.
 fn transfer(snapshot: &SnapshotFile, to: &Snapshots) -> Result<SnapshotFile, StorageError> {
     let mut incoming = to.receive()?;
     loop {
-        // A sender that starts anew each time goes on where the receiver stands.
+        // Reopen the sender for each chunk to test resuming from the receiver's position.
         let SnapshotChunk { bytes, last } = snapshot.rows()?.chunk(incoming.last())?;
         if last.is_none() {
             return incoming.finish(&snapshot.seal());
@@ -165,10 +165,10 @@ fn all_hash(reader: &StateReader) -> String {
         .unwrap()
 }
 
-/// Whoever verifies a running lane reads one moment of the state for minutes.
+/// Verifying a running lane keeps a read transaction open for minutes.
 #[test]
-fn a_long_reader_does_not_hold_up_a_snapshot() {
-    let (here, there) = (Folder::new(), Folder::new());
+fn a_long_read_does_not_block_installing_a_snapshot() {
+    let (here, there) = (TestDir::new(), TestDir::new());
     let (here_disk, there_disk) = (here.disk(), there.disk());
     let (mut from, _) = StateDb::open(here_disk.clone()).unwrap();
     let (mut to, _) = StateDb::open(there_disk.clone()).unwrap();
@@ -181,15 +181,19 @@ fn a_long_reader_does_not_hold_up_a_snapshot() {
     let read = to.reader.read(|tables| {
         let before = computed_hash(tables).unwrap();
         to.writer.replace_with(&file).unwrap();
-        assert_eq!(computed_hash(tables).unwrap(), before, "one moment");
+        assert_eq!(
+            computed_hash(tables).unwrap(),
+            before,
+            "the reader's view is unchanged"
+        );
     });
     read.unwrap();
     assert_eq!(all_hash(&to.reader), all_hash(&from.reader));
 }
 
 #[test]
-fn a_snapshot_is_one_moment_and_replaces_another_lanes_state() {
-    let (here, there) = (Folder::new(), Folder::new());
+fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
+    let (here, there) = (TestDir::new(), TestDir::new());
     let (here_disk, there_disk) = (here.disk(), there.disk());
     let (mut from, _) = StateDb::open(here_disk.clone()).unwrap();
     let (mut to, _) = StateDb::open(there_disk.clone()).unwrap();
@@ -210,7 +214,7 @@ fn a_snapshot_is_one_moment_and_replaces_another_lanes_state() {
         let _stop_in_the_end = StopGuard(&stop);
         scope.spawn(|| {
             while !stop.0.load(Ordering::Relaxed) {
-                let seen = agreed(&reader);
+                let seen = common_value(&reader);
                 assert!([(3, 10), (40, 30_000)].contains(&seen), "{seen:?}");
             }
         });
@@ -226,7 +230,7 @@ fn a_snapshot_is_one_moment_and_replaces_another_lanes_state() {
     );
     drop((to, reader, received, file, there_disk));
 
-    // After a restart both are there: the state and the snapshot it can be rebuilt from.
+    // Both the state and its snapshot survive a restart.
     let disk = there.disk();
     let (to, _) = StateDb::open(disk.clone()).unwrap();
     assert_eq!(all_hash(&to.reader), hash);
@@ -245,9 +249,9 @@ fn a_snapshot_is_one_moment_and_replaces_another_lanes_state() {
 }
 
 #[test]
-fn a_snapshot_that_is_not_what_was_sealed_is_refused() {
-    let folder = Folder::new();
-    let disk = folder.disk();
+fn rejects_a_snapshot_that_does_not_match_its_seal() {
+    let dir = TestDir::new();
+    let disk = dir.disk();
     let (mut state, _) = StateDb::open(disk.clone()).unwrap();
     let snapshots = Snapshots::open(disk).unwrap();
     apply(&mut state.writer, 5, 2000);
@@ -279,13 +283,13 @@ fn a_snapshot_that_is_not_what_was_sealed_is_refused() {
         matches!(refused, StorageError::BadSnapshot { .. }),
         "{refused}"
     );
-    assert_eq!(agreed(&state.reader), (5, 2000));
+    assert_eq!(common_value(&state.reader), (5, 2000));
 }
 
 #[test]
 fn only_adopted_snapshots_count_and_the_newest_is_kept() {
-    let folder = Folder::new();
-    let disk = folder.disk();
+    let dir = TestDir::new();
+    let disk = dir.disk();
     let (mut state, _) = StateDb::open(disk.clone()).unwrap();
     let snapshots = Snapshots::open(disk.clone()).unwrap();
     assert!(snapshots.current().is_none());
@@ -304,8 +308,8 @@ fn only_adopted_snapshots_count_and_the_newest_is_kept() {
 
 #[test]
 fn a_snapshot_being_sent_is_never_overwritten() {
-    let folder = Folder::new();
-    let disk = folder.disk();
+    let dir = TestDir::new();
+    let disk = dir.disk();
     let (mut state, _) = StateDb::open(disk.clone()).unwrap();
     let snapshots = Snapshots::open(disk).unwrap();
     let mut held = Vec::new();

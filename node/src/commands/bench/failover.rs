@@ -1,10 +1,9 @@
-//! `lanemesh bench failover`: how long a store of three lane processes agrees on nothing after its
-//! leader was killed.
+//! `lanemesh bench failover`: measures how long a store of three lane processes cannot commit after its
+//! leader is killed.
 //!
-//! A trial: a fact is made durable on a surviving lane at the moment of the kill, and the clock
-//! stops when that lane has applied it as committed. Then the killed lane is started again and the
-//! next trial waits until all three are together. The figures are given only if `verify` finds
-//! nothing wrong at the end.
+//! In each trial, a surviving lane journals a fact at the moment of the kill, and the clock stops when that
+//! lane has applied the fact as committed. The killed lane is then restarted, and the next trial waits until
+//! all three lanes are connected. Results are reported only if `verify` finds no problems at the end.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -13,26 +12,26 @@ use anyhow::{Context, bail};
 use audit::VerifyArgs;
 use clap::Args;
 use demo::processes::LaneProcess;
-use figures::{Figure, machine, table};
+use measurements::{Measurement, machine, table};
 use serde_json::json;
 
 use super::store::{
-    done, leader, make_folder, restart, sample_codes, scan, sign_in, start_store, void,
-    wait_together,
+    create_dir, execute, leader, restart, sample_codes, scan, sign_in, start_store, void,
+    wait_connected,
 };
 use crate::report::Report;
 
-/// A trial that takes longer than this ends the benchmark.
+/// The benchmark fails if a trial takes longer than this.
 const TRIAL_LIMIT: Duration = Duration::from_secs(60);
-/// How often progress is told, in trials.
-const TELL_EVERY: u32 = 10;
+/// The number of trials between progress reports.
+const PROGRESS_EVERY: u32 = 10;
 
 #[derive(Debug, Args)]
 pub struct BenchFailoverArgs {
-    /// Folder on the disk to measure [default: a temporary one].
+    /// A directory on the disk to benchmark [default: a temporary directory].
     #[arg(long)]
     pub dir: Option<PathBuf>,
-    /// Times the leader is killed.
+    /// The number of times to kill the leader.
     #[arg(long, default_value_t = 200)]
     pub trials: u32,
 }
@@ -41,33 +40,33 @@ pub async fn run(args: &BenchFailoverArgs) -> anyhow::Result<Report> {
     let temporary = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
-    let folder = args.dir.clone().unwrap_or(temporary.path().to_owned());
-    make_folder(&folder)?;
-    let mut lanes = start_store(&folder, None).await?;
+    let dir = args.dir.clone().unwrap_or(temporary.path().to_owned());
+    create_dir(&dir)?;
+    let mut lanes = start_store(&dir, None).await?;
     let items = sample_codes();
     let mut times = Vec::new();
     for n in 0..args.trials {
-        wait_together(&lanes).await?;
+        wait_connected(&lanes).await?;
         let killed = leader(&lanes).await?;
         let survivors: Vec<usize> = (0..lanes.len()).filter(|index| *index != killed).collect();
-        // Both survivors take turns: the next leader and the one that follows it differ.
+        // Alternate between the survivors, because the new leader and its follower have different timings.
         let witness = survivors[n as usize % survivors.len()];
         times.push(trial(&mut lanes, killed, witness, &items, n).await?);
-        if (n + 1).is_multiple_of(TELL_EVERY) {
-            tell(n + 1, &times);
+        if (n + 1).is_multiple_of(PROGRESS_EVERY) {
+            print_progress(n + 1, &times);
         }
         restart(&mut lanes[killed], &[]).await?;
         sign_in(&lanes[killed].client).await?;
     }
-    wait_together(&lanes).await?;
+    wait_connected(&lanes).await?;
     check(&lanes)?;
-    let what = "leader killed (SIGKILL) → next fact committed through a survivor";
-    let figures = [Figure::times(what, &times, None)];
-    let json = json!({ "ok": true, "bench": "failover", "machine": machine(), "figures": figures });
-    Ok(Report::done(table(&figures), json))
+    let label = "leader killed (SIGKILL) → next fact committed through a survivor";
+    let measurements = [Measurement::from_durations(label, &times, None)];
+    let json = json!({ "ok": true, "bench": "failover", "machine": machine(), "measurements": measurements });
+    Ok(Report::done(table(&measurements), json))
 }
 
-/// Kills the leader; gives the time until the witness has a fact of its own committed.
+/// Kills the leader and returns the time until one of the witness lane's facts is committed.
 async fn trial(
     lanes: &mut [LaneProcess],
     leader: usize,
@@ -78,36 +77,36 @@ async fn trial(
     let started = Instant::now();
     lanes[leader].process.kill();
     let witness = &lanes[witness].client;
-    let fact = done(witness, scan(items, n)).await?;
-    while witness.shared(fact.seq).await? < fact.seq {
+    let fact = execute(witness, scan(items, n)).await?;
+    while witness.wait_committed(fact.seq).await? < fact.seq {
         if started.elapsed() > TRIAL_LIMIT {
             bail!("nothing was committed within {TRIAL_LIMIT:?} of trial {n}");
         }
     }
     let time = started.elapsed();
-    done(witness, void()).await?;
+    execute(witness, void()).await?;
     Ok(time)
 }
 
-fn tell(trials: u32, times: &[Duration]) {
-    let so_far = Figure::times("", times, None);
+fn print_progress(trials: u32, times: &[Duration]) {
+    let so_far = Measurement::from_durations("", times, None);
     eprintln!(
         "{trials} trials: p50 {:.0} ms, p99 {:.0} ms, max {:.0} ms",
         so_far.p50, so_far.p99, so_far.max
     );
 }
 
-/// A store that fails over fast and loses something has no figure.
+/// Verifies the store. A fast failover is meaningless if it loses data.
 fn check(lanes: &[LaneProcess]) -> anyhow::Result<()> {
     let verified = audit::verify(&VerifyArgs {
-        dirs: lanes.iter().map(|lane| lane.folder.clone()).collect(),
+        dirs: lanes.iter().map(|lane| lane.dir.clone()).collect(),
         hq: None,
         hq_token_file: None,
     });
-    let findings = verified.context("the store cannot be verified")?;
-    if !findings.is_sound() {
+    let findings = verified.context("cannot verify the store")?;
+    if !findings.is_ok() {
         bail!(
-            "the store is not right after the trials: {}",
+            "the store failed verification after the trials: {}",
             findings.text()
         );
     }

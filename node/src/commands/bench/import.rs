@@ -1,4 +1,5 @@
-//! `lanemesh bench import`: a large catalog into three lanes, while a cashier sells at the lane that imports.
+//! `lanemesh bench import`: imports a large catalog into three lanes while a cashier sells at the importing
+//! lane.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -6,11 +7,11 @@ use std::time::{Duration, Instant};
 use catalog::Gtin;
 use clap::Args;
 use demo::processes::LaneProcess;
-use figures::{Figure, machine, table};
+use measurements::{Measurement, machine, table};
 use sale::Command;
 use serde_json::json;
 
-use super::store::{done, sample_codes, say, scan, start_store, wait_for};
+use super::store::{execute, print_stage, sample_codes, scan, start_store, wait_for};
 use crate::report::Report;
 
 const SCAN_EVERY: Duration = Duration::from_millis(50);
@@ -18,16 +19,16 @@ const PROGRESS_EVERY: u64 = 100_000;
 
 #[derive(Debug, Args)]
 pub struct BenchImportArgs {
-    /// Items of the catalog.
+    /// The number of items in the catalog.
     #[arg(long, default_value_t = 1_000_000)]
     pub items: u64,
 }
 
 pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
-    let folder = tempfile::Builder::new()
+    let dir = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
-    let lanes = start_store(folder.path(), None).await?;
+    let lanes = start_store(dir.path(), None).await?;
     let (before, _) = sell(&lanes, |scans| scans >= 100).await?;
     let (file, is_done) = (catalog(args.items), Cell::new(false));
     let wanted = lanes[0].client.status().await?.items + args.items;
@@ -36,7 +37,7 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         let mut progress = |done| {
             if done >= next {
                 next += PROGRESS_EVERY;
-                say(&format!("{done} items after {:.1?}", started.elapsed()));
+                print_stage(&format!("{done} items after {:.1?}", started.elapsed()));
             }
         };
         lanes[0].client.import(None, file, &mut progress).await?;
@@ -47,28 +48,28 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         anyhow::Ok(started.elapsed())
     };
     let (took, (during, memory)) = tokio::try_join!(import, sell(&lanes, |_| is_done.get()))?;
-    let before = Figure::times("scan, before", &before, None);
-    let figures = [
-        Figure::of(
+    let before = Measurement::from_durations("scan, before", &before, None);
+    let measurements = [
+        Measurement::from_samples(
             format!("{} items at all lanes", args.items),
             "s",
             vec![took.as_secs_f64()],
             None,
         ),
-        Figure::of(
-            "most resident memory of a lane",
+        Measurement::from_samples(
+            "peak resident memory of a lane",
             "MB",
             vec![memory as f64 / 1e6],
             None,
         ),
-        Figure::times("scan, during the import", &during, Some(before.p50)),
+        Measurement::from_durations("scan, during the import", &during, Some(before.p50)),
         before,
     ];
-    let json = json!({ "ok": true, "bench": "import", "machine": machine(), "figures": figures });
-    Ok(Report::done(table(&figures), json))
+    let json = json!({ "ok": true, "bench": "import", "machine": machine(), "measurements": measurements });
+    Ok(Report::done(table(&measurements), json))
 }
 
-/// Sells baskets of ten; answers how long the scans took, and the most bytes that a lane held meanwhile.
+/// Sells carts of ten items. Returns the scan latencies and the peak resident bytes of any lane.
 async fn sell(
     lanes: &[LaneProcess],
     is_enough: impl Fn(u32) -> bool,
@@ -76,10 +77,10 @@ async fn sell(
     let (items, mut times, mut memory) = (sample_codes(), Vec::new(), 0);
     for n in (0..).take_while(|scans| !is_enough(*scans)) {
         let started = Instant::now();
-        done(&lanes[0].client, scan(&items, n)).await?;
+        execute(&lanes[0].client, scan(&items, n)).await?;
         times.push(started.elapsed());
         if n % 10 == 9 {
-            done(&lanes[0].client, Command::TenderCash { amount: None }).await?;
+            execute(&lanes[0].client, Command::TenderCash { amount: None }).await?;
         }
         memory = lanes
             .iter()
@@ -90,7 +91,7 @@ async fn sell(
     Ok((times, memory))
 }
 
-/// In the order of item numbers, with a hundred barcodes of one maker after the other.
+/// Generates a catalog sorted by item number, with runs of 100 consecutive barcodes per manufacturer.
 fn catalog(items: u64) -> Vec<u8> {
     let mut file = "item_id,gtin,description,department,price,tax\n".to_owned();
     for n in 0..items {

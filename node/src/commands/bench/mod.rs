@@ -1,10 +1,11 @@
-//! `lanemesh bench`: measures this machine, each figure beside a baseline of the same run.
+//! `lanemesh bench`: benchmarks this machine, reporting each measurement next to a baseline from the same
+//! run.
 
 mod failover;
 mod import;
 mod pending;
 mod promotions;
-mod rights;
+mod reservations;
 mod sale;
 mod selling;
 mod store;
@@ -21,19 +22,20 @@ use ui::BenchUiArgs;
 
 #[derive(Debug, Subcommand)]
 pub enum BenchCommand {
-    /// The time from the leader's death to the next committed fact, again and again.
+    /// Measure the time from killing the leader to the next commit.
     Failover(BenchFailoverArgs),
-    /// A large catalog into three lanes that go on selling.
+    /// Measure importing a large catalog into three lanes while they keep selling.
     Import(import::BenchImportArgs),
-    /// How long baskets of real size take to price, against books of 10 to 10,000 promotions.
+    /// Measure pricing realistic baskets against 10 to 10,000 promotions.
     Promotions(BenchPromotionsArgs),
-    /// Scarce things: spending from a share, asking the store, and many lanes that sell one limited item.
-    Rights(rights::BenchRightsArgs),
-    /// The pure core of a register: from a scan to the priced basket, and commands a second.
+    /// Measure reservations: spending from a share, requesting a grant, and selling one limited item on many
+    /// lanes.
+    Reservations(reservations::BenchReservationsArgs),
+    /// Measure the register logic without I/O: scan-to-price latency and commands per second.
     Sale(BenchSaleArgs),
-    /// A store of three lane processes: scans, commits, failover, start, memory.
+    /// Measure a store of three lane processes: scans, commits, failover, startup and memory.
     Store(BenchStoreArgs),
-    /// The window: from a key to its line on the screen, names while they are typed, start, memory.
+    /// Measure the window: key-to-screen latency, search as you type, startup and memory.
     Ui(BenchUiArgs),
 }
 
@@ -42,7 +44,7 @@ pub fn run(command: BenchCommand) -> anyhow::Result<Report> {
         BenchCommand::Failover(args) => super::runtime()?.block_on(failover::run(&args)),
         BenchCommand::Promotions(args) => promotions::run(&args),
         BenchCommand::Import(args) => super::runtime()?.block_on(import::run(&args)),
-        BenchCommand::Rights(args) => super::runtime()?.block_on(rights::run(&args)),
+        BenchCommand::Reservations(args) => super::runtime()?.block_on(reservations::run(&args)),
         BenchCommand::Sale(args) => sale::run(&args),
         BenchCommand::Store(args) => super::runtime()?.block_on(store::run(&args)),
         BenchCommand::Ui(args) => ui::run(&args),

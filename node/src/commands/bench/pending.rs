@@ -1,5 +1,5 @@
-//! What a lane answers from the state of its store, while nothing is pending there, and after the lane has
-//! sold on alone: it must not become slower with every sale.
+//! Measures commands that query the store's state, first with no pending entries and then after the lane has
+//! been selling offline. The lane must not get slower with each sale.
 
 use std::time::{Duration, Instant};
 
@@ -8,26 +8,27 @@ use api::Mode;
 use catalog::CustomerId;
 use demo::processes::LaneProcess;
 use demo::sample;
-use figures::Figure;
 use futures::future::try_join_all;
 use lane_http::LaneClient;
+use measurements::Measurement;
 use sale::Command;
 
 use super::store::{
-    BenchStoreArgs, CART_LINES, done, restart, say, scan, sign_in, void, wait_for, wait_together,
+    BenchStoreArgs, CART_LINES, execute, print_stage, restart, scan, sign_in, void, wait_connected,
+    wait_for,
 };
 
-/// Lines of a sale that the lane makes alone, large so that many are scanned at once. One sale in so many
-/// has a customer.
+/// The number of lines per offline sale, which is large so that many scans run concurrently. One sale in
+/// `CUSTOMER_EVERY` has a customer.
 const SALE_LINES: u32 = 40;
 const CUSTOMER_EVERY: u32 = 10;
-/// Time between two samples, in which the processes of the other lanes come to rest.
+/// The pause between samples, which lets the other lane processes go idle.
 const PAUSE: Duration = Duration::from_millis(50);
-/// The lane that is measured.
+/// The index of the lane under measurement.
 const LANE: usize = 1;
 
-/// Goods that no other figure sells, and an offer on them that a customer gets so often and no oftener. It
-/// is given by lanes that are cut off, too.
+/// An item that no other benchmark sells, and an offer on it with a per-customer limit. Offline lanes apply
+/// the offer too.
 const LIMITED_ITEM: &str = "20048";
 const LIMITED_OFFER: &str = "bench-limited";
 pub(super) const LIMITED_PROMOTION: &str = r#"
@@ -39,66 +40,69 @@ items = ["20048"]
 limit = { customer = 1000 }
 "#;
 
-/// Two questions, each timed with nothing pending and with many entries; ends with the other lanes killed.
-pub(super) async fn figures_with_pending(
+/// Times two queries, each with no pending entries and with many. Leaves the other lanes killed.
+pub(super) async fn measure_with_pending(
     lanes: &mut [LaneProcess],
     items: &[String],
     args: &BenchStoreArgs,
-) -> anyhow::Result<Vec<Figure>> {
-    say("questions to the store, nothing pending");
-    // It may have a window, or have ended for want of a display.
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("store queries, nothing pending");
+    // Restart the first lane, which may have a window or may have exited because there is no display.
     restart(&mut lanes[0], &[]).await?;
-    wait_together(lanes).await?;
+    wait_connected(lanes).await?;
     let customers: Vec<CustomerId> = sample::customers().into_iter().map(|c| c.id).collect();
-    let questions = Questions {
+    let queries = QueryBench {
         client: lanes[LANE].client.clone(),
         items,
         customers: &customers,
         samples: args.scans / 10,
     };
-    sign_in(&questions.client).await?;
-    let none = questions.times().await?;
+    sign_in(&queries.client).await?;
+    let none = queries.times().await?;
 
     let others = lanes.iter_mut().enumerate().filter(|(n, _)| *n != LANE);
     others.for_each(|(_, lane)| lane.process.kill());
-    wait_for(&questions.client, |status| {
-        matches!(status.mode, Mode::Alone { .. })
+    wait_for(&queries.client, |status| {
+        matches!(status.mode, Mode::Offline { .. })
     })
     .await?;
-    say("a lane sells alone");
-    questions.sell_alone(args.pending).await?;
-    say(&format!(
-        "questions to the store, {} entries pending",
-        args.pending
-    ));
-    let many = questions.times().await?;
-    let questions = ["scan with a limited offer in the cart", "set customer"];
-    let figures = questions.iter().zip(none.iter().zip(&many));
-    Ok(figures
-        .flat_map(|(what, (none, many))| compared(what, none, many, args.pending))
+    print_stage("selling offline");
+    queries.sell_offline(args.pending).await?;
+    print_stage(&format!("store queries, {} entries pending", args.pending));
+    let many = queries.times().await?;
+    let queries = ["scan with a limited offer in the cart", "set customer"];
+    let measurements = queries.iter().zip(none.iter().zip(&many));
+    Ok(measurements
+        .flat_map(|(label, (none, many))| compare(label, none, many, args.pending))
         .collect())
 }
 
-/// The two distributions, the second beside the median of the first, and how their 99th percentiles compare.
-fn compared(what: &str, none: &[Duration], many: &[Duration], pending: u64) -> [Figure; 3] {
-    let none = Figure::times(format!("{what}, none pending"), none, None);
-    let many = Figure::times(format!("{what}, {pending} pending"), many, Some(none.p50));
+/// Returns both distributions, using the first one's median as the second one's baseline, and the ratio of
+/// their 99th percentiles.
+fn compare(label: &str, none: &[Duration], many: &[Duration], pending: u64) -> [Measurement; 3] {
+    let none = Measurement::from_durations(format!("{label}, none pending"), none, None);
+    let many =
+        Measurement::from_durations(format!("{label}, {pending} pending"), many, Some(none.p50));
     let ratio = many.p99 / none.p99;
-    let ratio = Figure::of(format!("{what}, p99 ÷ p99"), "times", vec![ratio], None);
+    let ratio =
+        Measurement::from_samples(format!("{label}, p99 ÷ p99"), "times", vec![ratio], None);
     [none, many, ratio]
 }
 
-/// Commands that a lane cannot carry out without asking how the store stands.
-struct Questions<'a> {
+/// Times commands for which a lane must query the store's state.
+struct QueryBench<'a> {
     client: LaneClient,
     items: &'a [String],
     customers: &'a [CustomerId],
     samples: u32,
 }
 
-impl Questions<'_> {
+impl QueryBench<'_> {
     async fn times(&self) -> anyhow::Result<[Vec<Duration>; 2]> {
-        Ok([self.limited_scans().await?, self.customers_set().await?])
+        Ok([
+            self.limited_scans().await?,
+            self.set_customer_times().await?,
+        ])
     }
 
     async fn limited_scans(&self) -> anyhow::Result<Vec<Duration>> {
@@ -109,46 +113,46 @@ impl Questions<'_> {
             }
             times.push(self.timed(scan(self.items, n)).await?);
             if n % CART_LINES == CART_LINES - 1 || n + 1 == self.samples {
-                done(&self.client, void()).await?;
+                execute(&self.client, void()).await?;
             }
         }
         Ok(times)
     }
 
-    /// Begins a sale that is given the offer.
+    /// Starts a sale to which the limited offer applies.
     async fn open_limited_cart(&self) -> anyhow::Result<()> {
         let code = LIMITED_ITEM.to_owned();
         let quantity = None;
-        done(&self.client, Command::Scan { code, quantity }).await?;
-        done(&self.client, self.set_customer(0)).await?;
+        execute(&self.client, Command::Scan { code, quantity }).await?;
+        execute(&self.client, self.set_customer(0)).await?;
         let totals = self.client.view().await?.totals;
         let mut promotions = totals.iter().flat_map(|totals| &totals.promotions);
         if !promotions.any(|promotion| promotion.promotion == LIMITED_OFFER) {
-            bail!("the limited offer is not given");
+            bail!("the limited offer was not applied");
         }
         Ok(())
     }
 
-    async fn customers_set(&self) -> anyhow::Result<Vec<Duration>> {
+    async fn set_customer_times(&self) -> anyhow::Result<Vec<Duration>> {
         let mut times = Vec::new();
-        done(&self.client, scan(self.items, 0)).await?;
+        execute(&self.client, scan(self.items, 0)).await?;
         for n in 0..self.samples {
             times.push(self.timed(self.set_customer(n)).await?);
-            done(&self.client, Command::UnsetCustomer).await?;
+            execute(&self.client, Command::UnsetCustomer).await?;
         }
-        done(&self.client, void()).await?;
+        execute(&self.client, void()).await?;
         Ok(times)
     }
 
-    /// Carries a command out once the store has applied all it can.
+    /// Waits until the store has applied everything it can, then times a command.
     async fn timed(&self, command: Command) -> anyhow::Result<Duration> {
         tokio::time::sleep(PAUSE).await;
         let status = self.client.status().await?;
-        if status.mode == Mode::Together {
-            while self.client.shared(status.journal_seq).await? < status.journal_seq {}
+        if status.mode == Mode::Connected {
+            while self.client.wait_committed(status.journal_seq).await? < status.journal_seq {}
         }
         let started = Instant::now();
-        done(&self.client, command).await?;
+        execute(&self.client, command).await?;
         Ok(started.elapsed())
     }
 
@@ -157,16 +161,16 @@ impl Questions<'_> {
         Command::SetCustomer { customer }
     }
 
-    /// Whole sales, the scans of each at once, until so much is pending.
-    async fn sell_alone(&self, pending: u64) -> anyhow::Result<()> {
+    /// Completes sales, sending each sale's scans concurrently, until `pending` entries are pending.
+    async fn sell_offline(&self, pending: u64) -> anyhow::Result<()> {
         let mut n = 0;
-        while self.client.status().await?.unshared_entries < pending {
+        while self.client.status().await?.unreplicated_entries < pending {
             let scans = (0..SALE_LINES).map(|line| scan(self.items, n * SALE_LINES + line));
-            try_join_all(scans.map(|scan| done(&self.client, scan))).await?;
+            try_join_all(scans.map(|scan| execute(&self.client, scan))).await?;
             if n.is_multiple_of(CUSTOMER_EVERY) {
-                done(&self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;
+                execute(&self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;
             }
-            done(&self.client, Command::TenderCash { amount: None }).await?;
+            execute(&self.client, Command::TenderCash { amount: None }).await?;
             n += 1;
         }
         Ok(())

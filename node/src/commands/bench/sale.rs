@@ -1,9 +1,9 @@
-//! `lanemesh bench sale`: what the pure core of a register costs, without a disk or a network.
+//! `lanemesh bench sale`: measures the pure core of a register, without disk or network I/O.
 //!
-//! A scan is measured from the command to the priced basket: decided, folded into the register and all
-//! lines priced anew with every promotion, as a lane does it before it shows anything. The baseline of
-//! each figure is the same without promotions. Commands a second are decided and folded on one core,
-//! with what is looked up in memory; a lane reads that from its database.
+//! A scan is timed from the command to the priced cart. That covers deciding the command, applying its events
+//! to the register, and repricing all lines with every promotion, as a lane does before it shows anything.
+//! The baseline is the same scan without promotions. Commands per second are measured on one core with
+//! reference data in memory, whereas a real lane reads that data from its database.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -16,49 +16,48 @@ use catalog::{
     ItemCode, ItemId, Reference, Role, Settings, TaxCategory, TaxId,
 };
 use clap::Args;
-use figures::{Figure, machine, table};
+use measurements::{Measurement, machine, table};
 use money::{Currency, Money, Rate, Unit};
-use promotions::workload::{self, AT, Product};
+use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
 use sale::{
-    Command, Context, Event, LaneId, LocalTime, NoOtherLanes, Pin, Register, Rights, StoreId,
-    Totals, Undecided, decide, evolve, price,
+    Command, Context, DecideError, Event, LaneId, LocalTime, NoOtherLanes, Pin, Register,
+    Reservations, StoreId, Totals, decide, evolve, price,
 };
 use serde_json::json;
 
-use super::promotions::{Store, compiled, store};
-use super::store::say;
+use super::promotions::{Dataset, compiled, store};
+use super::store::print_stage;
 use crate::report::Report;
 
-/// The lines at which a scan is measured; the last is how many a sale has.
+/// The line numbers at which a scan is measured. The last one is also the length of a sale.
 const LINES: [usize; 3] = [1, 50, 160];
-/// Samples of commands a second.
+/// The number of samples in the throughput measurement.
 const SAMPLES: usize = 20;
-/// Sales of commands a second have as many scans.
+/// The number of scans per sale in the throughput measurement.
 const SCANS: usize = 10;
 const CASHIER: &str = "101";
 const TAX: &str = "standard";
-/// The first of the made-up codes of 13 digits, without its check digit: a prefix of codes that are
-/// used within a store.
+/// The first generated 13-digit code, without its check digit. Its prefix is reserved for in-store use.
 const CODES_FROM: u64 = 400_000_000_000;
 
-/// What is sold, in memory, with the employee who sells it.
-pub(super) struct Shelf {
+/// In-memory reference data: the items and the cashier.
+pub(super) struct InMemoryCatalog {
     pub items: BTreeMap<ItemId, Item>,
     codes: BTreeMap<String, ItemId>,
     settings: Arc<Settings>,
 }
 
-impl Shelf {
-    /// All products, with as many more as are needed to make `count` items.
-    pub fn of(products: &[Product], count: usize) -> Shelf {
+impl InMemoryCatalog {
+    /// Creates a catalog of all `products`, padded with generated ones to `count` items.
+    pub fn new(products: &[Product], count: usize) -> InMemoryCatalog {
         let more = (products.len()..count).map(|n| Product {
             id: format!("more-{n}"),
             category: format!("more-{}", n % 300),
             brand: String::new(),
             price_minor: 100 + (n % 900) as i64,
         });
-        let mut shelf = Shelf {
+        let mut inventory = InMemoryCatalog {
             items: BTreeMap::new(),
             codes: BTreeMap::new(),
             settings: Arc::default(),
@@ -66,15 +65,20 @@ impl Shelf {
         for (product, n) in products.iter().cloned().chain(more).zip(CODES_FROM..) {
             let item = item(&product, n);
             let keys = item.codes.iter().map(ItemCode::key);
-            shelf.codes.extend(keys.map(|key| (key, item.id.clone())));
-            shelf.items.insert(item.id.clone(), item);
+            inventory
+                .codes
+                .extend(keys.map(|key| (key, item.id.clone())));
+            inventory.items.insert(item.id.clone(), item);
         }
-        shelf
+        inventory
     }
 
-    /// What a scanner reads off an item.
+    /// Returns an item's barcode.
     pub fn code_of(&self, id: &ItemId) -> anyhow::Result<String> {
-        let item = self.items.get(id).context("a basket's item is sold")?;
+        let item = self
+            .items
+            .get(id)
+            .context("a basket's item is not in the catalog")?;
         match item.codes.first() {
             Some(ItemCode::Gtin(gtin)) => Ok(gtin.to_string()),
             _ => Err(anyhow!("every item has a GTIN")),
@@ -97,11 +101,11 @@ pub(super) fn item(product: &Product, body: u64) -> Item {
         age_min: None,
         deposit: None,
         codes: vec![ItemCode::Gtin(code)],
-        selling: catalog::Selling::default(),
+        selling: catalog::SellingOptions::default(),
     }
 }
 
-impl Reference for Shelf {
+impl Reference for InMemoryCatalog {
     fn version(&self) -> BookVersion {
         BookVersion(1)
     }
@@ -147,24 +151,27 @@ impl Reference for Shelf {
     }
 }
 
-/// A register without a lane around it.
+/// A register that runs without a lane.
 #[derive(Clone)]
-pub(super) struct Till<'a> {
-    shelf: &'a Shelf,
+pub(super) struct BenchRegister<'a> {
+    inventory: &'a InMemoryCatalog,
     book: &'a CompiledBook,
     register: Register,
     now: LocalTime,
 }
 
-impl<'a> Till<'a> {
-    pub fn open(shelf: &'a Shelf, book: &'a CompiledBook) -> anyhow::Result<Till<'a>> {
-        let mut till = Till {
-            shelf,
+impl<'a> BenchRegister<'a> {
+    pub fn open(
+        inventory: &'a InMemoryCatalog,
+        book: &'a CompiledBook,
+    ) -> anyhow::Result<BenchRegister<'a>> {
+        let mut till = BenchRegister {
+            inventory,
             book,
             register: Register::default(),
             now: LocalTime {
-                unix_ms: AT.unix_ms,
-                offset_minutes: AT.offset_minutes,
+                unix_ms: PRICING_TIME.unix_ms,
+                offset_minutes: PRICING_TIME.offset_minutes,
             },
         };
         till.submit(&Command::SignIn {
@@ -175,18 +182,19 @@ impl<'a> Till<'a> {
     }
 
     fn submit(&mut self, command: &Command) -> anyhow::Result<()> {
-        self.submit_with(command, Rights::SOLE).map(drop)
+        self.submit_with(command, Reservations::UNCONTENDED)
+            .map(drop)
     }
 
     pub fn submit_with(
         &mut self,
         command: &Command,
-        rights: Rights<'_>,
+        reservations: Reservations<'_>,
     ) -> anyhow::Result<Vec<Event>> {
         let context = Context {
-            reference: self.shelf,
+            reference: self.inventory,
             book: self.book,
-            newest: self.book,
+            latest_book: self.book,
             in_training: false,
             now: self.now,
             store: StoreId([9; 16]),
@@ -195,13 +203,13 @@ impl<'a> Till<'a> {
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,
-            rights,
+            reservations,
             terminal: None,
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
         };
         let events: Vec<Event> = decide(&self.register, command, &context)
-            .map_err(Undecided::refusal)
+            .map_err(DecideError::refusal)
             .map_err(|refusal| anyhow!("{} was refused: {refusal}", command.name()))?;
         events
             .iter()
@@ -217,66 +225,66 @@ impl<'a> Till<'a> {
 
 #[derive(Debug, Args)]
 pub struct BenchSaleArgs {
-    /// Folder with catalog.csv.gz and baskets-week20.csv.gz [default: the one that LANEMESH_DATA
-    /// names, or else a store that is made up].
+    /// A directory with catalog.csv.gz and baskets-week20.csv.gz [default: $LANEMESH_DATA, or else synthetic
+    /// data].
     #[arg(long)]
     pub data: Option<PathBuf>,
-    /// Items of the store; what the folder has less is made up.
+    /// The number of items in the store. If the data has fewer, the rest are generated.
     #[arg(long, default_value_t = 100_000)]
     pub items: usize,
-    /// Promotions that are in force.
+    /// The number of active promotions.
     #[arg(long, default_value_t = 1_000)]
     pub promotions: usize,
-    /// Sales of 160 lines.
+    /// The number of 160-line sales.
     #[arg(long, default_value_t = 200)]
     pub sales: usize,
-    /// Commands of each sample of commands a second.
+    /// The number of commands per throughput sample.
     #[arg(long, default_value_t = 20_000)]
     pub commands: usize,
 }
 
 pub fn run(args: &BenchSaleArgs) -> anyhow::Result<Report> {
     let store = store(args.data.clone())?;
-    let shelf = Shelf::of(&store.products, args.items);
-    let full = compiled(&workload::sparse(&store.products, args.promotions))?;
+    let inventory = InMemoryCatalog::new(&store.products, args.items);
+    let full = compiled(&workload::sparse_book(&store.products, args.promotions))?;
     let empty = compiled("schema = 1\n")?;
     let last = LINES[LINES.len() - 1];
-    let baskets = workload::of_size(&store.baskets, last, args.sales);
+    let baskets = workload::baskets_of_size(&store.baskets, last, args.sales);
     if baskets.is_empty() {
         return Err(anyhow!("there are too few baskets for one of {last} lines"));
     }
-    say(&format!("{} sales of {last} lines", baskets.len()));
-    let bare = scans(&shelf, &empty, &baskets)?;
-    let mut figures: Vec<Figure> = scans(&shelf, &full, &baskets)?
+    print_stage(&format!("{} sales of {last} lines", baskets.len()));
+    let bare = scans(&inventory, &empty, &baskets)?;
+    let mut measurements: Vec<Measurement> = scans(&inventory, &full, &baskets)?
         .iter()
         .zip(&bare)
         .zip(LINES)
         .map(|((samples, bare), line)| {
-            let baseline = Figure::times("without promotions", bare, None).p50;
-            let what = format!("scan → priced basket, line {line}");
-            Figure::times(what, samples, Some(baseline))
+            let baseline = Measurement::from_durations("without promotions", bare, None).p50;
+            let label = format!("scan → priced basket, line {line}");
+            Measurement::from_durations(label, samples, Some(baseline))
         })
         .collect();
-    say("commands a second");
-    for end in [End::Voided, End::Paid] {
-        let script = script(&shelf, &baskets, end)?;
-        let till = Till::open(&shelf, &full)?;
-        figures.push(rate(end.what(), till, &script, args.commands)?);
+    print_stage("commands per second");
+    for end in [SaleEnding::Voided, SaleEnding::Paid] {
+        let script = script(&inventory, &baskets, end)?;
+        let till = BenchRegister::open(&inventory, &full)?;
+        measurements.push(rate(end.label(), till, &script, args.commands)?);
     }
-    Ok(report(args, &store, &shelf, &figures))
+    Ok(report(args, &store, &inventory, &measurements))
 }
 
-/// How long the scans at each of [`LINES`] take.
+/// Times the scans at each of [`LINES`].
 fn scans(
-    shelf: &Shelf,
+    inventory: &InMemoryCatalog,
     book: &CompiledBook,
     baskets: &[Basket],
 ) -> anyhow::Result<[Vec<Duration>; LINES.len()]> {
     let mut samples: [Vec<Duration>; LINES.len()] = Default::default();
-    let mut till = Till::open(shelf, book)?;
+    let mut till = BenchRegister::open(inventory, book)?;
     for basket in baskets {
         for (line, number) in basket.lines.iter().zip(1..) {
-            let scan = scan(shelf, line)?;
+            let scan = scan(inventory, line)?;
             let started = Instant::now();
             till.submit(&scan)?;
             let totals = till.priced();
@@ -292,10 +300,10 @@ fn scans(
     Ok(samples)
 }
 
-fn scan(shelf: &Shelf, line: &promotions::BasketLine) -> anyhow::Result<Command> {
+fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> anyhow::Result<Command> {
     let pieces = line.quantity.pieces().unwrap_or(1);
     Ok(Command::Scan {
-        code: shelf.code_of(&line.item)?,
+        code: inventory.code_of(&line.item)?,
         quantity: (pieces > 1).then(|| pieces.to_string()),
     })
 }
@@ -306,35 +314,39 @@ fn void_sale() -> Command {
     }
 }
 
-/// What becomes of the sales of which commands a second are measured.
+/// The way that sales end in the throughput measurement.
 #[derive(Clone, Copy)]
-enum End {
+enum SaleEnding {
     Voided,
     Paid,
 }
 
-impl End {
-    fn what(self) -> &'static str {
+impl SaleEnding {
+    fn label(self) -> &'static str {
         match self {
-            End::Voided => "scans, quantities and voids, decided and folded",
-            End::Paid => "the same with payments, for which the basket is priced",
+            SaleEnding::Voided => "scans, quantities and voids, decided and applied",
+            SaleEnding::Paid => "the same with payments, for which the basket is priced",
         }
     }
 
     fn command(self) -> Command {
         match self {
-            End::Voided => void_sale(),
-            End::Paid => Command::TenderCash { amount: None },
+            SaleEnding::Voided => void_sale(),
+            SaleEnding::Paid => Command::TenderCash { amount: None },
         }
     }
 }
 
-/// Sales of ten scans, a changed quantity and a voided line.
-fn script(shelf: &Shelf, baskets: &[Basket], end: End) -> anyhow::Result<Vec<Command>> {
+/// Builds sales that each have ten scans, a quantity change and a voided line.
+fn script(
+    inventory: &InMemoryCatalog,
+    baskets: &[Basket],
+    end: SaleEnding,
+) -> anyhow::Result<Vec<Command>> {
     let mut script = Vec::new();
     for lines in baskets.iter().flat_map(|basket| basket.lines.chunks(SCANS)) {
         for line in lines {
-            script.push(scan(shelf, line)?);
+            script.push(scan(inventory, line)?);
         }
         script.push(Command::SetQuantity {
             line: 1,
@@ -349,13 +361,13 @@ fn script(shelf: &Shelf, baskets: &[Basket], end: End) -> anyhow::Result<Vec<Com
     Ok(script)
 }
 
-/// Commands a second, of as many samples of so many commands.
+/// Measures commands per second, using [`SAMPLES`] samples of `commands` commands each.
 fn rate(
-    what: &str,
-    mut till: Till<'_>,
+    label: &str,
+    mut till: BenchRegister<'_>,
     script: &[Command],
     commands: usize,
-) -> anyhow::Result<Figure> {
+) -> anyhow::Result<Measurement> {
     let mut script = script.iter().cycle();
     let mut rates = Vec::with_capacity(SAMPLES);
     for _ in 0..SAMPLES {
@@ -365,22 +377,27 @@ fn rate(
         }
         rates.push(commands as f64 / started.elapsed().as_secs_f64());
     }
-    Ok(Figure::of(what, "1/s", rates, None))
+    Ok(Measurement::from_samples(label, "1/s", rates, None))
 }
 
-fn report(args: &BenchSaleArgs, store: &Store, shelf: &Shelf, figures: &[Figure]) -> Report {
-    let items = shelf.items.len();
+fn report(
+    args: &BenchSaleArgs,
+    store: &Dataset,
+    inventory: &InMemoryCatalog,
+    measurements: &[Measurement],
+) -> Report {
+    let items = inventory.items.len();
     let from = format!(
         "{items} items and {} promotions; products and baskets: {}",
-        args.promotions, store.from
+        args.promotions, store.source
     );
     let text = format!(
         "{from}\nbaseline: the same without promotions; one core, nothing on disk\n\n{}",
-        table(figures)
+        table(measurements)
     );
     let json = json!({
-        "ok": true, "bench": "sale", "machine": machine(), "from": from, "items": items,
-        "promotions": args.promotions, "figures": figures,
+        "ok": true, "bench": "sale", "machine": machine(), "source": from, "items": items,
+        "promotions": args.promotions, "measurements": measurements,
     });
     Report::done(text, json)
 }

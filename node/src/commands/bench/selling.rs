@@ -1,5 +1,5 @@
-//! How fast a lane sells: scans until they are answered, receipts until the store agrees on them, in
-//! the lane's own process and over HTTP.
+//! Measures how fast a lane sells: the time until a scan is acknowledged and the time until a receipt is
+//! committed, both in process and over HTTP.
 
 use std::fs::File;
 use std::io::Write;
@@ -7,140 +7,144 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow, bail};
-use api::{CommandRequest, Done};
+use api::{CommandOutput, CommandRequest};
 use demo::processes::LaneProcess;
-use figures::Figure;
 use lane::Lane;
 use lane_http::LaneClient;
+use measurements::Measurement;
 use sale::Command;
 
-use super::store::{CART_LINES, SETTLE_LIMIT, done, say, scan, start_process, void};
-use crate::production::{LaneOptions, released, start_lane};
+use super::store::{CART_LINES, SETTLE_LIMIT, execute, print_stage, scan, start_process, void};
+use crate::production::{LaneOptions, start_lane, wait_until_released};
 
-/// About the size of a journal entry of a scan, in bytes.
+/// The approximate size of a scan's journal entry, in bytes.
 const ENTRY_BYTES: usize = 512;
-/// Time between two scans where the pace is a cashier's at their very fastest, several times over.
+/// The interval between paced scans, which is several times faster than the fastest cashier.
 const SCAN_EVERY: Duration = Duration::from_millis(20);
-/// The longest wait for a receipt to be committed.
-const SHARED_LIMIT: Duration = Duration::from_secs(10);
+/// The maximum time to wait for a receipt to be committed.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// How a cashier reaches the lane.
-enum Way {
-    /// In the lane's own process.
+/// The transport over which commands reach the lane.
+enum Transport {
+    /// Direct calls to a lane in this process.
     InProcess(Lane),
     Http(LaneClient),
 }
 
-impl Way {
-    async fn done(&self, command: Command) -> anyhow::Result<Done> {
+impl Transport {
+    async fn execute(&self, command: Command) -> anyhow::Result<CommandOutput> {
         let lane = match self {
-            Way::InProcess(lane) => lane,
-            Way::Http(client) => return done(client, command).await,
+            Transport::InProcess(lane) => lane,
+            Transport::Http(client) => return execute(client, command).await,
         };
-        let answer = lane.command(CommandRequest { id: None, command }).await;
-        answer.map_err(|problem| anyhow!("a command was not carried out: {problem:?}"))
+        let response = lane.command(CommandRequest { id: None, command }).await;
+        response.map_err(|problem| anyhow!("a command failed: {problem:?}"))
     }
 
     /// Waits until the store has applied the lane's journal up to `seq`.
-    async fn shared(&self, seq: u64) -> anyhow::Result<()> {
+    async fn wait_committed(&self, seq: u64) -> anyhow::Result<()> {
         let applied = match self {
-            Way::InProcess(lane) => lane.wait_shared(seq, SHARED_LIMIT).await?,
-            Way::Http(client) => client.shared(seq).await?,
+            Transport::InProcess(lane) => lane.wait_committed(seq, COMMIT_TIMEOUT).await?,
+            Transport::Http(client) => client.wait_committed(seq).await?,
         };
         match applied >= seq {
             true => Ok(()),
-            false => bail!("a receipt was not committed within {SHARED_LIMIT:?}"),
+            false => bail!("a receipt was not committed within {COMMIT_TIMEOUT:?}"),
         }
     }
 }
 
-/// Scans and receipts on a lane that runs in this process.
-/// Gives the figures, and what the disk alone takes at the median.
-pub(super) async fn figures_inside(
-    folder: &Path,
+/// Measures scans and receipts on a lane that runs in this process. Also returns the median latency of a raw
+/// disk append.
+pub(super) async fn measure_in_process(
+    dir: &Path,
     lane: &mut LaneProcess,
     items: &[String],
     scans: u32,
-) -> anyhow::Result<(Vec<Figure>, f64)> {
+) -> anyhow::Result<(Vec<Measurement>, f64)> {
     lane.process.kill();
-    let inside = start_lane(&lane.folder, &LaneOptions::default()).await?;
+    let inside = start_lane(&lane.dir, &LaneOptions::default()).await?;
     let mut view = inside.lane.view();
-    let together = view.wait_for(|view| {
+    let connected = view.wait_for(|view| {
         view.status.leader.is_some() && view.status.lanes.iter().all(|lane| lane.reachable)
     });
-    tokio::time::timeout(SETTLE_LIMIT, together)
+    tokio::time::timeout(SETTLE_LIMIT, connected)
         .await
         .context("the lanes did not find each other")??;
-    let way = Way::InProcess(inside.lane.clone());
+    let transport = Transport::InProcess(inside.lane.clone());
     let measured = async {
-        let mut figures =
-            scan_figures(folder, &way, "in process", items, scans, Duration::ZERO).await?;
-        let raw_p50 = figures[0].p50;
-        figures.push(receipt_figure(&way, "in process", items, scans / 10, raw_p50).await?);
-        anyhow::Ok((figures, raw_p50))
+        let mut measurements =
+            measure_scans(dir, &transport, "in process", items, scans, Duration::ZERO).await?;
+        let raw_p50 = measurements[0].p50;
+        measurements
+            .push(measure_receipts(&transport, "in process", items, scans / 10, raw_p50).await?);
+        anyhow::Ok((measurements, raw_p50))
     };
     let measured = measured.await;
-    // Whoever holds the lane holds its folder.
-    drop(way);
+    // Drop the lane handle, because it keeps the data directory locked.
+    drop(transport);
     inside.close().await;
-    tokio::time::timeout(SETTLE_LIMIT, released(&lane.folder))
+    tokio::time::timeout(SETTLE_LIMIT, wait_until_released(&lane.dir))
         .await
-        .context("the lane did not give its folder back")?;
-    *lane = start_process(&lane.folder.clone(), &[]).await?;
+        .context("the lane did not release its data directory")?;
+    *lane = start_process(&lane.dir.clone(), &[]).await?;
     measured
 }
 
-/// The same over HTTP, scans also at a pace that no cashier reaches, receipts also on another lane.
-pub(super) async fn figures_over_http(
-    folder: &Path,
+/// Measures scans and receipts over HTTP. Also measures paced scans, and receipts on a second lane.
+pub(super) async fn measure_over_http(
+    dir: &Path,
     lanes: &[LaneProcess],
     items: &[String],
     scans: u32,
     raw_p50: f64,
-) -> anyhow::Result<Vec<Figure>> {
-    let mut figures = Vec::new();
-    let way = Way::Http(lanes[0].client.clone());
-    for (pace, how) in [(Duration::ZERO, "HTTP"), (SCAN_EVERY, "HTTP, every 20 ms")] {
-        figures.extend(scan_figures(folder, &way, how, items, scans, pace).await?);
+) -> anyhow::Result<Vec<Measurement>> {
+    let mut measurements = Vec::new();
+    let transport = Transport::Http(lanes[0].client.clone());
+    for (pace, setup) in [(Duration::ZERO, "HTTP"), (SCAN_EVERY, "HTTP, every 20 ms")] {
+        measurements.extend(measure_scans(dir, &transport, setup, items, scans, pace).await?);
     }
-    for (lane, how) in [(0, "HTTP"), (1, "HTTP, another lane")] {
-        let way = Way::Http(lanes[lane].client.clone());
-        figures.push(receipt_figure(&way, how, items, scans / 10, raw_p50).await?);
+    for (lane, setup) in [(0, "HTTP"), (1, "HTTP, another lane")] {
+        let transport = Transport::Http(lanes[lane].client.clone());
+        measurements.push(measure_receipts(&transport, setup, items, scans / 10, raw_p50).await?);
     }
-    Ok(figures)
+    Ok(measurements)
 }
 
-/// Scans by turns with what the disk alone takes for as many bytes, one after the other.
-async fn scan_figures(
-    folder: &Path,
-    way: &Way,
-    how: &str,
+/// Measures scans, using interleaved raw disk appends of the same size as the baseline.
+async fn measure_scans(
+    dir: &Path,
+    transport: &Transport,
+    setup: &str,
     items: &[String],
     count: u32,
     pace: Duration,
-) -> anyhow::Result<Vec<Figure>> {
-    say(&format!("scan → durable → answered, {how}"));
-    let (raw, scans) = scan_times(folder, way, items, count, pace).await?;
-    let raw = Figure::times(format!("raw append + fsync, {how}"), &raw, None);
-    let what = format!("scan → durable → answered, {how}");
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage(&format!("scan → durable → answered, {setup}"));
+    let (raw, scans) = scan_times(dir, transport, items, count, pace).await?;
+    let raw = Measurement::from_durations(format!("raw append + fsync, {setup}"), &raw, None);
+    let label = format!("scan → durable → answered, {setup}");
     let p50 = raw.p50;
-    Ok(vec![raw, Figure::times(what, &scans, Some(p50))])
+    Ok(vec![
+        raw,
+        Measurement::from_durations(label, &scans, Some(p50)),
+    ])
 }
 
-async fn receipt_figure(
-    way: &Way,
-    how: &str,
+async fn measure_receipts(
+    transport: &Transport,
+    setup: &str,
     items: &[String],
     count: u32,
     raw_p50: f64,
-) -> anyhow::Result<Figure> {
-    let what = format!("receipt → committed by quorum, {how}");
-    say(&what);
-    let times = receipt_times(way, items, count).await?;
-    Ok(Figure::times(what, &times, Some(raw_p50)))
+) -> anyhow::Result<Measurement> {
+    let label = format!("receipt → committed by quorum, {setup}");
+    print_stage(&label);
+    let times = receipt_times(transport, items, count).await?;
+    Ok(Measurement::from_durations(label, &times, Some(raw_p50)))
 }
 
-/// A file that grows by one entry's bytes at a time, each durable before the next.
+/// A file that grows by one entry-sized write at a time, with an fsync after each.
 struct RawFile(File);
 
 impl RawFile {
@@ -152,15 +156,15 @@ impl RawFile {
     }
 }
 
-/// Raw appends and scans by turns, so that both see the same disk.
+/// Alternates raw appends and scans, so that both see the same disk conditions.
 async fn scan_times(
-    folder: &Path,
-    way: &Way,
+    dir: &Path,
+    transport: &Transport,
     items: &[String],
     count: u32,
     pace: Duration,
 ) -> anyhow::Result<(Vec<Duration>, Vec<Duration>)> {
-    let path = folder.join("raw");
+    let path = dir.join("raw");
     let mut file = RawFile(File::create(&path)?);
     let (mut raw, mut scans) = (Vec::new(), Vec::new());
     for n in 0..count {
@@ -168,27 +172,34 @@ async fn scan_times(
         raw.push(file.append()?);
         tokio::time::sleep(pace / 2).await;
         let started = Instant::now();
-        way.done(scan(items, n)).await?;
+        transport.execute(scan(items, n)).await?;
         scans.push(started.elapsed());
         if n % CART_LINES == CART_LINES - 1 {
-            way.done(void()).await?;
+            transport.execute(void()).await?;
         }
     }
     if !count.is_multiple_of(CART_LINES) {
-        way.done(void()).await?;
+        transport.execute(void()).await?;
     }
     std::fs::remove_file(path)?;
     Ok((raw, scans))
 }
 
-/// From the answer to the tender, when the receipt is durable here, to its being committed.
-async fn receipt_times(way: &Way, items: &[String], count: u32) -> anyhow::Result<Vec<Duration>> {
+/// Measures the time from the response to the tender, when the receipt is durable locally, until the receipt
+/// is committed.
+async fn receipt_times(
+    transport: &Transport,
+    items: &[String],
+    count: u32,
+) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for n in 0..count {
-        way.done(scan(items, n)).await?;
-        let paid = way.done(Command::TenderCash { amount: None }).await?;
+        transport.execute(scan(items, n)).await?;
+        let paid = transport
+            .execute(Command::TenderCash { amount: None })
+            .await?;
         let started = Instant::now();
-        way.shared(paid.seq).await?;
+        transport.wait_committed(paid.seq).await?;
         times.push(started.elapsed());
     }
     Ok(times)

@@ -1,4 +1,4 @@
-//! `lanemesh bench store`: a store of three lane processes on this machine.
+//! `lanemesh bench store`: benchmarks a store of three lane processes on this machine.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -6,79 +6,79 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, bail};
-use api::{CommandRequest, Done, LaneStatus, Mode};
+use api::{CommandOutput, CommandRequest, LaneStatus, Mode};
 use catalog::EmployeeId;
 use clap::{Args, ValueEnum};
 use demo::processes::{LaneProcess, Process, program};
 use demo::sample;
-use figures::{Figure, machine, table};
 use lane_http::LaneClient;
+use measurements::{Measurement, machine, table};
 use money::Unit;
 use sale::{Command, Pin};
 use serde_json::json;
 use tokio::task::JoinSet;
 
-use super::pending::{LIMITED_PROMOTION, figures_with_pending};
-use super::selling::{figures_inside, figures_over_http};
+use super::pending::{LIMITED_PROMOTION, measure_with_pending};
+use super::selling::{measure_in_process, measure_over_http};
 use crate::commands::join::JoinArgs;
 use crate::commands::{join, store};
 use crate::production::NetworkOptions;
 use crate::report::Report;
 
 const LANES: usize = 3;
-/// Facts in flight, each a figure of its own.
+/// The numbers of concurrent facts at which throughput is measured.
 const IN_FLIGHT: [usize; 3] = [1, 16, 128];
-/// How long each throughput figure runs.
+/// The duration of each throughput measurement.
 const THROUGHPUT_FOR: Duration = Duration::from_secs(5);
-/// How long the lanes are left alone to see what they use at rest.
+/// The duration of the idle resource measurement.
 pub(super) const IDLE_FOR: Duration = Duration::from_secs(10);
-/// Lines of a cart before the bench begins a new one.
+/// The number of lines after which the benchmark starts a new cart.
 pub(super) const CART_LINES: u32 = 20;
-/// The longest wait for the lanes to settle.
+/// The maximum time to wait for the lanes to settle.
 pub(super) const SETTLE_LIMIT: Duration = Duration::from_secs(60);
-/// How long a lane may take to answer, or to show its window, after its start.
+/// The maximum time from a lane's start until it responds or shows its window.
 const READY_LIMIT: Duration = Duration::from_secs(30);
-const WINDOW_LOOK: Duration = Duration::from_millis(5);
-/// How long a window stays on the screen before it is measured.
-const WINDOW_RESTS: Duration = Duration::from_secs(1);
-const LOOK_EVERY: Duration = Duration::from_millis(20);
+const WINDOW_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The time that a window stays on the screen before it is measured.
+const WINDOW_SETTLE_TIME: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, Args)]
 pub struct BenchStoreArgs {
-    /// Folder on the disk to measure [default: a temporary one].
+    /// A directory on the disk to benchmark [default: a temporary directory].
     #[arg(long)]
     pub dir: Option<PathBuf>,
-    /// Items to import first (CSV, gzip or plain) [default: the sample store's].
+    /// The items to import first, as plain or gzipped CSV [default: the sample store's items].
     #[arg(long)]
     pub catalog: Option<PathBuf>,
-    /// Scans to time for each figure.
+    /// The number of scans per measurement.
     #[arg(long, default_value_t = 2000)]
     pub scans: u32,
-    /// Times the leader is killed.
+    /// The number of times to kill the leader.
     #[arg(long, default_value_t = 5)]
     pub kills: u32,
-    /// Entries that a lane makes alone before it is measured how it sells on.
+    /// The number of entries that an offline lane accumulates before its latency is measured.
     #[arg(long, default_value_t = 10_000)]
     pub pending: u64,
-    /// Measure this part alone; may be given several times [default: all].
+    /// Run only this part. Can be repeated [default: all parts].
     #[arg(long, value_enum)]
     pub only: Vec<BenchPart>,
 }
 
-/// What `lanemesh bench store` measures, in this order.
+/// The parts of `lanemesh bench store`, in the order in which they run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum BenchPart {
-    /// Scans, and receipts until the store agrees on them.
+    /// The latency of scans, and of committing receipts.
     Selling,
-    /// Facts that the store commits in a second.
+    /// The number of facts committed per second.
     Throughput,
-    /// What a lane uses while nobody sells.
-    Rest,
-    /// What the leader's death costs the others.
+    /// The CPU and memory use of an idle lane.
+    Idle,
+    /// The impact of killing the leader on the other lanes.
     Failover,
-    /// From the start of a lane to its first answer, and to its window.
+    /// The time from starting a lane to its first response, and to its window.
     Start,
-    /// What a lane asks of its store, with nothing and with many entries pending there.
+    /// The latency of store queries, with no pending entries and with many.
     Pending,
 }
 
@@ -86,70 +86,71 @@ pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
     let temporary = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
-    let folder = args.dir.clone().unwrap_or(temporary.path().to_owned());
-    make_folder(&folder)?;
-    say("a store of three lanes");
-    let mut lanes = start_store(&folder, args.catalog.as_deref()).await?;
+    let dir = args.dir.clone().unwrap_or(temporary.path().to_owned());
+    create_dir(&dir)?;
+    print_stage("a store of three lanes");
+    let mut lanes = start_store(&dir, args.catalog.as_deref()).await?;
     let items = sample_codes();
-    let mut figures = Vec::new();
+    let mut measurements = Vec::new();
     for part in BenchPart::value_variants() {
         if args.only.is_empty() || args.only.contains(part) {
-            figures.extend(measure(*part, &folder, &mut lanes, &items, args).await?);
+            measurements.extend(measure(*part, &dir, &mut lanes, &items, args).await?);
         }
     }
-    let json = json!({ "ok": true, "bench": "store", "machine": machine(), "figures": figures });
-    Ok(Report::done(table(&figures), json))
+    let json =
+        json!({ "ok": true, "bench": "store", "machine": machine(), "measurements": measurements });
+    Ok(Report::done(table(&measurements), json))
 }
 
 async fn measure(
     part: BenchPart,
-    folder: &Path,
+    dir: &Path,
     lanes: &mut [LaneProcess],
     items: &[String],
     args: &BenchStoreArgs,
-) -> anyhow::Result<Vec<Figure>> {
+) -> anyhow::Result<Vec<Measurement>> {
     match part {
         BenchPart::Selling => {
-            let inside = figures_inside(folder, &mut lanes[0], items, args.scans).await?;
-            let (mut figures, raw_p50) = inside;
-            figures.extend(figures_over_http(folder, lanes, items, args.scans, raw_p50).await?);
-            Ok(figures)
+            let inside = measure_in_process(dir, &mut lanes[0], items, args.scans).await?;
+            let (mut measurements, raw_p50) = inside;
+            measurements.extend(measure_over_http(dir, lanes, items, args.scans, raw_p50).await?);
+            Ok(measurements)
         }
         BenchPart::Throughput => throughputs(lanes, items).await,
-        BenchPart::Rest => at_rest(lanes).await,
+        BenchPart::Idle => measure_idle(lanes).await,
         BenchPart::Failover => failovers(lanes, items, args.kills).await,
-        BenchPart::Start => starts(&mut lanes[0]).await,
-        BenchPart::Pending => figures_with_pending(lanes, items, args).await,
+        BenchPart::Start => measure_startup(&mut lanes[0]).await,
+        BenchPart::Pending => measure_with_pending(lanes, items, args).await,
     }
 }
 
-pub(super) fn make_folder(folder: &Path) -> anyhow::Result<()> {
-    std::fs::create_dir_all(folder)
-        .with_context(|| format!("{} cannot be used as a folder", folder.display()))
+pub(super) fn create_dir(dir: &Path) -> anyhow::Result<()> {
+    std::fs::create_dir_all(dir)
+        .with_context(|| format!("cannot create the directory {}", dir.display()))
 }
 
-pub(super) fn say(what: &str) {
-    eprintln!("measuring: {what} …");
+pub(super) fn print_stage(label: &str) {
+    eprintln!("measuring: {label} …");
 }
 
-/// Starts a lane of this program in `folder`.
-pub(super) async fn start_process(folder: &Path, more: &[&str]) -> anyhow::Result<LaneProcess> {
-    LaneProcess::start(program()?, folder, more, READY_LIMIT).await
+/// Starts a lane process in `dir`, using this executable.
+pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<LaneProcess> {
+    LaneProcess::start(program()?, dir, extra_args, READY_LIMIT).await
 }
 
-/// Kills a lane and starts it again in its folder.
-pub(super) async fn restart(lane: &mut LaneProcess, more: &[&str]) -> anyhow::Result<()> {
+/// Kills a lane and restarts it in the same data directory.
+pub(super) async fn restart(lane: &mut LaneProcess, extra_args: &[&str]) -> anyhow::Result<()> {
     lane.process.kill();
-    let folder = lane.folder.clone();
-    *lane = start_process(&folder, more).await?;
+    let dir = lane.dir.clone();
+    *lane = start_process(&dir, extra_args).await?;
     Ok(())
 }
 
 pub(super) async fn start_store(
-    folder: &Path,
+    dir: &Path,
     catalog: Option<&Path>,
 ) -> anyhow::Result<Vec<LaneProcess>> {
-    let first = folder.join("lane-1");
+    let first = dir.join("lane-1");
     store::create(
         &first,
         "Bench store".to_owned(),
@@ -160,7 +161,7 @@ pub(super) async fn start_store(
     let mut lanes = vec![start_process(&first, &[]).await?];
     import(&lanes[0].client, catalog).await?;
     while lanes.len() < LANES {
-        add_lane(folder, &mut lanes).await?;
+        add_lane(dir, &mut lanes).await?;
     }
     for lane in &lanes {
         let voting = |status: &LaneStatus| {
@@ -174,9 +175,9 @@ pub(super) async fn start_store(
     Ok(lanes)
 }
 
-pub(super) async fn add_lane(folder: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
+pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
     let (number, invitation) = (lanes.len() + 1, lanes[0].client.invite().await?);
-    let joined = folder.join(format!("lane-{number}"));
+    let joined = dir.join(format!("lane-{number}"));
     join::join_store(&JoinArgs {
         dir: joined.clone(),
         code: invitation.code,
@@ -204,19 +205,19 @@ async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<(
             .await?;
     }
     if let Some(catalog) = catalog {
-        let bytes = std::fs::read(catalog)
-            .with_context(|| format!("{} cannot be read", catalog.display()))?;
+        let bytes =
+            std::fs::read(catalog).with_context(|| format!("cannot read {}", catalog.display()))?;
         client.import(Some("items"), bytes, &mut |_| ()).await?;
     }
     Ok(())
 }
 
-/// Items of the sample store that can be scanned without a question.
+/// Returns the codes of sample items that can be scanned without a prompt.
 pub(super) fn sample_codes() -> Vec<String> {
     const CODES: usize = 200;
     let items = sample::items(sample::text_of("items").as_bytes()).into_iter();
     let by_the_piece = items.filter(|item| item.sold_by == Unit::Each && item.age_min.is_none());
-    let plain = by_the_piece.filter(|item| item.selling.is_plain());
+    let plain = by_the_piece.filter(|item| item.selling.is_default());
     plain.take(CODES).map(|item| item.id.0).collect()
 }
 
@@ -228,7 +229,7 @@ pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
         pin: Pin(person.pin.clone()),
     };
     if client.view().await?.register.cashier.is_none() {
-        done(client, command).await?;
+        execute(client, command).await?;
     }
     Ok(())
 }
@@ -245,29 +246,32 @@ pub(super) async fn wait_for(
         if started.elapsed() > SETTLE_LIMIT {
             bail!("the lanes did not settle within {SETTLE_LIMIT:?}");
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Waits until every lane votes, reaches every other and has had all it journalled applied.
-pub(super) async fn wait_together(lanes: &[LaneProcess]) -> anyhow::Result<()> {
-    let together = |status: &LaneStatus| {
-        status.mode == Mode::Together
+/// Waits until every lane is a voter, can reach every peer, and has had its entire journal applied.
+pub(super) async fn wait_connected(lanes: &[LaneProcess]) -> anyhow::Result<()> {
+    let connected = |status: &LaneStatus| {
+        status.mode == Mode::Connected
             && status.leader.is_some()
-            && status.unshared_entries == 0
+            && status.unreplicated_entries == 0
             && status.lanes.iter().all(|lane| lane.reachable && lane.voter)
     };
     for lane in lanes {
-        wait_for(&lane.client, together).await?;
+        wait_for(&lane.client, connected).await?;
     }
     Ok(())
 }
 
-pub(super) async fn done(client: &LaneClient, command: Command) -> anyhow::Result<Done> {
+pub(super) async fn execute(
+    client: &LaneClient,
+    command: Command,
+) -> anyhow::Result<CommandOutput> {
     let request = CommandRequest { id: None, command };
     match client.command(&request).await? {
-        Ok(done) => Ok(done),
-        Err(problem) => bail!("a command was not carried out: {problem:?}"),
+        Ok(result) => Ok(result),
+        Err(problem) => bail!("a command failed: {problem:?}"),
     }
 }
 
@@ -284,18 +288,24 @@ pub(super) fn void() -> Command {
     }
 }
 
-async fn throughputs(lanes: &[LaneProcess], items: &[String]) -> anyhow::Result<Vec<Figure>> {
-    let mut figures = Vec::new();
+async fn throughputs(lanes: &[LaneProcess], items: &[String]) -> anyhow::Result<Vec<Measurement>> {
+    let mut measurements = Vec::new();
     for in_flight in IN_FLIGHT {
-        say(&format!("facts/s with {in_flight} in flight"));
+        print_stage(&format!("facts/s with {in_flight} in flight"));
         let rate = throughput(lanes, items, in_flight).await?;
-        let what = format!("facts committed, {in_flight} in flight over 3 lanes");
-        figures.push(Figure::of(what, "facts/s", vec![rate], None));
+        let label = format!("facts committed, {in_flight} in flight over 3 lanes");
+        measurements.push(Measurement::from_samples(
+            label,
+            "facts/s",
+            vec![rate],
+            None,
+        ));
     }
-    Ok(figures)
+    Ok(measurements)
 }
 
-/// Commands kept in flight over all lanes; each is a fact. Counts until the last is committed.
+/// Returns facts per second with `in_flight` concurrent commands across all lanes. Each command produces one
+/// fact. The clock runs until the last one is committed.
 async fn throughput(
     lanes: &[LaneProcess],
     items: &[String],
@@ -303,7 +313,7 @@ async fn throughput(
 ) -> anyhow::Result<f64> {
     let before = journal_ends(lanes).await?;
     for lane in lanes {
-        done(&lane.client, scan(items, 0)).await?;
+        execute(&lane.client, scan(items, 0)).await?;
     }
     let stop = Arc::new(AtomicBool::new(false));
     let started = Instant::now();
@@ -321,7 +331,7 @@ async fn throughput(
                     quantity,
                     reason: None,
                 };
-                done(&client, command).await?;
+                execute(&client, command).await?;
             }
             anyhow::Ok(())
         });
@@ -333,11 +343,11 @@ async fn throughput(
     }
     let after = journal_ends(lanes).await?;
     for (lane, end) in lanes.iter().zip(&after) {
-        while lane.client.shared(*end).await? < *end {}
+        while lane.client.wait_committed(*end).await? < *end {}
     }
     let elapsed = started.elapsed();
     for lane in lanes {
-        done(&lane.client, void()).await?;
+        execute(&lane.client, void()).await?;
     }
     let facts: u64 = after.iter().zip(&before).map(|(a, b)| a - b).sum();
     Ok(facts as f64 / elapsed.as_secs_f64())
@@ -351,8 +361,8 @@ async fn journal_ends(lanes: &[LaneProcess]) -> anyhow::Result<Vec<u64>> {
     Ok(ends)
 }
 
-async fn at_rest(lanes: &[LaneProcess]) -> anyhow::Result<Vec<Figure>> {
-    say("lanes at rest");
+async fn measure_idle(lanes: &[LaneProcess]) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("idle lanes");
     let cpu = |lane: &LaneProcess| lane.process.cpu_time().unwrap_or_default();
     let before: Vec<Duration> = lanes.iter().map(cpu).collect();
     tokio::time::sleep(IDLE_FOR).await;
@@ -366,8 +376,8 @@ async fn at_rest(lanes: &[LaneProcess]) -> anyhow::Result<Vec<Figure>> {
         .filter_map(|lane| lane.process.resident_bytes());
     let memory = memory.map(|bytes| bytes as f64 / 1e6).collect();
     Ok(vec![
-        Figure::of("processor used by a lane at rest", "% core", used, None),
-        Figure::of(
+        Measurement::from_samples("CPU use of an idle lane", "% core", used, None),
+        Measurement::from_samples(
             "resident memory of a lane without a window",
             "MB",
             memory,
@@ -376,14 +386,14 @@ async fn at_rest(lanes: &[LaneProcess]) -> anyhow::Result<Vec<Figure>> {
     ])
 }
 
-/// Kills the leader again and again: the times to the next committed fact, and the longest wait for an
-/// answer that a cashier on a surviving lane had meanwhile.
+/// Kills the leader repeatedly. Measures the time to the next committed fact, and the longest response time
+/// that a cashier on a surviving lane sees during the failover.
 async fn failovers(
     lanes: &mut [LaneProcess],
     items: &[String],
     kills: u32,
-) -> anyhow::Result<Vec<Figure>> {
-    say("the leader is killed");
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("killing the leader");
     let mut recoveries = Vec::new();
     let mut gaps = Vec::new();
     for _ in 0..kills {
@@ -399,27 +409,27 @@ async fn failovers(
         lanes[leader].process.kill();
         let killed = Instant::now();
         let witness = &lanes[others[0]].client;
-        let fact = done(witness, scan(items, 0)).await?;
-        while witness.shared(fact.seq).await? < fact.seq {}
+        let fact = execute(witness, scan(items, 0)).await?;
+        while witness.wait_committed(fact.seq).await? < fact.seq {}
         recoveries.push(killed.elapsed());
         tokio::time::sleep(Duration::from_millis(500)).await;
         stop.store(true, Ordering::Relaxed);
         gaps.push(cashier.await??);
-        done(witness, void()).await?;
+        execute(witness, void()).await?;
         restart(&mut lanes[leader], &[]).await?;
-        let together = |status: &LaneStatus| {
+        let connected = |status: &LaneStatus| {
             status.leader.is_some() && status.lanes.iter().all(|lane| lane.reachable)
         };
         for lane in lanes.iter() {
-            wait_for(&lane.client, together).await?;
+            wait_for(&lane.client, connected).await?;
             sign_in(&lane.client).await?;
         }
     }
     let recovered = "leader killed → next committed fact";
-    let waited = "longest wait of another lane's cashier meanwhile";
+    let waited = "longest wait at another lane during failover";
     Ok(vec![
-        Figure::times(recovered, &recoveries, None),
-        Figure::times(waited, &gaps, None),
+        Measurement::from_durations(recovered, &recoveries, None),
+        Measurement::from_durations(waited, &gaps, None),
     ])
 }
 
@@ -432,13 +442,13 @@ pub(super) async fn leader(lanes: &[LaneProcess]) -> anyhow::Result<usize> {
             }
         }
         if started.elapsed() > SETTLE_LIMIT {
-            bail!("no lane led within {SETTLE_LIMIT:?}");
+            bail!("no leader was elected within {SETTLE_LIMIT:?}");
         }
-        tokio::time::sleep(LOOK_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
-/// A cashier who scans every 10 ms until told to stop.
+/// Scans every 10 ms until `stop` is set, and returns the longest response time.
 async fn longest_wait(
     client: LaneClient,
     items: Vec<String>,
@@ -448,53 +458,61 @@ async fn longest_wait(
     let mut n = 0;
     while !stop.load(Ordering::Relaxed) {
         let started = Instant::now();
-        done(&client, scan(&items, n)).await?;
+        execute(&client, scan(&items, n)).await?;
         longest = longest.max(started.elapsed());
         n += 1;
         if n.is_multiple_of(CART_LINES) {
-            done(&client, void()).await?;
+            execute(&client, void()).await?;
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
     if !n.is_multiple_of(CART_LINES) {
-        done(&client, void()).await?;
+        execute(&client, void()).await?;
     }
     Ok(longest)
 }
 
-/// Starts of a lane after which each figure is taken.
+/// The number of lane starts per measurement.
 const STARTS: usize = 5;
 
-async fn starts(lane: &mut LaneProcess) -> anyhow::Result<Vec<Figure>> {
-    say("start of a lane");
-    let starts = start_times(lane).await?;
-    let mut figures = vec![Figure::times("start → first answer", &starts, None)];
-    say("start of a lane with its window");
+async fn measure_startup(lane: &mut LaneProcess) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("lane startup");
+    let times = start_times(lane).await?;
+    let mut measurements = vec![Measurement::from_durations(
+        "start → first response",
+        &times,
+        None,
+    )];
+    print_stage("lane startup with a window");
     match first_frames(lane).await {
         Ok((frames, memory)) => {
-            let what = "start → first frame on the screen";
-            figures.push(Figure::times(what, &frames, None));
-            let what = "resident memory of a lane with its window";
-            figures.push(Figure::of(what, "MB", memory, None));
+            let label = "start → first frame on the screen";
+            measurements.push(Measurement::from_durations(label, &frames, None));
+            let label = "resident memory of a lane with its window";
+            measurements.push(Measurement::from_samples(label, "MB", memory, None));
         }
         Err(error) => eprintln!("not measured: {error:#}"),
     }
-    Ok(figures)
+    Ok(measurements)
 }
 
-/// From the start of the process to its window being on the screen, and what it then uses in MB.
-/// Needs a display.
+/// Measures the time from process start until the window is on the screen, and the memory use in MB at that
+/// point. Requires a display.
 pub(super) async fn first_frames(
     lane: &mut LaneProcess,
 ) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
     let (mut times, mut memory) = (Vec::new(), Vec::new());
     for _ in 0..STARTS {
         lane.process.kill();
-        tokio::time::timeout(READY_LIMIT, crate::production::released(&lane.folder)).await?;
+        tokio::time::timeout(
+            READY_LIMIT,
+            crate::production::wait_until_released(&lane.dir),
+        )
+        .await?;
         restart(lane, &["--window", "--json", "--until-stdin-closes"]).await?;
-        window_shown(&lane.process, 0).await?;
+        wait_for_window(&lane.process, 0).await?;
         times.push(lane.process.age());
-        tokio::time::sleep(WINDOW_RESTS).await;
+        tokio::time::sleep(WINDOW_SETTLE_TIME).await;
         memory.extend(
             lane.process
                 .resident_bytes()
@@ -504,34 +522,34 @@ pub(super) async fn first_frames(
     Ok((times, memory))
 }
 
-/// From killing the window to the next one being on the screen.
-pub(super) async fn window_returns(process: &Process) -> anyhow::Result<Vec<Duration>> {
+/// Measures the time from killing the window until its replacement is on the screen.
+pub(super) async fn window_restart_times(process: &Process) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for nth in 0..STARTS {
-        let pid = window_shown(process, nth).await?.to_string();
+        let pid = wait_for_window(process, nth).await?.to_string();
         let killed = Instant::now();
         std::process::Command::new("kill")
             .args(["-KILL", &pid])
             .status()?;
-        window_shown(process, nth + 1).await?;
+        wait_for_window(process, nth + 1).await?;
         times.push(killed.elapsed());
-        tokio::time::sleep(WINDOW_RESTS).await;
+        tokio::time::sleep(WINDOW_SETTLE_TIME).await;
     }
     Ok(times)
 }
 
-/// Waits for the process's window with this number, from 0; answers its process id.
-async fn window_shown(process: &Process, nth: usize) -> anyhow::Result<u64> {
+/// Waits for the lane's `nth` window (counting from 0) and returns that window's process id.
+async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
     let started = Instant::now();
     loop {
         if let Some(pid) = process.windows().get(nth) {
             return Ok(*pid);
         }
-        let said = process.said();
-        if started.elapsed() > READY_LIMIT || said.contains("no window") {
-            bail!("{}", said.lines().last().unwrap_or_default());
+        let output = process.output();
+        if started.elapsed() > READY_LIMIT || output.contains("no window") {
+            bail!("{}", output.lines().last().unwrap_or_default());
         }
-        tokio::time::sleep(WINDOW_LOOK).await;
+        tokio::time::sleep(WINDOW_POLL_INTERVAL).await;
     }
 }
 

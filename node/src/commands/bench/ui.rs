@@ -1,8 +1,8 @@
-//! `lanemesh bench ui`: how long a cashier waits for the window.
+//! `lanemesh bench ui`: measures how long a cashier waits for the window.
 //!
-//! From a key to the frame on the screen that shows its line: typed into the real window, rung up by a real lane and
-//! durable on its disk. Needs a display, such as that of `xvfb-run`. Items are found
-//! in an index of their names, as the lane has it.
+//! The main measurement runs from a key press to the frame that shows the new line. The key is typed into the
+//! real window, and a real lane rings up the item and writes it to disk. This requires a display, such as one
+//! from `xvfb-run`. Item search is measured on the same name index that a lane uses.
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,9 +11,9 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
 use clap::Args;
-use figures::{Figure, machine, table};
 use lane::{ItemIndex, Lane};
 use ledger::Outcome;
+use measurements::{Measurement, machine, table};
 use money::Rate;
 use promotions::workload;
 use sale::{Command, Pin};
@@ -22,15 +22,17 @@ use tokio::runtime::Handle;
 use ui::{Context, Event, Key, Modifiers};
 
 use super::promotions::store;
-use super::sale::Shelf;
-use super::store::{IDLE_FOR, SETTLE_LIMIT, first_frames, say, start_process, window_returns};
+use super::sale::InMemoryCatalog;
+use super::store::{
+    IDLE_FOR, SETTLE_LIMIT, first_frames, print_stage, start_process, window_restart_times,
+};
 use crate::commands::lane::{LaneArgs, WindowServer};
 use crate::commands::store::create;
 use crate::commands::window::{self, WindowArgs};
-use crate::production::{LaneOptions, released, start_lane};
+use crate::production::{LaneOptions, start_lane, wait_until_released};
 use crate::report::Report;
 
-/// Lines of a sale, and at which of them a key is measured.
+/// The number of lines per sale, and the line ranges in which key presses are measured.
 const LINES: usize = 160;
 const MEASURED: [(usize, &str); 3] = [
     (10, "lines 1 to 10"),
@@ -40,13 +42,14 @@ const MEASURED: [(usize, &str); 3] = [
 const MEASURED_EACH: usize = 10;
 const CASHIER: &str = "101";
 const PIN: &str = "1357";
-/// As many as a search answers.
-const FOUND: usize = 30;
-/// A lane indexes its items soon after its start, and is at rest then.
+/// The number of results that a search returns.
+const SEARCH_RESULTS: usize = 30;
+/// The time after startup by which a lane has indexed its items and gone idle.
 const INDEXED_AFTER: Duration = Duration::from_secs(3);
 const RECORDS_PER_CHANGE: usize = 500;
-/// Looked for letter by letter. The hard ones come first: mistyped, never together, or not there at all.
-const WORDS: [&str; 15] = [
+/// Search terms, typed one character at a time. The hard cases come first: typos, words that never occur
+/// together, and words that do not occur at all.
+const SEARCH_TERMS: [&str; 15] = [
     "baked beans",
     "mild cheddar",
     "yogurt",
@@ -63,10 +66,10 @@ const WORDS: [&str; 15] = [
     "dark choc",
     "item 77",
 ];
-const SORTS: [&str; 8] = [
+const ADJECTIVES: [&str; 8] = [
     "Organic", "Dark", "Fresh", "Sliced", "Small", "Mild", "Smoked", "Red",
 ];
-const GOODS: [&str; 8] = [
+const PRODUCT_NAMES: [&str; 8] = [
     "bananas",
     "milk",
     "tomatoes",
@@ -79,43 +82,43 @@ const GOODS: [&str; 8] = [
 
 #[derive(Debug, Args)]
 pub struct BenchUiArgs {
-    /// Items of the store.
+    /// The number of items in the store.
     #[arg(long, default_value_t = 100_000)]
     pub items: usize,
-    /// Promotions that are in force.
+    /// The number of active promotions.
     #[arg(long, default_value_t = 1_000)]
     pub promotions: usize,
-    /// Sales of 160 lines.
+    /// The number of 160-line sales.
     #[arg(long, default_value_t = 10)]
     pub sales: usize,
-    /// Items of the index in which names are looked for.
+    /// The number of items in the search index.
     #[arg(long, default_value_t = 1_000_000)]
-    pub found_among: usize,
+    pub search_items: usize,
 }
 
 pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
-    let mut figures = vec![search_figure(args.found_among)];
+    let mut measurements = vec![measure_search(args.search_items)];
     let runtime = crate::commands::runtime()?;
     let temporary = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
-    let folder = temporary.path().join("lane-1");
+    let dir = temporary.path().join("lane-1");
     create(
-        &folder,
+        &dir,
         "Bench store".to_owned(),
         "Lane 1".to_owned(),
         None,
         None,
     )?;
-    let running = runtime.block_on(start_lane(&folder, &LaneOptions::default()))?;
-    say(&format!(
+    let running = runtime.block_on(start_lane(&dir, &LaneOptions::default()))?;
+    print_stage(&format!(
         "{} items, {} promotions",
         args.items, args.promotions
     ));
     let codes = runtime.block_on(fill(&running.lane, args))?;
-    say("keys");
+    print_stage("keys");
     let times = Times::default();
-    let mut hand = Hand {
+    let mut typist = Typist {
         handle: runtime.handle().clone(),
         lane: running.lane.clone(),
         codes,
@@ -123,34 +126,34 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
         typed_at: None,
         times: times.clone(),
     };
-    let types = move |context: &Context, lines| hand.next(context, lines);
+    let types = move |context: &Context, lines| typist.next(context, lines);
     let lane = LaneArgs {
-        dir: folder.clone(),
+        dir: dir.clone(),
         ..LaneArgs::default()
     };
     let server = runtime.block_on(WindowServer::start(&lane, Some(running)));
     let window = WindowArgs {
-        dir: folder.clone(),
+        dir: dir.clone(),
         ..WindowArgs::default()
     };
     window::show(&runtime, &window, types)?;
     runtime.block_on(server.close());
-    figures.extend(key_figures(
+    measurements.extend(key_measurements(
         &times.lock().unwrap_or_else(PoisonError::into_inner),
     ));
-    runtime.block_on(released(&folder));
-    figures.extend(runtime.block_on(starts(&folder))?);
+    runtime.block_on(wait_until_released(&dir));
+    measurements.extend(runtime.block_on(measure_startup(&dir))?);
     let json = json!({
         "ok": true, "bench": "ui", "machine": machine(), "items": args.items,
-        "promotions": args.promotions, "figures": figures,
+        "promotions": args.promotions, "measurements": measurements,
     });
-    Ok(Report::done(table(&figures), json))
+    Ok(Report::done(table(&measurements), json))
 }
 
-/// Puts items, promotions and a cashier into the store; answers what can be scanned.
+/// Loads items, promotions and a cashier into the store. Returns codes that can be scanned.
 async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
     let products = store(None)?.products;
-    let shelf = Shelf::of(&products, args.items);
+    let inventory = InMemoryCatalog::new(&products, args.items);
     let employee = Employee {
         id: CASHIER.into(),
         name: "Ada".to_owned(),
@@ -165,10 +168,15 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
         included: false,
         parts: Vec::new(),
     };
-    let promotions = workload::sparse(&products, args.promotions);
+    let promotions = workload::sparse_book(&products, args.promotions);
     let others = [Record::Tax(tax), Record::Employee(employee)];
     change(lane, others.into()).await?;
-    let items: Vec<Record> = shelf.items.values().cloned().map(Record::Item).collect();
+    let items: Vec<Record> = inventory
+        .items
+        .values()
+        .cloned()
+        .map(Record::Item)
+        .collect();
     for records in items.chunks(RECORDS_PER_CHANGE) {
         change(lane, records.to_vec()).await?;
     }
@@ -179,7 +187,7 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
     };
     command(lane, sign_in).await?;
     let sold = products.iter().take(LINES);
-    sold.map(|product| shelf.code_of(&product.id.as_str().into()))
+    sold.map(|product| inventory.code_of(&product.id.as_str().into()))
         .collect()
 }
 
@@ -200,17 +208,17 @@ async fn change(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
 
 async fn command(lane: &Lane, command: Command) -> anyhow::Result<()> {
     let request = api::CommandRequest { id: None, command };
-    let answer = lane.command(request).await;
-    answer
+    let response = lane.command(request).await;
+    response
         .map(drop)
         .map_err(|problem| anyhow::anyhow!("{}", problem.message()))
 }
 
-/// The line that a key made, and how long after it that was on the screen.
+/// For each key press, the line that it added and the time until that line was on the screen.
 type Times = Arc<Mutex<Vec<(usize, Duration)>>>;
 
-/// Types one item after the other, each as soon as the one before is on the screen.
-struct Hand {
+/// Types item codes one at a time, each as soon as the previous item is on the screen.
+struct Typist {
     handle: Handle,
     lane: Lane,
     codes: Vec<String>,
@@ -219,8 +227,8 @@ struct Hand {
     times: Times,
 }
 
-impl Hand {
-    /// What is typed once a frame with so many lines is on the screen.
+impl Typist {
+    /// Returns the input to send after a frame with `lines` lines has been shown.
     fn next(&mut self, context: &Context, lines: usize) -> Option<Vec<Event>> {
         if let Some(typed_at) = self.typed_at.take() {
             let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
@@ -233,7 +241,7 @@ impl Hand {
             }
             0 => {
                 self.sales -= 1;
-                // The window may not be ready for keys yet.
+                // Add the first line directly, because the window may not be ready for key presses yet.
                 self.command(Command::Scan {
                     code: self.codes[0].clone(),
                     quantity: None,
@@ -271,24 +279,25 @@ impl Hand {
     }
 }
 
-fn key_figures(times: &[(usize, Duration)]) -> Vec<Figure> {
-    let figures = MEASURED.map(|(last, which)| {
+fn key_measurements(times: &[(usize, Duration)]) -> Vec<Measurement> {
+    let measurements = MEASURED.map(|(last, which)| {
         let lines = last + 1 - MEASURED_EACH..=last;
         let times = times.iter().filter(|(line, _)| lines.contains(line));
         let times: Vec<Duration> = times.map(|(_, time)| *time).collect();
-        Figure::times(
+        Measurement::from_durations(
             format!("key → its line on the screen, {which}"),
             &times,
             None,
         )
     });
-    figures.into()
+    measurements.into()
 }
 
-/// From the start of the process to the first frame, what it uses then, and what while nothing happens.
-async fn starts(folder: &Path) -> anyhow::Result<Vec<Figure>> {
-    say("start of a lane with its window");
-    let mut lane = start_process(folder, &[]).await?;
+/// Measures the time from process start to the first frame, the memory use at that point, and the idle CPU
+/// use.
+async fn measure_startup(dir: &Path) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("lane startup with a window");
+    let mut lane = start_process(dir, &[]).await?;
     let (frames, mut memory) = first_frames(&mut lane).await?;
     tokio::time::sleep(INDEXED_AFTER).await;
     memory.extend(
@@ -312,25 +321,20 @@ async fn starts(folder: &Path) -> anyhow::Result<Vec<Figure>> {
     let used = lane.process.cpu_time().unwrap_or_default() - before;
     let used = 100.0 * used.as_secs_f64() / IDLE_FOR.as_secs_f64();
     let window_used = 100.0 * (of_window()? - window_before).div_duration_f64(IDLE_FOR);
-    let returns = window_returns(&lane.process).await?;
+    let returns = window_restart_times(&lane.process).await?;
     lane.process.close(SETTLE_LIMIT).await;
     Ok(vec![
-        Figure::times("window killed → back on the screen", &returns, None),
-        Figure::times("start → first frame on the screen", &frames, None),
-        Figure::of("resident memory with the window", "MB", memory, None),
-        Figure::of(
-            "processor used at rest, with the window",
-            "% core",
-            vec![used],
-            None,
-        ),
-        Figure::of("of that, by the window", "% core", vec![window_used], None),
+        Measurement::from_durations("window killed → back on the screen", &returns, None),
+        Measurement::from_durations("start → first frame on the screen", &frames, None),
+        Measurement::from_samples("resident memory with the window", "MB", memory, None),
+        Measurement::from_samples("idle CPU use, with the window", "% core", vec![used], None),
+        Measurement::from_samples("of that, by the window", "% core", vec![window_used], None),
     ])
 }
 
-/// How long each letter takes of words that somebody looks for.
-fn search_figure(items: usize) -> Figure {
-    say(&format!("names among {items} items"));
+/// Measures search latency for each character typed.
+fn measure_search(items: usize) -> Measurement {
+    print_stage(&format!("searching {items} items"));
     let mut index = ItemIndex::new(BookVersion(1));
     let blank = super::sale::item(
         &workload::Product {
@@ -342,10 +346,10 @@ fn search_figure(items: usize) -> Figure {
         0,
     );
     for n in 0..items {
-        let (sort, goods) = (SORTS[n % 8], GOODS[n / 8 % 8]);
+        let (sort, product_name) = (ADJECTIVES[n % 8], PRODUCT_NAMES[n / 8 % 8]);
         index.push(&Item {
             id: n.to_string().as_str().into(),
-            description: format!("{sort} {goods}, item {n}"),
+            description: format!("{sort} {product_name}, item {n}"),
             codes: vec![catalog::ItemCode::Gtin(catalog::Gtin(
                 4_000_000_000_000 + 7_919 * n as u64,
             ))],
@@ -353,15 +357,15 @@ fn search_figure(items: usize) -> Figure {
         });
     }
     let mut times = Vec::new();
-    for word in WORDS {
+    for word in SEARCH_TERMS {
         for end in 2..=word.len() {
             let started = Instant::now();
-            index.find(&word[..end], FOUND);
+            index.find(&word[..end], SEARCH_RESULTS);
             times.push(started.elapsed());
         }
     }
-    Figure::times(
-        format!("a letter more of a name among {items} items"),
+    Measurement::from_durations(
+        format!("search per keystroke in {items} items"),
         &times,
         None,
     )

@@ -1,5 +1,5 @@
-//! What a publication would change in a store that has taken everything from head office so far. What a store has
-//! imported by itself, head office does not know.
+//! Previews the changes that a publication would make in a store that has applied all earlier publications.
+//! The preview cannot account for a store's own imports, because head office does not know about them.
 
 use catalog::ImportSummary;
 use hq_http::HttpHqLink;
@@ -13,8 +13,8 @@ pub struct Preview {
 }
 
 impl Preview {
-    /// Replays what head office has published to a store.
-    pub async fn of(office: &HttpHqLink, store: StoreId) -> anyhow::Result<Preview> {
+    /// Builds a preview by replaying everything that head office has published to a store.
+    pub async fn load(office: &HttpHqLink, store: StoreId) -> anyhow::Result<Preview> {
         let mut preview = Preview::default();
         let lane = ledger::LaneId([0; 16]);
         let (name, lane_name, peer) = Default::default();
@@ -28,7 +28,7 @@ impl Preview {
         };
         ledger::apply(&mut preview.tables, 0, &create)?;
         while let Some(publication) = office.history(store, preview.last).await? {
-            preview.take(publication)?;
+            preview.apply_publication(publication)?;
             if preview.last.is_multiple_of(100) {
                 eprintln!("comparing with publication {} …", preview.last);
             }
@@ -36,9 +36,10 @@ impl Preview {
         Ok(preview)
     }
 
-    /// What these records change after all before them. The notes say what the store would leave out.
-    pub fn of_records(&mut self, records: Vec<HqRecord>) -> anyhow::Result<ImportSummary> {
-        self.take(HqPublication {
+    /// Applies these records on top of all earlier ones and summarizes the changes. The notes list the
+    /// records that the store would skip.
+    pub fn apply_records(&mut self, records: Vec<HqRecord>) -> anyhow::Result<ImportSummary> {
+        self.apply_publication(HqPublication {
             number: self.last + 1,
             author: String::new(),
             at_ms: 0,
@@ -46,15 +47,18 @@ impl Preview {
         })
     }
 
-    fn take(&mut self, publication: HqPublication) -> anyhow::Result<ImportSummary> {
+    fn apply_publication(&mut self, publication: HqPublication) -> anyhow::Result<ImportSummary> {
         let after = std::mem::replace(&mut self.last, publication.number);
-        let (proposal, mut summary) =
-            lane::vet::to_publish(publication, after, &StoreView::new(&self.tables))?;
+        let (proposal, mut summary) = lane::validation::publication_proposal(
+            publication,
+            after,
+            &StoreView::new(&self.tables),
+        )?;
         ledger::apply(&mut self.tables, self.last, &proposal)?;
-        if let Proposal::Publish { left_out, .. } = proposal {
-            let reasons = left_out.into_iter();
+        if let Proposal::Publish { skipped, .. } = proposal {
+            let reasons = skipped.into_iter();
             summary.notes.extend(
-                reasons.map(|reason| format!("Left out unless a store has the record: {reason}")),
+                reasons.map(|reason| format!("Skipped unless a store has the record: {reason}")),
             );
         }
         Ok(summary)

@@ -1,7 +1,8 @@
-//! `lanemesh hq publish` and `lanemesh hq publications`: head office's way down to its stores.
+//! `lanemesh hq publish` and `lanemesh hq publications`: distribute data from head office to its stores.
 //!
-//! Files are read here, as `lanemesh import` reads them; head office is sent records. What is larger
-//! than one publication goes up as several, in order, each of which takes effect by itself.
+//! Files are parsed locally, in the same way as by `lanemesh import`, and head office receives the resulting
+//! records. Data that is too large for one publication is sent as several, in order, and each takes effect on
+//! its own.
 
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use catalog::{Record, Settings};
 use clap::Args;
-use hq::{PublicationSummary, Publications, TakenByStore};
+use hq::{PublicationProgress, PublicationSummary, Publications};
 use hq_http::HttpHqLink;
 use lane_http::import::{ImportReport, ImportSource, read_records};
 use ledger::StoreId;
@@ -23,55 +24,57 @@ use serde_json::{Value, json};
 use wire::{HQ_PUBLICATION_RECORDS_MAX, HqPublish, HqRecord};
 
 use super::preview::Preview;
-use crate::commands::import::{confirm, content, describe, kind_of, read_map};
+use crate::commands::import::{confirm, describe, kind_of, read_content, read_map};
 use crate::production::SystemRandom;
 use crate::report::{Exit, Report};
 
-/// The bytes of records of one publication, so that it gets through a slow line; one record may have
-/// more.
+/// The maximum size of a publication's records, so that it gets through a slow connection. A single record
+/// may exceed it.
 const PUBLICATION_BYTES: usize = 256 * 1024;
 
-/// How long head office may take for one answer.
-const ANSWER_MAX: Duration = Duration::from_secs(30);
+/// The timeout for a request to head office.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Which head office.
+/// The arguments that identify a head office.
 #[derive(Debug, Args)]
 pub struct HeadOfficeArgs {
-    /// Its address, such as http://hq.example:7800.
+    /// The URL of head office, such as http://hq.example:7800.
     #[arg(long = "to", value_name = "URL")]
     pub url: String,
-    /// File with its token, `hq-token` in its folder.
+    /// The file that contains head office's token (`hq-token` in its data directory).
     #[arg(long)]
     pub token_file: PathBuf,
 }
 
 #[derive(Debug, Args)]
 pub struct PublishArgs {
-    /// Files as `lanemesh import` takes them; they take effect in this order.
+    /// The files to publish, in any format that `lanemesh import` accepts. They take effect in the order
+    /// given.
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
     #[command(flatten)]
     pub office: HeadOfficeArgs,
-    /// A store's id, as `lanemesh status --json` shows it; may be repeated [default: every store, also
-    /// those that are created later].
+    /// Publish only to the store with this id, as shown by `lanemesh status --json`. Can be repeated
+    /// [default: all stores, including future ones].
     #[arg(long, value_name = "ID")]
     pub store: Vec<String>,
-    /// What every file holds, as for `lanemesh import` [default: by header or name].
+    /// The kind of data in all the files, as for `lanemesh import` [default: inferred from each file's header
+    /// or name].
     #[arg(long)]
     pub kind: Option<String>,
-    /// The currency of prices [default: that of a settings file before them, or USD].
+    /// The currency of prices [default: the currency in a preceding settings file, or else USD].
     #[arg(long)]
     pub currency: Option<Currency>,
-    /// What columns mean, as for `lanemesh import`.
+    /// A file that maps columns to fields, as for `lanemesh import`.
     #[arg(long, value_name = "FILE")]
     pub map: Option<PathBuf>,
-    /// Who publishes, for people.
+    /// The author's name, as shown in the list of publications.
     #[arg(long, default_value = "head office")]
     pub author: String,
-    /// Say what would change against what was published before, and publish nothing.
+    /// Show the changes compared with earlier publications, without publishing anything.
     #[arg(long)]
     pub dry_run: bool,
-    /// Do not ask before many records change or any loses something.
+    /// Do not ask for confirmation before changing many records or clearing any field.
     #[arg(long)]
     pub yes: bool,
 }
@@ -80,16 +83,21 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
     crate::commands::check_name(&args.author)?;
     let stores = stores(&args.store)?;
     let (records, mut reports) = read(args)?;
-    if let Some(reason) = records.iter().flatten().find_map(lane::vet::card_data) {
+    if let Some(reason) = records
+        .iter()
+        .flatten()
+        .find_map(lane::validation::card_data_error)
+    {
         anyhow::bail!(reason);
     }
-    // Each file by itself, so that its rows are merged with what the files before it said.
+    // Publish each file separately, so that its rows are merged with the results of the earlier files.
     let files = records
         .iter()
-        .map(|file| cut(file))
+        .map(|file| split_into_publications(file))
         .collect::<anyhow::Result<Vec<_>>>()?;
-    let office = HeadOffice::new(&args.office)?;
-    // A store that no publication names has what was published to all.
+    let office = HeadOfficeClient::new(&args.office)?;
+    // Without `--store`, preview against an unused store id, which has only the publications addressed to all
+    // stores.
     let store = stores
         .iter()
         .flatten()
@@ -97,11 +105,11 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
         .copied()
         .unwrap_or(StoreId([0xff; 16]));
     let link = HttpHqLink::new(&office.url, &office.token)?;
-    let preview = office.runtime.block_on(Preview::of(&link, store));
+    let preview = office.runtime.block_on(Preview::load(&link, store));
     let mut preview = preview.context("nothing was published")?;
     for (parts, report) in files.iter().zip(&mut reports) {
         for records in parts {
-            report.summary.add(preview.of_records(records.clone())?);
+            report.summary.add(preview.apply_records(records.clone())?);
         }
     }
     if args.dry_run {
@@ -121,30 +129,35 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
             stores: stores.clone(),
             records,
         };
-        let number = office.publish(&publish).with_context(|| match &numbers[..] {
-            [] => "nothing is known to be published: `lanemesh hq publications` lists what is"
-                .to_owned(),
-            done => format!(
-                "only {} of {count} parts are known to be published (numbers {} to {}); publish \
-                 the files again",
-                done.len(),
-                done[0],
-                done[done.len() - 1]
-            ),
-        })?;
+        let number = office
+            .publish(&publish)
+            .with_context(|| match &numbers[..] {
+                [] => {
+                    "no publication was confirmed: run `lanemesh hq publications` to see what was \
+             published"
+                        .to_owned()
+                }
+                done => format!(
+                    "only {} of {count} parts were confirmed as published (numbers {} to {}); \
+                 publish the files again",
+                    done.len(),
+                    done[0],
+                    done[done.len() - 1]
+                ),
+            })?;
         numbers.push(number);
     }
     Ok(report(args, &numbers, reports))
 }
 
-/// What was published, and what of each file was left out.
+/// Reports what was published and which rows of each file were skipped.
 fn report(args: &PublishArgs, numbers: &[u64], reports: Vec<ImportReport>) -> Report {
     let text = match (numbers.first(), numbers.last()) {
         (Some(first), Some(last)) if first == last => format!("Published as number {first}."),
         (Some(first), Some(last)) => format!("Published as numbers {first} to {last}."),
         _ => "Nothing was published.".to_owned(),
     };
-    let left_out: u64 = reports.iter().map(|report| report.rows_left_out).sum();
+    let skipped: u64 = reports.iter().map(|report| report.rows_skipped).sum();
     let mut lines = vec![text];
     for (file, report) in args.files.iter().zip(&reports) {
         lines.push(describe(
@@ -159,10 +172,10 @@ fn report(args: &PublishArgs, numbers: &[u64], reports: Vec<ImportReport>) -> Re
     }
     Report {
         text: lines.join("\n"),
-        json: json!({ "ok": left_out == 0, "numbers": numbers, "files": reports }),
-        exit: match left_out {
+        json: json!({ "ok": skipped == 0, "numbers": numbers, "files": reports }),
+        exit: match skipped {
             0 => Exit::Done,
-            _ => Exit::RowsLeftOut,
+            _ => Exit::RowsSkipped,
         },
     }
 }
@@ -173,7 +186,7 @@ fn stores(ids: &[String]) -> anyhow::Result<Option<Vec<StoreId>>> {
     Ok((!parsed.is_empty()).then_some(parsed))
 }
 
-/// The records of each file, in order.
+/// Reads the records of each file, in order.
 fn read(args: &PublishArgs) -> anyhow::Result<(Vec<Vec<Record>>, Vec<ImportReport>)> {
     let mut currency = args.currency.unwrap_or(Settings::default().currency);
     let (mut records, mut reports) = (Vec::new(), Vec::new());
@@ -181,12 +194,12 @@ fn read(args: &PublishArgs) -> anyhow::Result<(Vec<Vec<Record>>, Vec<ImportRepor
         let (found, report) = read_file(args, file, currency)
             .with_context(|| format!("nothing was published, because of {}", file.display()))?;
         for record in &found {
-            if let (Record::SomeSettings(text), None) = (record, args.currency) {
+            if let (Record::SettingsPatch(text), None) = (record, args.currency) {
                 let so_far = Settings {
                     currency,
                     ..Settings::default()
                 };
-                currency = lane::vet::merged_settings(&so_far, text)
+                currency = lane::validation::merged_settings(&so_far, text)
                     .map_or(currency, |(merged, _)| merged.currency);
             }
         }
@@ -201,7 +214,7 @@ fn read_file(
     file: &Path,
     currency: Currency,
 ) -> anyhow::Result<(Vec<Record>, ImportReport)> {
-    let bytes = content(file)?;
+    let bytes = read_content(file)?;
     let source = ImportSource {
         kind: args.kind.clone().or_else(|| kind_of(file)),
         author: args.author.clone(),
@@ -212,8 +225,8 @@ fn read_file(
     Ok(read_records(&source, currency, Arc::new(SystemRandom))?)
 }
 
-/// Cuts records into publications.
-fn cut(records: &[Record]) -> anyhow::Result<Vec<Vec<HqRecord>>> {
+/// Splits records into publications.
+fn split_into_publications(records: &[Record]) -> anyhow::Result<Vec<Vec<HqRecord>>> {
     let mut parts: Vec<Vec<HqRecord>> = Vec::new();
     let mut bytes = 0;
     for record in records {
@@ -233,7 +246,7 @@ fn cut(records: &[Record]) -> anyhow::Result<Vec<Vec<HqRecord>>> {
 }
 
 pub fn publications(args: &HeadOfficeArgs) -> anyhow::Result<Report> {
-    let listed: Publications = HeadOffice::new(args)?.publications()?;
+    let listed: Publications = HeadOfficeClient::new(args)?.publications()?;
     let mut lines: Vec<String> = listed.publications.iter().map(publication_line).collect();
     if lines.is_empty() {
         lines.push("Nothing was published.".to_owned());
@@ -264,24 +277,24 @@ fn publication_line(publication: &PublicationSummary) -> String {
     format!("{number:>6}  {records} records by {author}, for {stores}")
 }
 
-fn store_line(store: &TakenByStore) -> String {
+fn store_line(store: &PublicationProgress) -> String {
     let name = match store.name.as_str() {
         "" => "a store that has sent nothing yet",
         name => name,
     };
-    let stands = match (store.taken, store.last) {
+    let progress = match (store.applied, store.last) {
         (taken, last) if taken > last => format!(
-            "has taken {taken}, of which head office knows nothing: were its books restored from a \
-             backup, publish again"
+            "has applied {taken}, which head office does not know about: if head office was \
+             restored from a backup, publish again"
         ),
-        (taken, last) if taken == last => format!("has taken all up to {taken}"),
-        (taken, last) => format!("has taken {taken}, and {last} waits for it"),
+        (taken, last) if taken == last => format!("is up to date at {taken}"),
+        (taken, last) => format!("has applied {taken}; {last} is pending"),
     };
-    format!("{name} ({}): {stands}", store.store)
+    format!("{name} ({}): {progress}", store.store)
 }
 
-/// A head office at an address.
-struct HeadOffice {
+/// An HTTP client for head office.
+struct HeadOfficeClient {
     runtime: tokio::runtime::Runtime,
     http: reqwest::Client,
     url: String,
@@ -293,16 +306,18 @@ struct Published {
     number: u64,
 }
 
-impl HeadOffice {
-    fn new(args: &HeadOfficeArgs) -> anyhow::Result<HeadOffice> {
+impl HeadOfficeClient {
+    fn new(args: &HeadOfficeArgs) -> anyhow::Result<HeadOfficeClient> {
         let token = std::fs::read_to_string(&args.token_file);
         let token = token.with_context(|| {
             let file = args.token_file.display();
-            format!("head office's token in {file} cannot be read")
+            format!("cannot read head office's token from {file}")
         })?;
-        Ok(HeadOffice {
+        Ok(HeadOfficeClient {
             runtime: crate::commands::runtime()?,
-            http: reqwest::Client::builder().timeout(ANSWER_MAX).build()?,
+            http: reqwest::Client::builder()
+                .timeout(REQUEST_TIMEOUT)
+                .build()?,
             url: args.url.trim_end_matches('/').to_owned(),
             token: token.trim().to_owned(),
         })
@@ -310,30 +325,30 @@ impl HeadOffice {
 
     fn publish(&self, publish: &HqPublish) -> anyhow::Result<u64> {
         let request = self.http.post(format!("{}/v1/publications", self.url));
-        let published: Published = self.answer(request.body(wire::encode(publish)?))?;
+        let published: Published = self.send(request.body(wire::encode(publish)?))?;
         Ok(published.number)
     }
 
     fn publications(&self) -> anyhow::Result<Publications> {
-        self.answer(self.http.get(format!("{}/v1/publications", self.url)))
+        self.send(self.http.get(format!("{}/v1/publications", self.url)))
     }
 
-    fn answer<T: DeserializeOwned>(&self, request: RequestBuilder) -> anyhow::Result<T> {
+    fn send<T: DeserializeOwned>(&self, request: RequestBuilder) -> anyhow::Result<T> {
         let request = request.bearer_auth(&self.token);
         self.runtime.block_on(async {
-            let answer = request.send().await;
-            read_answer(answer.with_context(|| format!("{} does not answer", self.url))?).await
+            let response = request.send().await;
+            read_response(response.with_context(|| format!("{} does not respond", self.url))?).await
         })
     }
 }
 
-async fn read_answer<T: DeserializeOwned>(answer: Response) -> anyhow::Result<T> {
-    let status = answer.status();
-    let bytes = answer.bytes().await?;
+async fn read_response<T: DeserializeOwned>(response: Response) -> anyhow::Result<T> {
+    let status = response.status();
+    let bytes = response.bytes().await?;
     if status.is_success() {
-        return serde_json::from_slice(&bytes).context("the answer is not that of a head office");
+        return serde_json::from_slice(&bytes).context("the response is not from a head office");
     }
-    let said: Value = serde_json::from_slice(&bytes).unwrap_or_default();
-    let said = said["error"].as_str().unwrap_or_default();
-    bail!("head office answered {status}. {said}")
+    let body: Value = serde_json::from_slice(&bytes).unwrap_or_default();
+    let body = body["error"].as_str().unwrap_or_default();
+    bail!("head office answered {status}. {body}")
 }

@@ -1,9 +1,9 @@
-//! The first start of a register: its folder holds no lane yet, or nobody works in its store.
+//! First-time setup, for when the data directory has no lane yet or the store has no employees.
 
 use std::path::PathBuf;
 
 use anyhow::bail;
-use api::{FirstGoods, FirstRun, Query, QueryReply};
+use api::{FirstRun, InitialCatalog, Query, QueryReply};
 use catalog::{Employee, Record, Reference, Role, Settings, TaxCategory};
 use demo::sample;
 use jiff::tz::TimeZone;
@@ -18,21 +18,22 @@ use crate::commands::join::{JoinArgs, join_store};
 use crate::commands::store;
 use crate::production::{RunningLane, start_lane};
 
-/// Who begins a shop has the first number.
+/// The employee number of the person who sets up the store.
 const FIRST_EMPLOYEE: &str = "1";
 const FIRST_LANE: &str = "Lane 1";
-/// How long to look for the other lanes of a store, in seconds.
+/// The time to spend searching for a store's other lanes, in seconds.
 const JOIN_LIMIT_S: u64 = 30;
-/// What of the sample store is taken as goods, each after those that it refers to.
-const SAMPLE_GOODS: [&str; 4] = ["departments", "items", "customers", "promotions"];
+/// The sample files to import, ordered so that each comes after the files it refers to.
+const SAMPLE_FILES: [&str; 4] = ["departments", "items", "customers", "promotions"];
 
-/// Money, time and taxes of a country.
+/// A country's currency, time zone and taxes.
 struct Country {
     code: &'static str,
     currency: &'static str,
-    /// Where the machine does not know its own.
+    /// The fallback for when the machine has no time zone configured.
     time_zone: &'static str,
-    /// In percent, contained in prices; none where it is added to them and differs from place to place.
+    /// The standard and reduced tax rates in percent, included in prices. `None` if tax is added to prices
+    /// and varies by location.
     tax: Option<(&'static str, &'static str)>,
 }
 
@@ -50,7 +51,7 @@ const fn country(
     }
 }
 
-/// The standard and the reduced rate of value added tax on food, as of 2026.
+/// The supported countries, with their standard VAT rate and their reduced rate for food as of 2026.
 const COUNTRIES: [Country; 10] = [
     country("US", "USD", "America/New_York", None),
     country("CA", "CAD", "America/Toronto", None),
@@ -64,25 +65,25 @@ const COUNTRIES: [Country; 10] = [
     country("MX", "MXN", "America/Mexico_City", Some(("16", "0"))),
 ];
 
-/// Whether a folder holds no lane yet.
-pub fn is_empty(folder: &std::path::Path) -> bool {
-    !folder.join(LANE_FILE).exists()
+/// Returns whether a data directory has no lane yet.
+pub fn is_empty(dir: &std::path::Path) -> bool {
+    !dir.join(LANE_FILE).exists()
 }
 
-/// What has to be done first at a lane, if anything.
-pub fn needed(lane: Option<&Lane>) -> Option<FirstRun> {
+/// Returns the setup step that a lane needs, if any.
+pub fn required_step(lane: Option<&Lane>) -> Option<FirstRun> {
     let Some(lane) = lane else {
         return Some(FirstRun::NoLane);
     };
     let people = lane.read(|tables| StoreView::new(tables).employees());
-    // A lane that has joined is told of them in a moment.
+    // Only the first lane needs setup. A lane that has joined will receive the employees shortly.
     let is_first = lane.identity().number == 1;
     let nobody = people.is_ok_and(|people| people.is_empty());
-    (is_first && nobody).then_some(FirstRun::NoPeople)
+    (is_first && nobody).then_some(FirstRun::NoEmployees)
 }
 
-/// Makes the folder a lane, of a new store or of one that there is.
-pub async fn begin(args: &LaneArgs, query: &Query) -> anyhow::Result<RunningLane> {
+/// Creates a lane in the data directory, either for a new store or by joining an existing one.
+pub async fn create_or_join(args: &LaneArgs, query: &Query) -> anyhow::Result<RunningLane> {
     match query {
         Query::SetUp { name, .. } => {
             store::create(&args.dir, name.clone(), FIRST_LANE.to_owned(), None, None)?;
@@ -98,36 +99,37 @@ pub async fn begin(args: &LaneArgs, query: &Query) -> anyhow::Result<RunningLane
             };
             join_store(&join).await?;
         }
-        _ => bail!("this register belongs to no store yet"),
+        _ => bail!("this register does not belong to a store yet"),
     }
     Ok(start_lane(&args.dir, &args.options).await?)
 }
 
-/// Gives a new store its money, time and taxes, the person who begins it, and its first goods.
+/// Sets up a new store's currency, time zone, taxes, first manager and initial items.
 pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     let Query::SetUp {
         name,
         country,
         language,
         tax_percent,
-        person,
+        manager_name,
         pin,
-        goods,
+        catalog,
     } = query
     else {
         return Ok(QueryReply::Joined);
     };
-    // A lane that has lost its state knows of nobody either, until it has caught up.
+    // A lane that has lost its state also has no employees until it has caught up, so ask whether the store
+    // really has none.
     if lane.authorize(&lane::Authorization::None).await.is_err() {
-        bail!("this store is set up already, or this register is still catching up with it");
+        bail!("this store is already set up, or this register is still catching up with it");
     }
-    if !Employee::may_have_pin(&pin.0) {
+    if !Employee::is_valid_pin(&pin.0) {
         bail!("a PIN has 4 to 8 digits");
     }
     let known = COUNTRIES.iter().find(|known| known.code == country);
     let country = known.unwrap_or(&COUNTRIES[0]);
     let here = TimeZone::system();
-    // A machine at UTC was never told where it is.
+    // A machine on UTC has probably never had its time zone configured.
     let here = here
         .iana_name()
         .filter(|name| name.contains('/') && !name.starts_with("Etc/"));
@@ -137,7 +139,7 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
         currency: country.currency.parse()?,
         time_zone: here.unwrap_or(country.time_zone).to_owned(),
         language,
-        // Where the smallest coins are gone.
+        // These countries have withdrawn their smallest coins.
         cash_rounding_minor: match country.code {
             "CA" | "CH" | "IE" => 5,
             "MX" => 10,
@@ -147,7 +149,7 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     };
     let employee = Employee {
         id: FIRST_EMPLOYEE.into(),
-        name: person,
+        name: manager_name,
         role: Role::Manager,
         pin_hash: pins::hash(&pin.0, lane.providers().random.as_ref()),
         left: false,
@@ -156,10 +158,10 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     let id = employee.id.clone();
     let mut records = vec![Record::Settings(settings)];
     records.extend(taxes.into_iter().map(Record::Tax));
-    // Whoever can sign in finds all else done.
+    // Add the employee last, so that everything else is ready by the time anyone can sign in.
     change(lane, records).await?;
-    if goods == FirstGoods::Sample {
-        for kind in SAMPLE_GOODS {
+    if catalog == InitialCatalog::Sample {
+        for kind in SAMPLE_FILES {
             let source = ImportSource {
                 kind: Some(kind.to_owned()),
                 author: FIRST_EMPLOYEE.to_owned(),
@@ -173,7 +175,7 @@ pub async fn set_up(lane: &Lane, query: Query) -> anyhow::Result<QueryReply> {
     Ok(QueryReply::SetUp { employee: id })
 }
 
-/// The taxes that goods name, whatever the country.
+/// Returns the tax categories that the sample items refer to, with the country's rates.
 fn taxes(country: &Country, percent: Option<&str>) -> anyhow::Result<Vec<TaxCategory>> {
     let standard = percent.unwrap_or("0");
     let (standard, reduced) = country.tax.unwrap_or((standard, "0"));
@@ -215,7 +217,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_country_has_money_time_and_taxes() {
+    fn every_country_has_a_valid_currency_time_zone_and_taxes() {
         for country in &COUNTRIES {
             let code = country.code;
             assert!(

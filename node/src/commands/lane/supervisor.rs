@@ -1,6 +1,7 @@
-//! `lanemesh lane --window`: runs the lane and its window as two processes, and restarts whichever crashes.
+//! `lanemesh lane --window`: runs the lane and its window as two processes, and restarts whichever one
+//! crashes.
 //!
-//! The sale lives in the lane and what is being typed in the window, so each survives the other's death.
+//! The lane holds the sale and the window holds the current input, so each survives a crash of the other.
 
 use std::io;
 use std::process::{ExitStatus, Stdio};
@@ -13,15 +14,16 @@ use tokio::process::Command;
 use tokio::sync::watch;
 
 use super::{LaneArgs, first_run};
-use crate::commands::asked_to_stop;
+use crate::commands::shutdown_requested;
 use crate::report::Report;
 
-/// A process that crashes this soon after its start, this many times in a row, is given up.
-const SHORT_LIFE: Duration = Duration::from_secs(1);
-const SHORT_LIVES_MAX: u32 = 10;
+/// The supervisor gives up on a process that crashes within `QUICK_CRASH_TIME` of starting
+/// `QUICK_CRASHES_MAX` times in a row.
+const QUICK_CRASH_TIME: Duration = Duration::from_secs(1);
+const QUICK_CRASHES_MAX: u32 = 10;
 /// The exit code of a Rust program that panicked.
-const PANICKED: i32 = 101;
-/// How long a process may take to close before it is killed, which loses nothing.
+const PANIC_EXIT_CODE: i32 = 101;
+/// The time that a process has to exit before it is killed. Killing it loses no data.
 const CLOSE_LIMIT: Duration = Duration::from_secs(20);
 
 pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
@@ -36,10 +38,10 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         .args(json.then_some("--json"))
         .stdout(io::stderr());
     let stop = watch::Sender::new(false);
-    let asked = stop.clone();
+    let stop_sender = stop.clone();
     tokio::spawn(async move {
-        asked_to_stop().await;
-        asked.send_replace(true);
+        shutdown_requested().await;
+        stop_sender.send_replace(true);
     });
     let lane = async {
         let ended = keep_running("lane", lane, &stop).await;
@@ -50,34 +52,35 @@ pub async fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         let ended = keep_running("window", window, &stop).await;
         let closed = ended.is_ok_and(|status| status.success()) || *stop.borrow();
         if !closed && !first_run::is_empty(&args.dir) {
-            eprintln!("no window: the lane goes on without one.");
+            eprintln!("no window: the lane keeps running without one.");
             return true;
         }
         stop.send_replace(true);
         closed
     };
     let (lane, window) = tokio::join!(lane, window);
-    let lane = lane.context("the lane's process was not started")?;
-    // Each has printed its own report.
-    Ok(Report::checked(
+    let lane = lane.context("cannot start the lane's process")?;
+    // Each child has already printed its own report.
+    Ok(Report::from_check(
         lane.success() && window,
         String::new(),
         Value::Null,
     ))
 }
 
-/// Runs a process until it ends of its own accord, keeps crashing, or `stop` is set.
+/// Runs a process, restarting it after crashes, until it exits on its own, crashes repeatedly, or `stop` is
+/// set.
 async fn keep_running(
     name: &str,
     mut command: Command,
     stop: &watch::Sender<bool>,
 ) -> io::Result<ExitStatus> {
     command.stdin(Stdio::piped()).kill_on_drop(true);
-    // Ctrl-C is for this process, which closes the others.
+    // Use a separate process group so that Ctrl-C reaches only the supervisor, which then stops its children.
     #[cfg(unix)]
     command.process_group(0);
     let mut stop = stop.subscribe();
-    let mut short_lives = 0;
+    let mut quick_crashes = 0;
     loop {
         let (started, mut child) = (Instant::now(), command.spawn()?);
         let lifeline = child.stdin.take();
@@ -89,15 +92,15 @@ async fn keep_running(
             drop(lifeline);
             return tokio::time::timeout(CLOSE_LIMIT, child.wait()).await?;
         };
-        short_lives = if started.elapsed() < SHORT_LIFE {
-            short_lives + 1
+        quick_crashes = if started.elapsed() < QUICK_CRASH_TIME {
+            quick_crashes + 1
         } else {
             0
         };
-        let crashed = status.code().is_none_or(|code| code == PANICKED);
-        if !crashed || short_lives == SHORT_LIVES_MAX {
+        let crashed = status.code().is_none_or(|code| code == PANIC_EXIT_CODE);
+        if !crashed || quick_crashes == QUICK_CRASHES_MAX {
             return Ok(status);
         }
-        eprintln!("The {name} ended ({status}) and is being restarted.");
+        eprintln!("The {name} exited ({status}) and is being restarted.");
     }
 }

@@ -1,13 +1,14 @@
-//! The lane's side of its checkout window. The lane itself may begin there: see [`first_run`].
+//! The lane's side of the connection to its checkout window. The window may also be used to create the lane:
+//! see [`first_run`].
 
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use api::{CommandRequest, Problem, Query, QueryReply, Ticket, Update};
+use api::{CommandRequest, LaneProblem, Query, QueryReply, RequestId, Update};
 use catalog::Reference;
-use lane::{Lane, report_names, z_on_paper};
+use lane::{Lane, report_names, z_report_document};
 use ledger::StoreView;
 use sale::Event;
 use tokio::net::{TcpListener, TcpStream};
@@ -19,10 +20,10 @@ use super::{LaneArgs, first_run};
 use crate::commands::window::link::{self, LinkAddress, LinkReader, LinkWriter, WindowRequest};
 use crate::production::RunningLane;
 
-/// The pause after the system could not accept a connection.
-const ACCEPT_AGAIN_AFTER: Duration = Duration::from_millis(100);
+/// The pause after a failure to accept a connection.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// Serves windows, and owns the lane meanwhile.
+/// Serves windows, and owns the lane while doing so.
 pub struct WindowServer {
     host: Arc<Host>,
     accepting: Option<JoinHandle<()>>,
@@ -30,19 +31,21 @@ pub struct WindowServer {
 
 struct Host {
     args: LaneArgs,
-    /// A window has sent its answers of the first run, and the reply to them ends it.
-    was_asked_to_begin: AtomicBool,
+    /// Set once a window has submitted first-time setup. The reply to that request then ends the setup, so no
+    /// separate update is needed.
+    setup_requested: AtomicBool,
     lane: watch::Sender<Option<Lane>>,
-    /// Locked while a lane begins, so that it begins once.
+    /// Locked while a lane is being created, so that it is created only once.
     running: Mutex<Option<RunningLane>>,
 }
 
 impl WindowServer {
-    /// A lane that cannot serve windows says so and sells on through its API.
+    /// Starts the server. If it cannot listen, it prints a warning and the lane remains usable through its
+    /// API.
     pub async fn start(args: &LaneArgs, running: Option<RunningLane>) -> WindowServer {
         let host = Arc::new(Host {
             args: args.clone(),
-            was_asked_to_begin: AtomicBool::new(false),
+            setup_requested: AtomicBool::new(false),
             lane: watch::Sender::new(running.as_ref().map(|running| running.lane.clone())),
             running: Mutex::new(running),
         });
@@ -54,7 +57,7 @@ impl WindowServer {
         WindowServer { host, accepting }
     }
 
-    /// Disconnects the windows, which keep what is unanswered, and closes the lane.
+    /// Disconnects the windows, which keep their unanswered requests, and closes the lane.
     pub async fn close(self) {
         self.accepting.iter().for_each(JoinHandle::abort);
         if let Some(running) = self.host.running.lock().await.take() {
@@ -69,7 +72,7 @@ impl Host {
         loop {
             match listener.accept().await {
                 Ok((stream, _)) => drop(windows.spawn(self.clone().serve(stream, address))),
-                Err(_) => tokio::time::sleep(ACCEPT_AGAIN_AFTER).await,
+                Err(_) => tokio::time::sleep(ACCEPT_RETRY_DELAY).await,
             }
             while windows.try_join_next().is_some() {}
         }
@@ -77,44 +80,47 @@ impl Host {
 
     async fn serve(self: Arc<Self>, stream: TcpStream, address: LinkAddress) -> io::Result<()> {
         let (reader, writer) = link::accept(stream, address).await?;
-        let (answers, outbox) = unbounded_channel();
+        let (responses, outbox) = unbounded_channel();
         let (commands, queue) = unbounded_channel();
-        // A task of its own: what a window sent is carried out even if the window dies.
-        tokio::spawn(self.clone().carry_out(queue, answers.clone()));
+        // Run commands in a separate task, so that they are executed even if the window dies.
+        tokio::spawn(self.clone().execute_commands(queue, responses.clone()));
         tokio::select! {
-            ended = self.listen(reader, commands, answers) => ended,
-            ended = self.tell(writer, outbox) => ended,
+            ended = self.receive_requests(reader, commands, responses) => ended,
+            ended = self.send_updates(writer, outbox) => ended,
         }
     }
 
-    async fn listen(
+    async fn receive_requests(
         self: &Arc<Self>,
         mut reader: LinkReader,
-        commands: UnboundedSender<(Ticket, CommandRequest)>,
-        answers: UnboundedSender<Update>,
+        commands: UnboundedSender<(RequestId, CommandRequest)>,
+        responses: UnboundedSender<Update>,
     ) -> io::Result<()> {
         loop {
             match reader.receive().await? {
-                WindowRequest::Command(ticket, request) => drop(commands.send((ticket, request))),
-                WindowRequest::Query(ticket, query) => {
-                    let (host, answers) = (self.clone(), answers.clone());
+                WindowRequest::Command(request_id, request) => {
+                    drop(commands.send((request_id, request)))
+                }
+                WindowRequest::Query(request_id, query) => {
+                    let (host, responses) = (self.clone(), responses.clone());
                     tokio::spawn(async move {
-                        let reply = host.ask(query).await;
-                        let _ = answers.send(Update::Reply { ticket, reply });
+                        let reply = host.handle_query(query).await;
+                        let _ = responses.send(Update::Reply { request_id, reply });
                     });
                 }
             }
         }
     }
 
-    /// Sends every new view, and always before the answer that led to it.
-    async fn tell(
+    /// Sends updates to the window. A new view is always sent before the response to the command that caused
+    /// it.
+    async fn send_updates(
         &self,
         mut writer: LinkWriter,
         mut outbox: UnboundedReceiver<Update>,
     ) -> io::Result<()> {
         let mut begun = self.lane.subscribe();
-        let mut first = first_run::needed(self.lane().ok().as_ref());
+        let mut first = first_run::required_step(self.lane().ok().as_ref());
         if let Some(first) = first {
             writer.send(&Update::FirstRun(first)).await?;
         }
@@ -128,9 +134,9 @@ impl Host {
                 Some(update) = outbox.recv() => writer.send(&update).await?,
             }
         };
-        // Ends with this connection.
+        // Dropping `tasks` aborts the task when this connection ends.
         let (mut tasks, searched) = (JoinSet::new(), lane.clone());
-        tasks.spawn(async move { searched.keep_search_ready().await });
+        tasks.spawn(async move { searched.maintain_search_index().await });
         let (mut view, mut events) = (lane.view(), lane.events());
         view.mark_changed();
         loop {
@@ -141,18 +147,18 @@ impl Host {
                     None
                 }
                 Some(update) = outbox.recv() => Some(update),
-                Ok(happened) = events.recv() => news(&lane, &happened.event),
+                Ok(recorded) = events.recv() => update_for_event(&lane, &recorded.event),
             };
             if view.has_changed().unwrap_or(false) {
                 let now = Arc::clone(&view.borrow_and_update());
                 writer.send(&Update::View(now)).await?;
             }
-            // Staff may also come by an import, as in the demo. Then there is nothing left to ask.
+            // Employees can also arrive through an import, as in the demo. Setup is then no longer needed.
             let has_ended = first
-                .take_if(|_| first_run::needed(Some(&lane)).is_none())
+                .take_if(|_| first_run::required_step(Some(&lane)).is_none())
                 .is_some();
-            if has_ended && !self.was_asked_to_begin.load(Ordering::SeqCst) {
-                writer.send(&Update::FirstRunOver).await?;
+            if has_ended && !self.setup_requested.load(Ordering::SeqCst) {
+                writer.send(&Update::FirstRunFinished).await?;
             }
             if let Some(update) = update {
                 writer.send(&update).await?;
@@ -160,70 +166,71 @@ impl Host {
         }
     }
 
-    /// One command after the other, so that fast scans keep their order.
-    async fn carry_out(
+    /// Executes commands one at a time, so that rapid scans stay in order.
+    async fn execute_commands(
         self: Arc<Self>,
-        mut queue: UnboundedReceiver<(Ticket, CommandRequest)>,
-        answers: UnboundedSender<Update>,
+        mut queue: UnboundedReceiver<(RequestId, CommandRequest)>,
+        responses: UnboundedSender<Update>,
     ) {
-        while let Some((ticket, request)) = queue.recv().await {
-            let answer = match self.lane() {
+        while let Some((request_id, request)) = queue.recv().await {
+            let result = match self.lane() {
                 Ok(lane) => {
-                    let answer = lane.command(request).await;
-                    lane.shown().await;
-                    answer
+                    let result = lane.command(request).await;
+                    lane.fresh_view().await;
+                    result
                 }
                 Err(problem) => Err(problem),
             };
-            let _ = answers.send(Update::Answer { ticket, answer });
+            let _ = responses.send(Update::CommandResult { request_id, result });
         }
     }
 
-    fn lane(&self) -> Result<Lane, Problem> {
+    fn lane(&self) -> Result<Lane, LaneProblem> {
         let lane = self.lane.borrow().clone();
-        lane.ok_or_else(|| unavailable("This register belongs to no store yet."))
+        lane.ok_or_else(|| unavailable("This register does not belong to a store yet."))
     }
 
-    async fn ask(&self, query: Query) -> Result<QueryReply, Problem> {
+    async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
         if matches!(query, Query::SetUp { .. } | Query::Join { .. }) {
-            let begun = self.begin(query).await;
+            let begun = self.run_setup(query).await;
             return begun.map_err(|error| unavailable(format!("{error:#}.")));
         }
         match query {
-            Query::GoodsFiles | Query::ImportGoods { .. } => {
-                super::goods::answer(&self.lane()?, &self.args.dir, query).await
+            Query::ItemFiles | Query::ImportItems { .. } => {
+                super::item_import::handle_query(&self.lane()?, &self.args.dir, query).await
             }
-            query => self.lane()?.ask(query).await,
+            query => self.lane()?.handle_query(query).await,
         }
     }
 
-    async fn begin(&self, query: Query) -> anyhow::Result<QueryReply> {
-        self.was_asked_to_begin.store(true, Ordering::SeqCst);
+    async fn run_setup(&self, query: Query) -> anyhow::Result<QueryReply> {
+        self.setup_requested.store(true, Ordering::SeqCst);
         let mut running = self.running.lock().await;
         let lane = match self.lane() {
             Ok(lane) => lane,
             Err(_) => running
-                .insert(first_run::begin(&self.args, &query).await?)
+                .insert(first_run::create_or_join(&self.args, &query).await?)
                 .lane
                 .clone(),
         };
         self.lane.send_replace(Some(lane.clone()));
-        match first_run::needed(Some(&lane)) {
+        match first_run::required_step(Some(&lane)) {
             Some(_) => first_run::set_up(&lane, query).await,
             None => Ok(QueryReply::Joined),
         }
     }
 }
 
-pub(super) fn unavailable(message: impl Into<String>) -> Problem {
+pub(super) fn unavailable(message: impl Into<String>) -> LaneProblem {
     let message = message.into();
-    Problem::Unavailable { message }
+    LaneProblem::Unavailable { message }
 }
 
-/// What no view shows: the reason that a card terminal gives, and a Z report.
-fn news(lane: &Lane, event: &Event) -> Option<Update> {
+/// Converts an event into an update if it has information that the view lacks, such as a card terminal's
+/// decline reason or a Z report.
+fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
     match event {
-        Event::Training { event } => news(lane, event),
+        Event::Training { event } => update_for_event(lane, event),
         Event::ReportedZ {
             number, report, at, ..
         } => {
@@ -232,7 +239,7 @@ fn news(lane: &Lane, event: &Event) -> Option<Update> {
                 Ok((store.settings(), report_names(report, &store)?))
             });
             let (settings, names) = read.ok()?;
-            let paper = z_on_paper(
+            let document = z_report_document(
                 *number,
                 report,
                 *at,
@@ -241,10 +248,10 @@ fn news(lane: &Lane, event: &Event) -> Option<Update> {
                 false,
                 names,
             );
-            Some(Update::ReportZ(devices::text_of(&paper)))
+            Some(Update::ReportZ(devices::render_text(&document)))
         }
-        Event::Surrendered { .. } | Event::CardAnswered { .. } => {
-            Some(Update::Happened(Box::new(event.clone())))
+        Event::Surrendered { .. } | Event::CardResponded { .. } => {
+            Some(Update::TerminalEvent(Box::new(event.clone())))
         }
         _ => None,
     }

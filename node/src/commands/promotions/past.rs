@@ -1,7 +1,7 @@
-//! Past baskets from a CSV file, one row per line of a basket.
+//! Reads past baskets from a CSV file that has one row per basket line.
 //!
-//! A row that cannot be used is named and left out; the rest is read. Whether a quantity is pieces or
-//! kilograms is for the item to say, so it is read with the catalog beside.
+//! An invalid row is reported and skipped. The catalog is needed for parsing, because the item determines
+//! whether a quantity is in pieces or kilograms.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,25 +13,25 @@ use jiff::tz::TimeZone;
 use money::{Quantity, Unit};
 use promotions::Instant;
 
-/// Column names that mean the same; the first of them that the header has is read.
+/// Synonyms for each column name. The first one that appears in the header is used.
 const ITEM: [&str; 2] = ["item", "product_id"];
 const QUANTITY: [&str; 1] = ["quantity"];
 const BASKET: [&str; 3] = ["basket", "basket_id", "receipt"];
 const TIME: [&str; 2] = ["time", "transaction_timestamp"];
 const HOUSEHOLD: [&str; 3] = ["household", "household_id", "customer"];
 
-/// A basket that was sold once.
+/// A basket from a past sale.
 #[derive(Debug, PartialEq, Eq)]
-pub struct Past {
+pub struct PastBasket {
     pub time: Option<Instant>,
     pub household: Option<String>,
     pub lines: Vec<(ItemId, Quantity)>,
 }
 
-/// What is wrong with a row.
+/// An invalid row.
 #[derive(Debug, PartialEq, Eq)]
 pub struct BadRow {
-    /// The line of the file, from 1.
+    /// The 1-based line number in the file.
     pub line: u64,
     pub why: String,
 }
@@ -42,47 +42,47 @@ impl fmt::Display for BadRow {
     }
 }
 
-/// What a file holds.
+/// The parsed contents of a basket file.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct PastFile {
-    /// In the order of time; those of the same time, or of none, in the order of the file.
-    pub baskets: Vec<Past>,
+pub struct PastBasketFile {
+    /// The baskets, sorted by time. Baskets with equal or missing times stay in file order.
+    pub baskets: Vec<PastBasket>,
     pub bad: Vec<BadRow>,
-    /// Items that the catalog has not, and how many rows each has.
+    /// The items that are not in the catalog, with the number of rows for each.
     pub unknown: BTreeMap<ItemId, u64>,
 }
 
-/// Where the columns stand.
+/// The index of each column.
 struct Columns {
     item: usize,
     quantity: usize,
     basket: Option<usize>,
     time: Option<usize>,
     household: Option<usize>,
-    /// In an export, what the row is: a sale, a return, a tender and so on.
+    /// In a Lanemesh export, the column with the row's type: sale, return, tender and so on.
     kind: Option<usize>,
 }
 
-/// A row that can be used, of the basket that it names.
+/// A valid row, including the basket that it belongs to.
 struct Row {
     basket: String,
     time: Option<Instant>,
     household: Option<String>,
     item: ItemId,
-    /// `None` where the catalog has not the item.
+    /// `None` if the item is not in the catalog.
     quantity: Option<Quantity>,
 }
 
-/// Reads past baskets. Fails where the header lacks a column that is needed.
+/// Reads past baskets. Fails if the header lacks a required column.
 pub fn read(
     bytes: &[u8],
     items: &BTreeMap<ItemId, Item>,
     zone: &TimeZone,
-) -> anyhow::Result<PastFile> {
+) -> anyhow::Result<PastBasketFile> {
     let mut reader = ReaderBuilder::new().trim(Trim::All).from_reader(bytes);
-    let columns = Columns::of(reader.headers().context("the baskets have no header")?)?;
-    let mut file = PastFile::default();
-    let mut places: BTreeMap<String, usize> = BTreeMap::new();
+    let columns = Columns::from_header(reader.headers().context("the baskets have no header")?)?;
+    let mut file = PastBasketFile::default();
+    let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
     for record in reader.records() {
         let (line, row) = match &record {
             Ok(record)
@@ -96,7 +96,7 @@ pub fn read(
             Err(error) => (error.position(), Err(unreadable(error))),
         };
         let line = line.map_or(0, csv::Position::line);
-        if let Err(why) = row.and_then(|row| file.add(row, &mut places)) {
+        if let Err(why) = row.and_then(|row| file.add(row, &mut indexes)) {
             file.bad.push(BadRow { line, why });
         }
     }
@@ -116,7 +116,7 @@ fn unreadable(error: &csv::Error) -> String {
 }
 
 impl Columns {
-    fn of(header: &StringRecord) -> anyhow::Result<Columns> {
+    fn from_header(header: &StringRecord) -> anyhow::Result<Columns> {
         let column = |names: &[&str]| {
             let mut found = names
                 .iter()
@@ -157,10 +157,10 @@ impl Columns {
         };
         let item = ItemId(item.to_owned());
         let found = items.get(&item);
-        // What is not in the catalog may be weighed.
+        // An unknown item might be sold by weight, so allow a fractional quantity.
         let unit = found.map_or(Unit::Kilogram, |item| item.sold_by);
         let quantity = Quantity::parse(text(self.quantity), unit).map_err(|e| e.to_string())?;
-        let time = |text| super::moment(Some(text), zone).map_err(|error| error.to_string());
+        let time = |text| super::parse_time(Some(text), zone).map_err(|error| error.to_string());
         Ok(Row {
             basket: basket.to_owned(),
             time: stated(self.time).map(time).transpose()?,
@@ -171,19 +171,19 @@ impl Columns {
     }
 }
 
-impl PastFile {
-    /// Adds a row to its basket, which the first of its rows begins.
-    fn add(&mut self, row: Row, places: &mut BTreeMap<String, usize>) -> Result<(), String> {
+impl PastBasketFile {
+    /// Adds a row to its basket, creating the basket on its first row.
+    fn add(&mut self, row: Row, indexes: &mut BTreeMap<String, usize>) -> Result<(), String> {
         let next = self.baskets.len();
-        let place = *places.entry(row.basket.clone()).or_insert(next);
-        if place == next {
-            self.baskets.push(Past {
+        let index = *indexes.entry(row.basket.clone()).or_insert(next);
+        if index == next {
+            self.baskets.push(PastBasket {
                 time: row.time,
                 household: row.household.clone(),
                 lines: Vec::new(),
             });
         }
-        let basket = &mut self.baskets[place];
+        let basket = &mut self.baskets[index];
         if basket.time != row.time || basket.household != row.household {
             let id = row.basket;
             return Err(format!(
@@ -215,7 +215,8 @@ mod tests {
         items
     }
 
-    /// `8: 16102 2, potatoes 0.4; bad line 3: …; unknown x 1`, baskets by household.
+    /// Checks the parse result against a summary such as `8: 16102 2, potatoes 0.4; bad line 3: …; unknown x
+    /// 1`, in which each basket is labeled with its household.
     fn check(text: &str, expected: &str) {
         let file = read(text.as_bytes(), &items(), &TimeZone::UTC).unwrap();
         let baskets = file.baskets.iter().map(|basket| {
@@ -236,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_rows_are_one_basket_or_several() {
+    fn groups_rows_into_baskets() {
         check(
             "item,quantity\n16102,2\npotatoes,0.4\n",
             "?: 16102 2, potatoes 0.400 kg",
@@ -248,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn r6_an_export_is_read_as_it_is() {
+    fn r6_reads_an_unmodified_export() {
         check(
             "\u{feff}receipt,time,customer,kind,item,quantity\n\
              1-1,2026-12-23T21:30:18-05:00,8,sale,16102,2\n\
@@ -261,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn baskets_stand_in_the_order_of_their_time() {
+    fn sorts_baskets_by_time() {
         check(
             "basket_id,household_id,store_id,transaction_timestamp,product_id,quantity,sales_value\n\
              1,8,3,2017-01-02 18:24:46,16102,2,7.38\n\
@@ -271,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_cannot_be_used_is_named_and_the_rest_is_read() {
+    fn reports_invalid_rows_and_reads_the_rest() {
         check(
             "basket,household,time,item,quantity\n\
              a,8,2026-05-01 12:00,16102,1\n\

@@ -1,4 +1,4 @@
-//! `lanemesh price`: what a basket costs, from files alone, and why.
+//! `lanemesh price`: prices a basket from files and explains the result.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,82 +8,83 @@ use catalog::{CustomerId, ImportKind, Item, ItemId, Record, Role, TaxCategory, T
 use clap::Args;
 use money::{Currency, Money, Quantity, Rate};
 use promotions::{
-    Basket, CompiledBook, Explained, ManualDiscount, ManualOff, Place, PromotionId, Shopper,
-    explain,
+    Basket, CompiledBook, ExplainedPricing, ManualDiscount, ManualDiscountValue, PromotionId,
+    SaleLocation, Shopper, explain,
 };
 use serde_json::json;
 
-use super::{book, items, line_of, moment, of_items, records, unusable};
+use super::{book, items, line_of, parse_time, problems_report, read_item_column, records};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct PriceArgs {
-    /// Items (CSV, gzip or plain).
+    /// The item catalog (plain or gzipped CSV).
     #[arg(long)]
     pub catalog: PathBuf,
-    /// Promotions (TOML or JSON).
+    /// The promotion file (TOML or JSON).
     #[arg(long)]
     pub promotions: PathBuf,
-    /// The basket: CSV with the columns item and quantity.
+    /// The basket (CSV with the columns `item` and `quantity`).
     #[arg(long)]
     pub basket: PathBuf,
     /// The customer's number.
     #[arg(long)]
     pub customer: Option<String>,
-    /// What is known of customers (CSV, as for import): tier, groups, contracts, birthday.
+    /// A customer file (CSV, as for `lanemesh import`) with the customer's tier, groups, contracts and
+    /// birthday.
     #[arg(long, requires = "customer")]
     pub customers: Option<PathBuf>,
     /// The customer's loyalty tier: basic, silver or gold.
     #[arg(long)]
     pub tier: Option<String>,
-    /// How often the customer bought something before; 0 for the first purchase.
+    /// The number of the customer's previous purchases. Use 0 for a first purchase.
     #[arg(long, value_name = "NUMBER")]
     pub purchases: Option<u64>,
-    /// What the customer spent before; it counts as spent this month.
+    /// The amount that the customer has spent before. It counts as spent in the current month.
     #[arg(long, value_name = "AMOUNT")]
     pub spent: Option<String>,
-    /// Pieces of an item that the customer bought before, such as 16102=3; may be repeated.
+    /// The quantity of an item that the customer has bought before, such as 16102=3. Can be repeated.
     #[arg(long, value_name = "ITEM=PIECES")]
     pub bought: Vec<String>,
-    /// Head office's number of the store.
+    /// The store's number at head office.
     #[arg(long)]
     pub store: Option<String>,
-    /// A group that the store is in; may be repeated.
+    /// A group that the store belongs to. Can be repeated.
     #[arg(long)]
     pub store_group: Vec<String>,
-    /// How it is sold, such as store, phone or web.
+    /// The sales channel, such as store, phone or web.
     #[arg(long)]
     pub channel: Option<String>,
-    /// The number of the lane.
+    /// The lane number.
     #[arg(long)]
     pub lane: Option<u32>,
-    /// The lane is a self-checkout.
+    /// Treat the lane as a self-checkout.
     #[arg(long)]
     pub self_checkout: bool,
-    /// Taxes (CSV, as for import), for promotions that count without tax or with it.
+    /// A tax file (CSV, as for `lanemesh import`), for promotions that depend on prices before or after tax.
     #[arg(long)]
     pub taxes: Option<PathBuf>,
-    /// A coupon that is handed over; may be repeated.
+    /// A coupon that the customer presents. Can be repeated.
     #[arg(long)]
     pub coupon: Vec<String>,
-    /// How it is paid, such as store-card; may be repeated.
+    /// A tender that the customer pays with, such as store-card. Can be repeated.
     #[arg(long)]
     pub tender: Vec<String>,
-    /// What somebody takes off by hand, of the basket or of one of its lines, such as "cashier 5%" or
-    /// "manager 2.00 on line 2"; may be repeated.
-    #[arg(long, value_name = "ROLE OFF")]
-    pub by_hand: Vec<String>,
-    /// How often a promotion that is limited in the store or by the day may still be given, such as
-    /// door-buster=2; may be repeated. One that is not named is not given.
+    /// A manual discount on the basket or on one line, such as "cashier 5%" or "manager 2.00 on line 2". Can
+    /// be repeated.
+    #[arg(long, value_name = "ROLE DISCOUNT")]
+    pub manual_discount: Vec<String>,
+    /// The remaining redemptions of a promotion with a store-wide or daily limit, such as doorbuster=2. Can
+    /// be repeated. Limited promotions that are not listed do not apply.
     #[arg(long, value_name = "PROMOTION=TIMES")]
-    pub rights: Vec<String>,
-    /// The store's settings (TOML, as for import): its time zone, number and groups.
+    pub remaining: Vec<String>,
+    /// The store's settings (TOML, as for `lanemesh import`), for its time zone, number and groups.
     #[arg(long)]
     pub settings: Option<PathBuf>,
-    /// The store's time, such as 2026-11-27T09:00 or 2026-11-27T09:00+01:00 [default: now].
+    /// The time of the sale, such as 2026-11-27T09:00 or 2026-11-27T09:00+01:00 [default: now].
     #[arg(long)]
     pub at: Option<String>,
-    /// Say of every promotion in play what became of it.
+    /// Explain why each relevant promotion did or did not apply.
     #[arg(long)]
     pub explain: bool,
     /// The currency of all amounts.
@@ -91,12 +92,12 @@ pub struct PriceArgs {
     pub currency: Currency,
 }
 
-/// `lanemesh price`.
+/// Runs `lanemesh price`.
 pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
     let items = items(&args.catalog, args.currency)?;
     let (file, book) = match book(&args.promotions, args.currency)? {
         Ok(book) => book,
-        Err(problems) => return Ok(unusable(&args.promotions, &problems)),
+        Err(problems) => return Ok(problems_report(&args.promotions, &problems)),
     };
     let taxes = match &args.taxes {
         Some(path) => taxes(path, args.currency)?,
@@ -107,22 +108,25 @@ pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
         *basket.coupons.entry(coupon.clone()).or_default() += 1;
     }
     basket.tenders.extend(args.tender.clone());
-    basket.rights = rights(&args.rights, &book)?;
-    let by_hand = args.by_hand.iter().map(|text| by_hand(text, &basket));
-    basket.manual = by_hand.collect::<anyhow::Result<_>>()?;
+    basket.reservations = parse_remaining(&args.remaining, &book)?;
+    let discounts = args
+        .manual_discount
+        .iter()
+        .map(|text| parse_manual_discount(text, &basket));
+    basket.manual = discounts.collect::<anyhow::Result<_>>()?;
     let settings = args.settings.as_deref().map(super::settings).transpose()?;
     let zone = super::zone(settings.as_ref(), &file)?;
     let mut store = super::place(settings);
     store.store_groups.extend(args.store_group.clone());
-    basket.place = Place {
+    basket.place = SaleLocation {
         store: args.store.clone().or(store.store),
         store_groups: store.store_groups,
         channel: args.channel.clone(),
         lane: args.lane,
         self_checkout: args.self_checkout,
     };
-    let at = moment(args.at.as_deref(), &zone)?;
-    let mut customer = buyer(args)?;
+    let at = parse_time(args.at.as_deref(), &zone)?;
+    let mut customer = shopper(args)?;
     customer
         .months
         .entry(promotions::month_of(at))
@@ -130,12 +134,12 @@ pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
         .spent_minor = customer.spent_minor;
     let explained = explain(&book, &basket, &customer, at);
     let text = priced_text(&basket, &items, &explained, args.explain);
-    let json = serde_json::to_value(&explained).context("a pricing is always JSON")?;
+    let json = serde_json::to_value(&explained).context("cannot serialize the pricing as JSON")?;
     Ok(Report::done(text, json!({ "ok": true, "priced": json })))
 }
 
-/// Who buys: what the file of customers says, and what the command line says besides.
-fn buyer(args: &PriceArgs) -> anyhow::Result<Shopper> {
+/// Builds the shopper from the customer file and the command-line options.
+fn shopper(args: &PriceArgs) -> anyhow::Result<Shopper> {
     let id = args.customer.as_deref().map(CustomerId::from);
     let mut customer = match (&args.customers, &id) {
         (Some(path), Some(id)) => {
@@ -165,15 +169,18 @@ fn buyer(args: &PriceArgs) -> anyhow::Result<Shopper> {
     customer.purchases = args.purchases;
     if let Some(text) = &args.spent {
         let spent = Money::parse(text, args.currency);
-        let spent = spent.with_context(|| format!("'{text}' is not what was spent before"))?;
+        let spent = spent.with_context(|| format!("'{text}' is not a valid amount for --spent"))?;
         customer.spent_minor = spent.minor();
     }
     for text in &args.bought {
         let (item, pieces) = text.split_once('=').with_context(|| {
-            format!("'{text}' is not what was bought before: write an item and how many, such as 16102=3")
+            format!(
+                "'{text}' is not valid for --bought: write an item and how many, such as 16102=3"
+            )
         })?;
         let pieces = pieces.trim().parse();
-        let pieces = pieces.with_context(|| format!("'{text}' does not say how many pieces"))?;
+        let pieces =
+            pieces.with_context(|| format!("'{text}' does not have a valid number of pieces"))?;
         customer.bought.insert(item.trim().into(), pieces);
     }
     Ok(customer)
@@ -197,23 +204,24 @@ fn tier(text: &str) -> anyhow::Result<Tier> {
     }
 }
 
-/// What is taken off by hand, from `cashier 5%` or `manager 2.00 on line 2`; its own text is its name.
-fn by_hand(text: &str, basket: &Basket) -> anyhow::Result<ManualDiscount> {
-    let not_one = || {
+/// Parses a manual discount such as `cashier 5%` or `manager 2.00 on line 2`. The text also serves as the
+/// discount's reason.
+fn parse_manual_discount(text: &str, basket: &Basket) -> anyhow::Result<ManualDiscount> {
+    let invalid = || {
         format!(
-            "'{text}' is no discount by hand: write who gives it and what, such as \"cashier 5%\" or \
-             \"manager 2.00 on line 2\""
+            "'{text}' is not a manual discount: write a role and a discount, such as \
+             \"cashier 5%\" or \"manager 2.00 on line 2\""
         )
     };
-    let (given, line) = match text.split_once(" on line ") {
-        Some((given, line)) => (given, Some(line.trim().parse().with_context(not_one)?)),
+    let (discount, line) = match text.split_once(" on line ") {
+        Some((discount, line)) => (discount, Some(line.trim().parse().with_context(invalid)?)),
         None => (text, None),
     };
     if let Some(line) = line.filter(|line| !basket.lines.iter().any(|l| l.line == *line)) {
         let lines = basket.lines.len();
         bail!("the basket has no line {line}: write one of 1 to {lines}");
     }
-    let (role, off) = given.trim().split_once(' ').with_context(not_one)?;
+    let (role, off) = discount.trim().split_once(' ').with_context(invalid)?;
     let role = match role {
         "cashier" => Role::Cashier,
         "supervisor" => Role::Supervisor,
@@ -221,8 +229,12 @@ fn by_hand(text: &str, basket: &Basket) -> anyhow::Result<ManualDiscount> {
         other => bail!("'{other}' is not a role: write cashier, supervisor or manager"),
     };
     let off = match off.trim().strip_suffix('%') {
-        Some(percent) => ManualOff::Percent(Rate::parse_percent(percent).with_context(not_one)?),
-        None => ManualOff::Amount(Money::parse(off, basket.currency).with_context(not_one)?),
+        Some(percent) => {
+            ManualDiscountValue::Percent(Rate::parse_percent(percent).with_context(invalid)?)
+        }
+        None => {
+            ManualDiscountValue::Amount(Money::parse(off, basket.currency).with_context(invalid)?)
+        }
     };
     Ok(ManualDiscount {
         line,
@@ -232,46 +244,58 @@ fn by_hand(text: &str, basket: &Basket) -> anyhow::Result<ManualDiscount> {
     })
 }
 
-/// How often promotions that are limited in the store or by the day may still be given, from `PROMOTION=TIMES`.
-fn rights(texts: &[String], book: &CompiledBook) -> anyhow::Result<BTreeMap<PromotionId, u32>> {
-    let mut rights = BTreeMap::new();
+/// Parses the remaining redemptions of limited promotions from `PROMOTION=TIMES` arguments.
+fn parse_remaining(
+    texts: &[String],
+    book: &CompiledBook,
+) -> anyhow::Result<BTreeMap<PromotionId, u32>> {
+    let mut remaining = BTreeMap::new();
     for text in texts {
         let (id, times) = text.split_once('=').with_context(|| {
-            format!("'{text}' is no right: write a promotion and how often, such as door-buster=2")
+            format!(
+                "'{text}' is not valid for --remaining: write a promotion and a count, such as \
+             doorbuster=2"
+            )
         })?;
         let (id, times) = (PromotionId::from(id.trim()), times.trim());
-        let limits = book.limits_of(&id).with_context(|| {
-            format!("there is no promotion '{id}' in the file: write the id of one that is")
-        })?;
-        if !limits.by_right() {
+        let limits = book
+            .limits_of(&id)
+            .with_context(|| format!("there is no promotion '{id}' in the file: check the id"))?;
+        if !limits.needs_reservation() {
             bail!(
-                "the promotion '{id}' is not limited in the store or by the day, so there are no rights \
-                 to it: leave it out, or give it limit = {{ store = {times} }}"
+                "the promotion '{id}' has no store-wide or daily limit: omit it, or give it \
+                 limit = {{ store = {times} }}"
             );
         }
-        let most = u32::MAX;
+        let max = u32::MAX;
         let count: u32 = times.parse().ok().with_context(|| {
-            format!("'{times}' is not how often '{id}' may be given: write 0 to {most}")
+            format!("'{times}' is not a valid count for '{id}': write 0 to {max}")
         })?;
-        if rights.insert(id.clone(), count).is_some() {
-            bail!("the rights to '{id}' are given twice: leave one of them out");
+        if remaining.insert(id.clone(), count).is_some() {
+            bail!("'{id}' is listed twice in --remaining: remove one of them");
         }
     }
-    Ok(rights)
+    Ok(remaining)
 }
 
-/// A CSV with the columns `item` and `quantity`.
+/// Reads a basket from a CSV file with the columns `item` and `quantity`.
 fn basket(
     path: &Path,
     (items, taxes): (&BTreeMap<ItemId, Item>, &BTreeMap<TaxId, TaxCategory>),
     currency: Currency,
 ) -> anyhow::Result<Basket> {
     let mut lines = Vec::new();
-    for ((id, text), number) in of_items(path, "basket", "quantity")?.into_iter().zip(1..) {
+    for ((id, text), number) in read_item_column(path, "basket", "quantity")?
+        .into_iter()
+        .zip(1..)
+    {
         let found = items.get(&id);
         let found = found.with_context(|| format!("the item '{id}' is not in the catalog"))?;
         if found.selling.gift_card {
-            bail!("the item '{id}' is a gift card, which takes part in no promotion: leave it out");
+            bail!(
+                "the item '{id}' is a gift card, and promotions never apply to gift cards: \
+             remove it"
+            );
         }
         let quantity = Quantity::parse(&text, found.sold_by)?;
         let mut line = line_of(number, found, quantity);
@@ -285,7 +309,7 @@ fn basket(
 fn priced_text(
     basket: &Basket,
     items: &BTreeMap<ItemId, Item>,
-    explained: &Explained,
+    explained: &ExplainedPricing,
     why: bool,
 ) -> String {
     let pricing = &explained.pricing;
@@ -314,12 +338,12 @@ fn priced_text(
     if pricing.points_total() > 0 {
         rows.push(format!("{:44} {:>10}", "Points", pricing.points_total()));
     }
-    rows.extend(explained.refused_by_hand.iter().map(|refused| {
+    rows.extend(explained.refused_manual_discounts.iter().map(|refused| {
         let (text, left) = (&basket.manual[refused.discount].reason, refused.left);
-        format!("Not given: {text}. That role may take off no more than {left} there.")
+        format!("Not applied: {text}. That role may discount at most {left} there.")
     }));
     if !pricing.proven {
-        rows.push("The search ended before it was sure that nothing is better.".to_owned());
+        rows.push("The search ended before proving that this price is optimal.".to_owned());
     }
     if why {
         rows.push(String::new());
@@ -332,16 +356,16 @@ fn priced_text(
 mod tests {
     use clap::Parser;
 
-    use super::super::tests::{sample, written};
+    use super::super::tests::{sample, write_file};
     use super::*;
 
     #[derive(Parser)]
-    struct Words {
+    struct TestCli {
         #[command(flatten)]
         args: PriceArgs,
     }
 
-    /// The arguments as somebody would type them, at noon of a day in May.
+    /// Parses the arguments as a user would type them, with the time fixed at noon on a day in May.
     fn args(promotions: &Path, basket: &Path, more: &[&str]) -> PriceArgs {
         let items = sample("items.csv");
         let files = [
@@ -352,16 +376,16 @@ mod tests {
         let files = files.map(|(name, path)| format!("{name}={}", path.display()));
         let words = ["price".to_owned()].into_iter().chain(files);
         let more = ["--at=2026-05-04T12:00", "--explain"].iter().chain(more);
-        Words::parse_from(words.chain(more.map(ToString::to_string))).args
+        TestCli::parse_from(words.chain(more.map(ToString::to_string))).args
     }
 
-    /// The sample store prices three cans of soup and one more.
+    /// Prices three cans of soup from the sample store, and then four.
     #[test]
     fn a_basket_is_priced_and_explained() {
-        let folder = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let check = |pieces: u32, expected: &str| {
             let basket = format!("item,quantity\n16102,{pieces}\n");
-            let basket = written(&folder, "basket.csv", &basket);
+            let basket = write_file(&dir, "basket.csv", &basket);
             let report = price(&args(
                 &sample("promotions.toml"),
                 &basket,
@@ -375,72 +399,82 @@ mod tests {
     }
 
     #[test]
-    fn rights_say_how_often_what_is_limited_in_the_store_is_given() {
-        let folder = tempfile::tempdir().unwrap();
+    fn remaining_caps_promotions_with_a_store_limit() {
+        let dir = tempfile::tempdir().unwrap();
         let promotions = "schema = 1\n\
                           [[promotion]]\nid = \"first-50\"\nname = \"The first 50\"\nprice = \"1.00\"\n\
                           items = [\"16102\"]\nlimit = { store = 50 }\n\
                           [[promotion]]\nid = \"other\"\nname = \"Other\"\npoints = 1\n";
-        let promotions = written(&folder, "promotions.toml", promotions);
-        let basket = written(&folder, "basket.csv", "item,quantity\n16102,3\n");
-        let priced = |rights: &[&str]| {
-            let rights: Vec<String> = rights.iter().map(|r| format!("--rights={r}")).collect();
-            let rights: Vec<&str> = rights.iter().map(String::as_str).collect();
-            let report = price(&args(&promotions, &basket, &rights));
+        let promotions = write_file(&dir, "promotions.toml", promotions);
+        let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,3\n");
+        let priced = |remaining: &[&str]| {
+            let remaining: Vec<String> = remaining
+                .iter()
+                .map(|r| format!("--remaining={r}"))
+                .collect();
+            let remaining: Vec<&str> = remaining.iter().map(String::as_str).collect();
+            let report = price(&args(&promotions, &basket, &remaining));
             match report {
                 Ok(report) => report.text,
                 Err(error) => error.to_string(),
             }
         };
-        let check = |rights: &[&str], expected: &str| {
-            let text = priced(rights);
-            assert!(text.contains(expected), "{rights:?}: {text}");
+        let check = |remaining: &[&str], expected: &str| {
+            let text = priced(remaining);
+            assert!(text.contains(expected), "{remaining:?}: {text}");
         };
-        // Three cans of 2.29.
-        check(&[], "The first 50 (first-50): given as often as it may be");
-        check(&["first-50=0"], "given as often as it may be");
+        // Three cans at 2.29 each.
+        check(&[], "The first 50 (first-50): limit reached");
+        check(&["first-50=0"], "limit reached");
         check(
             &["first-50=2"],
             "The first 50 (first-50): applied, 2.58 off",
         );
         check(&["first-50=50"], "applied, 3.87 off");
-        check(&["first-50"], "'first-50' is no right: write a promotion");
+        check(
+            &["first-50"],
+            "'first-50' is not valid for --remaining: write a promotion",
+        );
         check(&["frist=2"], "there is no promotion 'frist' in the file");
-        check(&["other=2"], "'other' is not limited in the store");
+        check(&["other=2"], "'other' has no store-wide or daily limit");
         for bad in ["first-50=-1", "first-50=many", "first-50=4294967296"] {
-            check(&[bad], "is not how often 'first-50' may be given");
+            check(&[bad], "is not a valid count for 'first-50'");
         }
-        check(&["first-50=1", "first-50=2"], "given twice");
+        check(&["first-50=1", "first-50=2"], "listed twice");
     }
 
     #[test]
-    fn discounts_by_hand_are_given_as_far_as_the_role_may() {
-        let folder = tempfile::tempdir().unwrap();
+    fn manual_discounts_are_limited_by_role() {
+        let dir = tempfile::tempdir().unwrap();
         let promotions = "schema = 1\nmanual_max = { cashier = 5, manager = 50 }\n";
-        let promotions = written(&folder, "promotions.toml", promotions);
+        let promotions = write_file(&dir, "promotions.toml", promotions);
         let basket = "item,quantity\n16102,3\n16102,1\n";
-        let basket = written(&folder, "basket.csv", basket);
-        let check = |by_hand: &[&str], expected: &str| {
-            let words: Vec<String> = by_hand.iter().map(|o| format!("--by-hand={o}")).collect();
+        let basket = write_file(&dir, "basket.csv", basket);
+        let check = |discounts: &[&str], expected: &str| {
+            let words: Vec<String> = discounts
+                .iter()
+                .map(|o| format!("--manual-discount={o}"))
+                .collect();
             let words: Vec<&str> = words.iter().map(String::as_str).collect();
             let text = match price(&args(&promotions, &basket, &words)) {
                 Ok(report) => report.text,
                 Err(error) => error.to_string(),
             };
             let plain: Vec<&str> = text.split_whitespace().collect();
-            assert!(plain.join(" ").contains(expected), "{by_hand:?}: {text}");
+            assert!(plain.join(" ").contains(expected), "{discounts:?}: {text}");
         };
-        // Four cans of 2.29.
+        // Four cans at 2.29 each.
         check(&["cashier 5%"], "Total before tax 8.70");
         check(&["manager 2.00 on line 1"], "Total before tax 7.16");
         check(
             &["cashier 6%"],
-            "Total before tax 9.16 Not given: cashier 6%. That role may take off no more than 0.45 there.",
+            "Total before tax 9.16 Not applied: cashier 6%. That role may discount at most \
+             0.45 there.",
         );
         let twice = ["cashier 0.11 on line 2", "cashier 0.01 on line 2"];
         check(
             &twice,
-            "Not given: cashier 0.01 on line 2. That role may take off no more than 0.00",
+            "Not applied: cashier 0.01 on line 2. That role may discount at most 0.00",
         );
         check(
             &["cashier 5% on line 3"],
@@ -456,19 +490,19 @@ mod tests {
         ] {
             check(
                 &[bad],
-                "is no discount by hand: write who gives it and what",
+                "is not a manual discount: write a role and a discount",
             );
         }
     }
 
     #[test]
-    fn r7_hours_are_tried_in_the_zone_of_the_store() {
-        let folder = tempfile::tempdir().unwrap();
+    fn r7_promotion_hours_use_the_store_time_zone() {
+        let dir = tempfile::tempdir().unwrap();
         let file = "schema = 1\n[[promotion]]\nid = 'a'\nname = 'a'\ntotal_percent_off = 10\n\
                     times = ['09:00-10:00']\nzone = 'Europe/Berlin'";
-        let file = written(&folder, "promotions.toml", file);
-        let basket = written(&folder, "basket.csv", "item,quantity\n16102,1\n");
-        let london = written(&folder, "settings.toml", "time_zone = 'Europe/London'");
+        let file = write_file(&dir, "promotions.toml", file);
+        let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,1\n");
+        let london = write_file(&dir, "settings.toml", "time_zone = 'Europe/London'");
         let applies = |time: &str, settings: Option<&PathBuf>| {
             let args = PriceArgs {
                 at: Some(format!("2026-05-04T{time}")),
@@ -481,8 +515,8 @@ mod tests {
         assert!(applies("08:30", Some(&london)) && !applies("09:30", Some(&london)));
     }
 
-    /// Each rule says whom and where it is for; the last needs the tax in the price to be taken off.
-    const FOR_SOME: &str = r#"schema = 1
+    /// Promotions that each apply only to certain customers or lanes.
+    const TARGETED_PROMOTIONS: &str = r#"schema = 1
 [[promotion]]
 id = "club"
 name = "Club"
@@ -506,12 +540,12 @@ where.self_checkout = true
 "#;
 
     #[test]
-    fn who_buys_and_where_are_as_the_files_and_the_caller_say() {
-        let folder = tempfile::tempdir().unwrap();
-        let promotions = written(&folder, "promotions.toml", FOR_SOME);
-        let basket = written(&folder, "basket.csv", "item,quantity\n16102,1\n");
+    fn customer_and_lane_come_from_files_and_options() {
+        let dir = tempfile::tempdir().unwrap();
+        let promotions = write_file(&dir, "promotions.toml", TARGETED_PROMOTIONS);
+        let basket = write_file(&dir, "basket.csv", "item,quantity\n16102,1\n");
         let customers = "customer_id,name,tier,groups\n700,Grace,gold,club\n701,Ada,basic,\n";
-        let customers = written(&folder, "customers.csv", customers);
+        let customers = write_file(&dir, "customers.csv", customers);
         let customers = format!("--customers={}", customers.display());
         let check = |more: &[&str], expected: &str| {
             let text = match price(&args(&promotions, &basket, more)) {
@@ -540,7 +574,10 @@ where.self_checkout = true
             "write an item and how many, such as 16102=3",
         );
         check(&["--self-checkout"], "Robot (robot): applied, ");
-        check(&["--lane=2"], "Robot (robot): not here");
-        check(&["--spent=much"], "'much' is not what was spent before");
+        check(&["--lane=2"], "Robot (robot): not valid at this location");
+        check(
+            &["--spent=much"],
+            "'much' is not a valid amount for --spent",
+        );
     }
 }

@@ -1,7 +1,7 @@
-//! `lanemesh promotions try`: past baskets priced again, and what each promotion did to them.
+//! `lanemesh promotions try`: reprices past baskets and reports the effect of each promotion.
 //!
-//! Baskets are priced in the order of their time, each at its own. What a household bought, spent and
-//! was given in the baskets before counts for it, and what is limited is used up.
+//! Baskets are priced in chronological order, each at its own time. A household's earlier purchases, spending
+//! and redemptions carry over to its later baskets, and limited promotions run out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{IsTerminal, Write};
@@ -16,37 +16,39 @@ use promotions::{
 };
 use serde_json::{Value, json};
 
-use super::given::Given;
-use super::past::{Past, PastFile};
-use super::{SHOWN_MAX, book, items, line_of, moment, past, unpacked, unusable};
+use super::past::{PastBasket, PastBasketFile};
+use super::redemptions::RedemptionCounts;
+use super::{
+    SHOWN_MAX, book, items, line_of, parse_time, past, problems_report, read_decompressed,
+};
 use crate::report::{Exit, Report};
 
-/// Baskets between two steps of the progress bar.
+/// The number of baskets between updates of the progress bar.
 const PROGRESS_EVERY: usize = 500;
 
-/// What a promotion would have done.
+/// The effect that a promotion would have had.
 #[derive(Default)]
-struct Moved {
+struct PromotionStats {
     baskets: u64,
     times: u64,
-    /// Pieces on the lines that it took something off; what is weighed is one.
+    /// The number of units on the lines that it discounted. A weighed item counts as one unit.
     units: i64,
-    /// What those lines brought after all promotions.
+    /// The revenue from those lines after all promotions.
     revenue_minor: i64,
     cost_minor: i64,
     points: i64,
     coupons: u64,
 }
 
-/// What all baskets came to.
+/// The totals of all baskets.
 #[derive(Default)]
 struct Totals {
     baskets: u64,
-    /// Baskets that any promotion gave something.
-    touched: u64,
+    /// The number of baskets to which at least one promotion applied.
+    promoted: u64,
     units: i64,
     gross_minor: i64,
-    off_minor: i64,
+    discount_minor: i64,
     unproven: u64,
 }
 
@@ -54,29 +56,31 @@ struct Replay<'b> {
     book: &'b CompiledBook,
     currency: Currency,
     households: BTreeMap<String, Shopper>,
-    given: Given<'b>,
-    place: promotions::Place,
-    moved: BTreeMap<PromotionId, Moved>,
+    redemptions: RedemptionCounts<'b>,
+    place: promotions::SaleLocation,
+    stats: BTreeMap<PromotionId, PromotionStats>,
     totals: Totals,
 }
 
 #[derive(Debug, Args)]
 pub struct PromotionsTryArgs {
-    /// Promotions (TOML or JSON).
+    /// The promotion file (TOML or JSON).
     pub file: PathBuf,
-    /// Items (CSV, gzip or plain).
+    /// The item catalog (plain or gzipped CSV).
     #[arg(long)]
     pub catalog: PathBuf,
-    /// Past baskets (CSV, gzip or plain), priced at the catalog's prices: a row for each line, with the
-    /// columns `item` and `quantity`, and where there are several baskets `basket`; `time` and
-    /// `household` where they are known. (`product_id`, `basket_id`, `transaction_timestamp` and
-    /// `household_id` are understood as well, and so is the CSV of `lanemesh export`.)
+    /// The past baskets (plain or gzipped CSV), which are priced at the catalog's prices.
+    ///
+    /// The file has one row per line, with the columns `item` and `quantity`. Add `basket` if there is more
+    /// than one basket, and `time` and `household` if they are known. The names `product_id`, `basket_id`,
+    /// `transaction_timestamp` and `household_id` are also accepted, as is the CSV output of `lanemesh
+    /// export`.
     #[arg(long)]
     pub baskets: PathBuf,
-    /// The store's settings (TOML, as for import): its time zone, number and groups.
+    /// The store's settings (TOML, as for `lanemesh import`), for its time zone, number and groups.
     #[arg(long)]
     pub settings: Option<PathBuf>,
-    /// The store's time at which all are priced [default: each basket's own, or now].
+    /// Price all baskets at this time [default: each basket's own time, or else now].
     #[arg(long)]
     pub at: Option<String>,
     /// The currency of all amounts.
@@ -87,16 +91,16 @@ pub struct PromotionsTryArgs {
 pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
     let (file, book) = match book(&args.file, args.currency)? {
         Ok(book) => book,
-        Err(problems) => return Ok(unusable(&args.file, &problems)),
+        Err(problems) => return Ok(problems_report(&args.file, &problems)),
     };
     let items = items(&args.catalog, args.currency)?;
     let settings = args.settings.as_deref().map(super::settings).transpose()?;
     let zone = super::zone(settings.as_ref(), &file)?;
-    let read = past::read(&unpacked(&args.baskets)?, &items, &zone)?;
+    let read = past::read(&read_decompressed(&args.baskets)?, &items, &zone)?;
     if read.baskets.is_empty() && read.bad.is_empty() {
-        anyhow::bail!("{} holds no basket", args.baskets.display());
+        anyhow::bail!("{} contains no baskets", args.baskets.display());
     }
-    let stated = moment(args.at.as_deref(), &zone)?;
+    let stated = parse_time(args.at.as_deref(), &zone)?;
     let mut replay = Replay::new(&book, &file, args.currency);
     replay.place = super::place(settings);
     for (done, past) in read.baskets.iter().enumerate() {
@@ -117,28 +121,28 @@ impl<'b> Replay<'b> {
             book,
             currency,
             households: BTreeMap::new(),
-            given: Given::new(book, file),
-            place: promotions::Place::default(),
-            moved: BTreeMap::new(),
+            redemptions: RedemptionCounts::new(book, file),
+            place: promotions::SaleLocation::default(),
+            stats: BTreeMap::new(),
             totals: Totals::default(),
         }
     }
 
-    fn price(&mut self, past: &Past, items: &BTreeMap<ItemId, Item>, at: Instant) {
+    fn price(&mut self, past: &PastBasket, items: &BTreeMap<ItemId, Item>, at: Instant) {
         let lines = past.lines.iter().zip(1_u32..);
         let lines = lines.filter_map(|((item, quantity), number)| {
-            // A gift card takes part in no promotion.
+            // Promotions never apply to gift cards.
             let item = items.get(item).filter(|item| !item.selling.gift_card)?;
             Some(line_of(number, item, *quantity))
         });
         let mut basket = Basket::new(self.currency, lines.collect());
         let household = past.household.clone();
         basket.place = self.place.clone();
-        basket.rights = self.given.left(at, household.as_ref());
+        basket.reservations = self.redemptions.remaining(at, household.as_ref());
         let known = household.as_ref().map(|id| self.household(id));
         let mut customer = known.unwrap_or_default();
         let pricing = evaluate(self.book, &basket, &customer, at);
-        self.given.add(&pricing, at, household.as_ref());
+        self.redemptions.add(&pricing, at, household.as_ref());
         if let Some(id) = household {
             remember(&mut customer, &basket, &pricing, (self.book, at));
             self.households.insert(id, customer);
@@ -146,7 +150,7 @@ impl<'b> Replay<'b> {
         self.count(&basket, &pricing);
     }
 
-    /// What is known of a household from the baskets before.
+    /// Returns a household's history from the earlier baskets.
     fn household(&self, id: &str) -> Shopper {
         self.households.get(id).cloned().unwrap_or_else(|| Shopper {
             id: Some(id.into()),
@@ -160,33 +164,33 @@ impl<'b> Replay<'b> {
         totals.baskets += 1;
         totals.units += basket.lines.iter().map(pieces).sum::<i64>();
         totals.gross_minor += gross(basket).minor();
-        totals.off_minor += pricing.total().minor();
+        totals.discount_minor += pricing.total().minor();
         totals.unproven += u64::from(!pricing.proven);
-        let mut gave: BTreeSet<&PromotionId> = BTreeSet::new();
+        let mut applied_promotions: BTreeSet<&PromotionId> = BTreeSet::new();
         for applied in &pricing.applied {
-            gave.insert(&applied.promotion);
-            let moved = self.moved.entry(applied.promotion.clone()).or_default();
-            moved.times += u64::from(applied.times);
-            moved.cost_minor += applied.amount.minor();
+            applied_promotions.insert(&applied.promotion);
+            let stats = self.stats.entry(applied.promotion.clone()).or_default();
+            stats.times += u64::from(applied.times);
+            stats.cost_minor += applied.amount.minor();
             let off = |line: &&BasketLine| applied.per_line.iter().any(|(of, _)| *of == line.line);
             for line in basket.lines.iter().filter(off) {
-                moved.units += pieces(line);
-                moved.revenue_minor += (line.extended - pricing.line_discount(line.line)).minor();
+                stats.units += pieces(line);
+                stats.revenue_minor += (line.extended - pricing.line_discount(line.line)).minor();
             }
         }
         for points in &pricing.points {
-            gave.insert(&points.promotion);
-            let moved = self.moved.entry(points.promotion.clone()).or_default();
-            moved.points = moved.points.saturating_add(points.points);
+            applied_promotions.insert(&points.promotion);
+            let stats = self.stats.entry(points.promotion.clone()).or_default();
+            stats.points = stats.points.saturating_add(points.points);
         }
         for coupon in &pricing.next_coupons {
-            gave.insert(&coupon.promotion);
-            let moved = self.moved.entry(coupon.promotion.clone()).or_default();
-            moved.coupons += u64::from(coupon.count);
+            applied_promotions.insert(&coupon.promotion);
+            let stats = self.stats.entry(coupon.promotion.clone()).or_default();
+            stats.coupons += u64::from(coupon.count);
         }
-        totals.touched += u64::from(!gave.is_empty());
-        for promotion in gave {
-            self.moved.entry(promotion.clone()).or_default().baskets += 1;
+        totals.promoted += u64::from(!applied_promotions.is_empty());
+        for promotion in applied_promotions {
+            self.stats.entry(promotion.clone()).or_default().baskets += 1;
         }
     }
 
@@ -194,10 +198,10 @@ impl<'b> Replay<'b> {
         Money::from_minor(minor, self.currency)
     }
 
-    fn report(&self, read: &PastFile) -> Report {
+    fn report(&self, read: &PastBasketFile) -> Report {
         let exit = match read.bad.is_empty() {
             true => Exit::Done,
-            false => Exit::RowsLeftOut,
+            false => Exit::RowsSkipped,
         };
         Report {
             text: self.text(read),
@@ -206,82 +210,83 @@ impl<'b> Replay<'b> {
         }
     }
 
-    fn text(&self, read: &PastFile) -> String {
+    fn text(&self, read: &PastBasketFile) -> String {
         let totals = &self.totals;
         let mut rows = vec![format!(
             "{:36} {:>8} {:>7} {:>8} {:>8} {:>12} {:>12} {:>8}",
             "promotion", "baskets", "share", "times", "units", "revenue", "cost", "points"
         )];
         let names: BTreeMap<&PromotionId, &str> = self.book.promotions().collect();
-        for (id, moved) in &self.moved {
+        for (id, stats) in &self.stats {
             let name = names.get(id).copied().unwrap_or_default();
-            let share = format!("{}%", percent(moved.baskets, totals.baskets));
+            let share = format!("{}%", percent(stats.baskets, totals.baskets));
             let (revenue, cost) = (
-                self.money(moved.revenue_minor),
-                self.money(moved.cost_minor),
+                self.money(stats.revenue_minor),
+                self.money(stats.cost_minor),
             );
             rows.push(format!(
                 "{name:36} {:>8} {share:>7} {:>8} {:>8} {revenue:>12} {cost:>12} {:>8}",
-                moved.baskets, moved.times, moved.units, moved.points
+                stats.baskets, stats.times, stats.units, stats.points
             ));
         }
-        let idle = self.book.len() - self.moved.len();
+        let idle = self.book.len() - self.stats.len();
         if idle > 0 {
             rows.push(format!(
-                "{idle} of {} promotions gave nothing.",
+                "{idle} of {} promotions never applied.",
                 self.book.len()
             ));
         }
         rows.push(format!(
-            "{} baskets, {} of them ({}%) given something; {} units, {} before promotions, {} taken off",
+            "{} baskets, {} of them ({}%) with a promotion; {} units, {} before promotions, \
+             {} discounted",
             totals.baskets,
-            totals.touched,
-            percent(totals.touched, totals.baskets),
+            totals.promoted,
+            percent(totals.promoted, totals.baskets),
             totals.units,
             self.money(totals.gross_minor),
-            self.money(totals.off_minor),
+            self.money(totals.discount_minor),
         ));
         if totals.unproven > 0 {
             rows.push(format!(
-                "In {} baskets the search ended before it was sure that nothing is better.",
+                "For {} baskets, the search ended before proving that the price is optimal.",
                 totals.unproven
             ));
         }
-        rows.extend(left_out(read));
+        rows.extend(describe_skipped(read));
         rows.join("\n")
     }
 
-    fn json(&self, read: &PastFile) -> Value {
+    fn json(&self, read: &PastBasketFile) -> Value {
         let totals = &self.totals;
         let money = |minor| self.money(minor).to_string();
         let names: BTreeMap<&PromotionId, &str> = self.book.promotions().collect();
-        let promotions = self.moved.iter().map(|(id, moved)| {
+        let promotions = self.stats.iter().map(|(id, stats)| {
             json!({
-                "promotion": id, "name": names.get(id), "baskets": moved.baskets,
-                "share_percent": percent(moved.baskets, totals.baskets), "times": moved.times,
-                "units": moved.units, "revenue": money(moved.revenue_minor),
-                "cost": money(moved.cost_minor), "points": moved.points,
-                "coupons": moved.coupons, "funded_by": self.book.funded_by(id),
+                "promotion": id, "name": names.get(id), "baskets": stats.baskets,
+                "share_percent": percent(stats.baskets, totals.baskets), "times": stats.times,
+                "units": stats.units, "revenue": money(stats.revenue_minor),
+                "cost": money(stats.cost_minor), "points": stats.points,
+                "coupons": stats.coupons, "funded_by": self.book.funded_by(id),
             })
         });
         let promotions: Vec<Value> = promotions.collect();
         let idle = self.book.promotions().map(|(id, _)| id);
-        let idle: Vec<&PromotionId> = idle.filter(|id| !self.moved.contains_key(id)).collect();
+        let idle: Vec<&PromotionId> = idle.filter(|id| !self.stats.contains_key(id)).collect();
         let unknown = read.unknown.iter();
         let unknown: Vec<Value> = unknown
             .map(|(item, rows)| json!({ "item": item, "rows": rows }))
             .collect();
         let bad = read.bad.iter();
         let bad: Vec<Value> = bad
-            .map(|bad| json!({ "line": bad.line, "why": bad.why }))
+            .map(|bad| json!({ "line": bad.line, "reason": bad.why }))
             .collect();
         json!({
-            "ok": read.bad.is_empty(), "baskets": totals.baskets, "touched": totals.touched,
-            "share_percent": percent(totals.touched, totals.baskets), "units": totals.units,
-            "gross": money(totals.gross_minor), "off": money(totals.off_minor),
-            "revenue": money(totals.gross_minor - totals.off_minor),
-            "unproven": totals.unproven, "promotions": promotions, "idle": idle,
-            "unknown_items": unknown, "rows_left_out": bad,
+            "ok": read.bad.is_empty(), "baskets": totals.baskets, "promoted": totals.promoted,
+            "share_percent": percent(totals.promoted, totals.baskets), "units": totals.units,
+            "gross": money(totals.gross_minor), "discount": money(totals.discount_minor),
+            "revenue": money(totals.gross_minor - totals.discount_minor),
+            "unproven": totals.unproven, "promotions": promotions, "unused": idle,
+            "unknown_items": unknown, "rows_skipped": bad,
         })
     }
 }
@@ -295,21 +300,21 @@ fn gross(basket: &Basket) -> Money {
     lines.fold(Money::zero(basket.currency), |sum, line| sum + line)
 }
 
-/// Adds a basket to what is known of who bought it.
+/// Adds a basket to its customer's history.
 fn remember(
     customer: &mut Shopper,
     basket: &Basket,
     pricing: &Pricing,
     (book, at): (&CompiledBook, Instant),
 ) {
-    for (card, numbers) in promotions::tracked(book, basket, customer, at).stamps {
+    for (card, numbers) in promotions::tracked_promotions(book, basket, customer, at).stamps {
         let lines = basket
             .lines
             .iter()
             .filter(|line| numbers.contains(&line.line));
         *customer.stamps.entry(card).or_default() += lines.map(pieces).sum::<i64>();
     }
-    if book.looks_at_months() {
+    if book.depends_on_months() {
         let month = customer.months.entry(promotions::month_of(at)).or_default();
         month.spent_minor += pricing.paid().minor();
         for applied in &pricing.applied {
@@ -325,24 +330,24 @@ fn remember(
         let bought = customer.bought.entry(line.item.clone()).or_default();
         *bought = bought.saturating_add(u32::try_from(pieces(line)).unwrap_or(u32::MAX));
     }
-    for (promotion, times) in pricing.times() {
-        let given = customer.given.entry(promotion.clone()).or_default();
+    for (promotion, times) in pricing.redemption_counts() {
+        let given = customer.redemptions.entry(promotion.clone()).or_default();
         *given = given.saturating_add(times);
     }
 }
 
-/// `12.5`, to the nearest tenth.
+/// Formats a percentage to one decimal, such as `12.5`.
 fn percent(part: u64, of: u64) -> String {
     let tenths = (part * 1000 + of / 2).checked_div(of).unwrap_or(0);
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
-/// The items and the rows that were not tried.
-fn left_out(read: &PastFile) -> Vec<String> {
+/// Lists the items and rows that were skipped.
+fn describe_skipped(read: &PastBasketFile) -> Vec<String> {
     let mut rows = Vec::new();
     if !read.unknown.is_empty() {
         rows.push(format!(
-            "{} items are not in the catalog; their rows are left out:",
+            "{} items are not in the catalog; their rows were skipped:",
             read.unknown.len()
         ));
         let unknown = read.unknown.iter().take(SHOWN_MAX);
@@ -350,7 +355,7 @@ fn left_out(read: &PastFile) -> Vec<String> {
     }
     if !read.bad.is_empty() {
         let count = read.bad.len();
-        rows.push(format!("{count} rows cannot be used and are left out:"));
+        rows.push(format!("{count} invalid rows were skipped:"));
         rows.extend(
             read.bad
                 .iter()
@@ -361,7 +366,7 @@ fn left_out(read: &PastFile) -> Vec<String> {
     rows
 }
 
-/// A bar on standard error, where a person watches.
+/// Draws a progress bar on stderr if it is a terminal.
 fn progress(done: usize, of: usize) {
     let mut out = std::io::stderr();
     if !out.is_terminal() || !(done.is_multiple_of(PROGRESS_EVERY) || done == of) {
@@ -370,7 +375,7 @@ fn progress(done: usize, of: usize) {
     let filled = 30 * done / of.max(1);
     let bar = format!("{}{}", "█".repeat(filled), "░".repeat(30 - filled));
     let end = if done == of { "\r\x1b[2K" } else { "" };
-    // A terminal that is gone needs no progress.
+    // Ignore write errors, since progress is not essential.
     let _ = write!(out, "\r{bar} {done} of {of} baskets{end}");
 }
 
@@ -422,10 +427,10 @@ items = ["16101"]
 until = 2020-01-01
 "#;
 
-    fn tried(book: &str, baskets: &str, at: Option<&str>) -> Report {
-        let folder = tempfile::tempdir().unwrap();
+    fn replay_baskets(book: &str, baskets: &str, at: Option<&str>) -> Report {
+        let dir = tempfile::tempdir().unwrap();
         let written = |name: &str, text: &str| -> PathBuf {
-            let path = folder.path().join(name);
+            let path = dir.path().join(name);
             std::fs::write(&path, text).unwrap();
             path
         };
@@ -440,8 +445,8 @@ until = 2020-01-01
         report.unwrap()
     }
 
-    /// `soup: 2 baskets 50.0%, 3 times, 12 units, …`, by promotion.
-    fn shown(report: &Report) -> Vec<String> {
+    /// Summarizes each promotion as `soup: 2 baskets 50.0%, 3 times, 12 units, …`.
+    fn summarize(report: &Report) -> Vec<String> {
         let promotions = report.json["promotions"].as_array().unwrap();
         let one = |row: &Value| {
             let text = |key: &str| row[key].as_str().unwrap_or_default().to_owned();
@@ -463,21 +468,21 @@ until = 2020-01-01
     #[test]
     fn units_revenue_and_share_of_baskets_are_reported() {
         let baskets = "basket,item,quantity\n1,16102,8\n2,16102,5\n3,16101,3\n4,16103,1\n";
-        let report = tried(BOOK, baskets, Some("2026-06-04T12:00"));
+        let report = replay_baskets(BOOK, baskets, Some("2026-06-04T12:00"));
         assert_eq!(
-            shown(&report),
+            summarize(&report),
             [
                 "buster: 1 baskets 25.0%, 2 times, 3 units, 2.09 for 3.58, 0 points",
                 "soup: 2 baskets 50.0%, 3 times, 13 units, 8.29 for 21.48, 0 points",
             ]
         );
         assert_eq!(report.exit, Exit::Done);
-        let total = "4 baskets, 3 of them (75.0%) given something; 17 units, 37.73 before \
-                     promotions, 25.06 taken off";
+        let total = "4 baskets, 3 of them (75.0%) with a promotion; 17 units, 37.73 before promotions, \
+         25.06 discounted";
         assert!(report.text.contains(total), "{}", report.text);
-        assert!(report.text.contains("4 of 6 promotions gave nothing."));
+        assert!(report.text.contains("4 of 6 promotions never applied."));
         assert_eq!(
-            report.json["idle"],
+            report.json["unused"],
             json!(["first", "may", "named", "never"])
         );
     }
@@ -488,46 +493,49 @@ until = 2020-01-01
                        later,8,2026-06-02 09:00,16103,1\n\
                        first,8,2026-05-31 23:59:59,16103,1\n\
                        other,9,2026-06-01 00:00,16103,1\n";
-        let report = tried(BOOK, baskets, None);
+        let report = replay_baskets(BOOK, baskets, None);
         let first = "first: 2 baskets 66.7%, 2 times, 2 units, 3.58 for 1.00, 0 points";
         assert_eq!(
-            shown(&report),
+            summarize(&report),
             [
                 first,
                 "may: 1 baskets 33.3%, 0 times, 0 units, 0.00 for 0.00, 10 points",
                 "named: 1 baskets 33.3%, 0 times, 0 units, 0.00 for 0.00, 7 points",
             ]
         );
-        // Unless a time is given for all of them.
-        let report = tried(BOOK, baskets, Some("2026-05-04T12:00"));
+        // An explicit time overrides the baskets' own times.
+        let report = replay_baskets(BOOK, baskets, Some("2026-05-04T12:00"));
         let may = "may: 3 baskets 100.0%, 0 times, 0 units, 0.00 for 0.00, 30 points";
-        assert_eq!(shown(&report)[..2], [first, may]);
+        assert_eq!(summarize(&report)[..2], [first, may]);
     }
 
     #[test]
-    fn a_limit_is_used_up_by_the_baskets_before() {
+    fn earlier_baskets_use_up_a_limit() {
         let baskets = "basket,item,quantity\n1,16101,1\n2,16101,1\n3,16101,1\n";
-        let report = tried(BOOK, baskets, Some("2026-06-04T12:00"));
+        let report = replay_baskets(BOOK, baskets, Some("2026-06-04T12:00"));
         let buster = "buster: 2 baskets 66.7%, 2 times, 2 units, 0.20 for 3.58, 0 points";
-        assert_eq!(shown(&report), [buster]);
-        // A day of the calendar, whoever buys.
+        assert_eq!(summarize(&report), [buster]);
+        // A daily limit applies per calendar day, across all customers.
         let a_day = BOOK.replace("store = 2", "day = 1");
         let baskets = "basket,household,time,item,quantity\n\
                        1,8,2026-06-01 09:00,16101,3\n\
                        2,9,2026-06-01 23:59,16101,1\n\
                        3,9,2026-06-02 00:00,16101,1\n";
         let given = |report: &Report| {
-            let shown = shown(report);
-            let buster = shown.into_iter().find(|row| row.starts_with("buster"));
+            let rows = summarize(report);
+            let buster = rows.into_iter().find(|row| row.starts_with("buster"));
             buster.unwrap().split(", ").nth(1).unwrap().to_owned()
         };
-        assert_eq!(given(&tried(&a_day, baskets, None)), "2 times");
+        assert_eq!(given(&replay_baskets(&a_day, baskets, None)), "2 times");
         let a_customer_and_day = BOOK.replace("store = 2", "customer_day = 1");
-        assert_eq!(given(&tried(&a_customer_and_day, baskets, None)), "3 times");
+        assert_eq!(
+            given(&replay_baskets(&a_customer_and_day, baskets, None)),
+            "3 times"
+        );
         let a_customer = BOOK.replace("store = 2", "customer = 1");
         let baskets = "basket,household,item,quantity\n1,8,16101,1\n2,8,16101,1\n3,9,16101,1\n";
-        let report = tried(&a_customer, baskets, Some("2026-06-04T12:00"));
-        let buster = &shown(&report)[0];
+        let report = replay_baskets(&a_customer, baskets, Some("2026-06-04T12:00"));
+        let buster = &summarize(&report)[0];
         assert!(
             buster.starts_with("buster: 2 baskets 66.7%, 2 times"),
             "{buster}"
@@ -535,21 +543,21 @@ until = 2020-01-01
     }
 
     #[test]
-    fn rows_that_cannot_be_used_are_named_and_the_rest_is_tried() {
+    fn reports_invalid_rows_and_replays_the_rest() {
         let baskets = "item,quantity\n16102,4\n16102,none\nunknown,1\n16102,0\n";
-        let report = tried(BOOK, baskets, Some("2026-06-04T12:00"));
-        assert_eq!(report.exit, Exit::RowsLeftOut);
+        let report = replay_baskets(BOOK, baskets, Some("2026-06-04T12:00"));
+        assert_eq!(report.exit, Exit::RowsSkipped);
         assert_eq!(report.json["promotions"][0]["cost"], "7.16");
         let unknown = json!([{ "item": "unknown", "rows": 1 }]);
         assert_eq!(report.json["unknown_items"], unknown);
-        let lines = report.json["rows_left_out"].as_array().unwrap().iter();
+        let lines = report.json["rows_skipped"].as_array().unwrap().iter();
         let lines: Vec<&Value> = lines.map(|row| &row["line"]).collect();
         assert_eq!(lines, [3, 5]);
-        let text = "1 items are not in the catalog; their rows are left out:\n  unknown: 1\n\
-                    2 rows cannot be used and are left out:\n  line 3: 'none' is not a quantity";
+        let text = "1 items are not in the catalog; their rows were skipped:\n  unknown: 1\n2 invalid \
+         rows were skipped:\n  line 3: 'none' is not a quantity";
         assert!(report.text.contains(text), "{}", report.text);
-        // What is not in the catalog alone is no failure.
-        let report = tried(BOOK, "item,quantity\n16102,4\nunknown,1\n", None);
+        // Unknown items alone do not cause a failure.
+        let report = replay_baskets(BOOK, "item,quantity\n16102,4\nunknown,1\n", None);
         assert_eq!(report.exit, Exit::Done);
     }
 }

@@ -1,14 +1,15 @@
-//! The connection between a window and its lane: one JSON value a line, over TCP on loopback.
+//! The connection between a window and its lane: newline-delimited JSON over loopback TCP.
 //!
-//! The lane writes its port and two fresh secrets into its folder. The window says the first and the lane answers
-//! with the second, so a stranger can neither use the lane nor take a dead lane's port and be sent a PIN.
+//! The lane writes its port and two fresh secrets to its data directory. The window sends the first secret
+//! and the lane responds with the second. An unauthorized process can therefore neither use the lane nor take
+//! over a dead lane's port to capture a PIN.
 
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::time::Duration;
 
-use api::{CommandRequest, Query, Ticket};
+use api::{CommandRequest, Query, RequestId};
 use providers::Random;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -19,17 +20,17 @@ use tokio::net::{TcpListener, TcpStream};
 use crate::production::SystemRandom;
 
 const ADDRESS_FILE: &str = "window.json";
-const GREETING_LIMIT: Duration = Duration::from_secs(5);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// What a window sends. The lane sends [`api::Update`]s.
+/// A message from a window to its lane. The lane sends [`api::Update`]s in return.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum WindowRequest {
-    Command(Ticket, CommandRequest),
-    Query(Ticket, Query),
+    Command(RequestId, CommandRequest),
+    Query(RequestId, Query),
 }
 
-/// Where a lane waits for windows.
+/// The port and secrets with which a window connects to a lane.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct LinkAddress {
     port: u16,
@@ -40,21 +41,21 @@ pub struct LinkAddress {
 pub struct LinkReader(Lines<BufReader<OwnedReadHalf>>);
 pub struct LinkWriter(OwnedWriteHalf);
 
-/// Listens for windows and leaves the address in `folder`, readable by its owner only.
-pub async fn listen(folder: &Path) -> io::Result<(TcpListener, LinkAddress)> {
+/// Listens for windows, and writes the address to a file in `dir` that only its owner can read.
+pub async fn listen(dir: &Path) -> io::Result<(TcpListener, LinkAddress)> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
     let address = LinkAddress {
         port: listener.local_addr()?.port(),
         window_secret: SystemRandom.id(),
         lane_secret: SystemRandom.id(),
     };
-    let file = tempfile::NamedTempFile::new_in(folder)?;
+    let file = tempfile::NamedTempFile::new_in(dir)?;
     std::fs::write(&file, serde_json::to_vec(&address)?)?;
-    file.persist(folder.join(ADDRESS_FILE))?;
+    file.persist(dir.join(ADDRESS_FILE))?;
     Ok((listener, address))
 }
 
-/// The lane's side of the greeting.
+/// Performs the lane's side of the handshake.
 pub async fn accept(
     mut stream: TcpStream,
     address: LinkAddress,
@@ -64,9 +65,9 @@ pub async fn accept(
     split(stream)
 }
 
-/// The window's side of the greeting.
-pub async fn connect(folder: &Path) -> io::Result<(LinkReader, LinkWriter)> {
-    let address: LinkAddress = serde_json::from_slice(&std::fs::read(folder.join(ADDRESS_FILE))?)?;
+/// Connects and performs the window's side of the handshake.
+pub async fn connect(dir: &Path) -> io::Result<(LinkReader, LinkWriter)> {
+    let address: LinkAddress = serde_json::from_slice(&std::fs::read(dir.join(ADDRESS_FILE))?)?;
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, address.port)).await?;
     stream.write_all(&address.window_secret).await?;
     expect(&mut stream, address.lane_secret).await?;
@@ -74,8 +75,8 @@ pub async fn connect(folder: &Path) -> io::Result<(LinkReader, LinkWriter)> {
 }
 
 async fn expect(stream: &mut TcpStream, secret: [u8; 16]) -> io::Result<()> {
-    let said = tokio::time::timeout(GREETING_LIMIT, stream.read_u128()).await??;
-    match said == u128::from_be_bytes(secret) {
+    let received = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.read_u128()).await??;
+    match received == u128::from_be_bytes(secret) {
         true => Ok(()),
         false => Err(io::ErrorKind::PermissionDenied.into()),
     }
@@ -91,15 +92,16 @@ fn split(stream: TcpStream) -> io::Result<(LinkReader, LinkWriter)> {
 }
 
 impl LinkReader {
-    /// The next message. Fails when the other side is gone.
+    /// Receives the next message. Fails if the other side has disconnected.
     pub async fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
         while let Some(line) = self.0.next_line().await? {
             match serde_json::from_str(&line) {
                 Ok(message) => return Ok(message),
-                // The error itself may quote what was typed.
+                // Log only the column, because the error message may quote user input.
                 Err(error) => tracing::error!(
                     column = error.column(),
-                    "skipped an unreadable message: are window and lane of the same release?"
+                    "skipped an unreadable message: are the window and the lane from the \
+                     same release?"
                 ),
             }
         }
@@ -120,9 +122,9 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn each_side_has_to_know_its_secret() {
-        let folder = tempfile::tempdir().unwrap();
-        let (listener, right) = listen(folder.path()).await.unwrap();
+    async fn handshake_requires_both_secrets() {
+        let dir = tempfile::tempdir().unwrap();
+        let (listener, right) = listen(dir.path()).await.unwrap();
         let cases = [
             (right, (true, true)),
             (
@@ -142,7 +144,7 @@ mod tests {
         ];
         for (address, expected) in cases {
             let lane = async { accept(listener.accept().await?.0, address).await };
-            let (lane, window) = tokio::join!(lane, connect(folder.path()));
+            let (lane, window) = tokio::join!(lane, connect(dir.path()));
             assert_eq!((lane.is_ok(), window.is_ok()), expected);
         }
     }

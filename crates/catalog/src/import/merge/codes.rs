@@ -1,16 +1,16 @@
-//! Barcodes as other systems keep them, and codes that mean two things.
+//! Normalizes barcodes from other systems and detects ambiguous codes.
 
 use super::{Merger, RowPatch, Store};
 use crate::import::hash;
 use crate::import::reference::is_item_number;
 use crate::scan::isbn_10;
-use crate::{EmbeddedLayout, Embeds, Gtin, ItemCode, Record};
+use crate::{EmbeddedLayout, EmbeddedValueKind, Gtin, ItemCode, Record};
 
 impl Merger {
-    /// Rewrites the barcodes of a row as the codes that a scanner will send.
+    /// Rewrites a row's barcodes as the codes that a scanner will send.
     pub(super) fn read_barcodes(&mut self, patch: &mut RowPatch, store: Store<'_>) {
         let written = Vec::from_iter(patch.get("gtin").split(';').flat_map(barcodes_in));
-        // Lightspeed X has the barcode as the SKU, and Lightspeed R prints its own id on labels.
+        // Lightspeed X uses the barcode as the SKU, and Lightspeed R prints its own id on labels.
         let own = ["item_id", "other_id"]
             .map(|field| patch.get(field))
             .into_iter()
@@ -23,25 +23,25 @@ impl Merger {
         });
         let texts = written.iter().map(String::as_str).chain(own);
         let system_id = patch.get("other_id");
-        let running = system_id
+        let sequence_number = system_id
             .parse::<u64>()
             .ok()
             .filter(|id| id / 1_000_000_000 == 210 && patch.has("gtin"));
-        let texts = texts.filter(|text| running.is_none() || *text != system_id);
+        let texts = texts.filter(|text| sequence_number.is_none() || *text != system_id);
         let (mut codes, mut is_weighed) = (Vec::new(), false);
         for text in texts {
             let code = self.barcode(text, patch.row);
-            codes.push(match label_of(text, &code, store) {
+            codes.push(match parse_scale_label(text, &code, store) {
                 Some((item, embeds)) => {
                     self.note(patch.row, "The barcode is read as the number on a scale's labels, by the setting embedded_codes");
-                    is_weighed |= embeds == Embeds::Weight;
+                    is_weighed |= embeds == EmbeddedValueKind::Weight;
                     format!("e:{item}")
                 }
                 None => code,
             });
         }
-        // That id is a running number, to which the label adds a check digit.
-        codes.extend(running.map(|id| format!("{id}{}", Gtin::check_digit(id))));
+        // The Lightspeed R id is a sequence number, to which the label adds a check digit.
+        codes.extend(sequence_number.map(|id| format!("{id}{}", Gtin::check_digit(id))));
         if !codes.is_empty() || patch.has("gtin") {
             patch.set("gtin", codes.join(";"));
         }
@@ -57,16 +57,17 @@ impl Merger {
             .ok()
             .filter(|_| (9..=14).contains(&text.len()));
         let padded = digits.map_or(text.to_owned(), |digits| format!("{digits:013}"));
-        // Eleven digits at most, bare or padded to thirteen.
+        // Add a check digit if there are at most eleven significant digits, either unpadded or padded to
+        // thirteen.
         let completed = digits
             .filter(|digits| *digits < 100_000_000_000 && text.len() != 12)
             .map(|digits| format!("{digits:012}{}", Gtin::check_digit(digits)));
-        // One in eleven UPCs that lack their first and their last digit looks like an old ISBN.
+        // One in eleven UPCs without their first and last digit looks like an ISBN-10.
         if let Some((isbn, upc)) = isbn_10(text).zip(completed.as_ref()) {
             return format!("{isbn};{upc};i:{text}");
         }
         match (Gtin::parse(&padded), completed) {
-            // One in ten ends in a right check digit by chance.
+            // One in ten such codes ends in a valid check digit by chance.
             (Ok(_), Some(completed)) if self.lacks_check_digits || text.len() == 11 => {
                 format!("{padded};{completed}")
             }
@@ -80,14 +81,22 @@ impl Merger {
                 text.to_owned()
             }
             (Err(_), None) if text.len() == 12 && digits.is_some() => {
-                self.note(line, "The barcode is no valid UPC and is read as an EAN without its check digit: check it for a typing error");
+                self.note(
+                    line,
+                    "The barcode is not a valid UPC and is read as an EAN without its check \
+                 digit: check it for a typo",
+                );
                 format!(
                     "{text}{};i:{text}",
                     Gtin::check_digit(digits.unwrap_or_default())
                 )
             }
             (Err(_), None) => {
-                self.note(line, "The barcode is no valid GTIN and scans only exactly as written: check it for a typing error");
+                self.note(
+                    line,
+                    "The barcode is not a valid GTIN and scans only exactly as written: check \
+                 it for a typo",
+                );
                 format!("i:{text}")
             }
         }
@@ -97,7 +106,9 @@ impl Merger {
         match record {
             Record::Item(item) => {
                 let id = item.id.0.as_str();
-                if let Some(other) = self.holder(&spellings(id)[1..], (id, line), store) {
+                if let Some(other) =
+                    self.conflicting_item(&lookup_codes(id)[1..], (id, line), store)
+                {
                     self.note(line, &format!("Item number {id} is also a code of {other}, and a scan sells item {id}: change one of them"));
                 }
                 for code in item
@@ -112,14 +123,15 @@ impl Merger {
                         ItemCode::Embedded(_) => code.key(),
                     };
                     let exact = ItemCode::Internal(text.clone());
-                    if let Some(other) = self.holder(std::slice::from_ref(code), (id, line), store)
+                    if let Some(other) =
+                        self.conflicting_item(std::slice::from_ref(code), (id, line), store)
                     {
                         self.note(
                             line,
                             &format!("Code {text} moves from {other} to item {id}"),
                         );
                     } else if exact != *code
-                        && let Some(other) = self.holder(&[exact], (id, line), store)
+                        && let Some(other) = self.conflicting_item(&[exact], (id, line), store)
                     {
                         self.note(line, &format!("Code {text} of item {id} is also the number of {other}, which a scan sells: change one of them"));
                     }
@@ -129,7 +141,9 @@ impl Merger {
                 }
             }
             Record::Customer(customer) => {
-                if let Some(other) = self.holder(&spellings(&customer.id.0), ("", line), store) {
+                if let Some(other) =
+                    self.conflicting_item(&lookup_codes(&customer.id.0), ("", line), store)
+                {
                     self.note(line, &format!("Card {} is also a code of {other}, which a scan sells: change one of them", customer.id));
                 }
             }
@@ -137,8 +151,8 @@ impl Merger {
         }
     }
 
-    /// Another item with one of these codes, in the file or in the store.
-    fn holder(
+    /// Describes another item, in the file or in the store, that has one of these codes.
+    fn conflicting_item(
         &self,
         codes: &[ItemCode],
         (id, line): (&str, u64),
@@ -161,7 +175,8 @@ impl Merger {
     }
 }
 
-/// The barcodes in a cell, without the dashes, spaces and placeholders that people and spreadsheets add.
+/// Returns the barcodes in a cell, without the dashes, spaces and placeholders that people and spreadsheets
+/// add.
 fn barcodes_in(cell: &str) -> Vec<String> {
     let text = cell.trim();
     let is_digits = |text: &&str| text.bytes().all(|b| b.is_ascii_digit());
@@ -183,12 +198,12 @@ fn barcodes_in(cell: &str) -> Vec<String> {
     }]
 }
 
-/// The item's number on a scale's labels and what they hold: weighed goods are often kept under their label with a
-/// value of zero. `code` is what was made of `text`.
-fn label_of(text: &str, code: &str, store: Store<'_>) -> Option<(u32, Embeds)> {
+/// If the barcode is a scale label, returns its item number and the kind of embedded value. Other systems
+/// often store a weighed item under its label with a value of zero. `code` is the normalized form of `text`.
+fn parse_scale_label(text: &str, code: &str, store: Store<'_>) -> Option<(u32, EmbeddedValueKind)> {
     let settings = store.filter(|_| (9..14).contains(&text.len()))?.settings();
     text.parse::<u64>().ok()?;
-    // In North America twelve digits are a whole UPC, even with a zero for its check digit.
+    // In North America, twelve digits are a complete UPC, even if its check digit is zero.
     let whole = match text.len() == 12 && matches!(settings.currency.code(), "USD" | "CAD") {
         true => format!("0{text}"),
         false => code.replace("i:", ""),
@@ -202,8 +217,8 @@ fn label_of(text: &str, code: &str, store: Store<'_>) -> Option<(u32, Embeds)> {
     (parts.value == 0).then_some((parts.item, embeds))
 }
 
-/// What a scan of this text is looked up as: exactly, then as a GTIN or PLU.
-fn spellings(text: &str) -> Vec<ItemCode> {
+/// Returns the codes under which a scan of `text` is looked up: first verbatim, then as a GTIN or PLU.
+fn lookup_codes(text: &str) -> Vec<ItemCode> {
     let mut codes = vec![ItemCode::Internal(text.to_owned())];
     codes.extend(ItemCode::parse_bare(text));
     codes.dedup();

@@ -1,11 +1,11 @@
-//! Finds the tax category that a row means: by its id, its name or its rate.
+//! Resolves a row's tax category by id, name or rate.
 
 use money::Rate;
 
 use super::{Merger, Problems, RowPatch};
 use crate::import::reference::NO_TAX;
 use crate::import::taxes;
-use crate::import::text::plain_number;
+use crate::import::text::normalize_number;
 use crate::import::words::slug;
 use crate::{ImportProblem, Item, Record, TaxCategory, TaxId};
 
@@ -24,13 +24,14 @@ const NONE: [&str; 10] = [
 const STANDARD: &str = "standard";
 
 impl Merger {
-    /// A row of a file of taxes.
+    /// Reads a row of a tax file.
     pub(super) fn tax(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
         if !patch.has("included") && self.includes_tax(patch) {
             patch.set("included", "yes");
             self.note(
                 patch.row,
-                "New taxes are taken to be included in prices; a column included can say otherwise",
+                "New taxes are assumed to be included in prices; add a column named \
+                 included to change that",
             );
         }
         let records = taxes::tax(patch, patch.currency, &mut self.seen)?;
@@ -44,22 +45,23 @@ impl Merger {
         Ok(records)
     }
 
-    /// The sum of the taxes in `GST (5%);Liquor tax`, if each has a rate or is one of the store's.
+    /// Returns the sum of the rates in text such as `GST (5%);Liquor tax`, provided that each tax has a rate
+    /// or exists in the store.
     fn rate_of(&self, text: &str) -> Option<Rate> {
-        // Odoo puts a comma between two taxes.
+        // Odoo separates taxes with commas.
         let text = text.replace("%,", "%;").replace("%),", "%);");
         if !text.contains(';') {
             return rate_in(&text);
         }
         let millionths = text.split(';').map(|part| {
-            let named = || self.named(&slug(part)).map(|tax| tax.rate);
+            let named = || self.find_by_name(&slug(part)).map(|tax| tax.rate);
             Some(rate_in(part.trim()).or_else(named)?.millionths())
         });
-        of_millionths(millionths.sum::<Option<_>>()?)
+        rate_from_millionths(millionths.sum::<Option<_>>()?)
     }
 
-    /// The category with this id, or else with this name.
-    fn named(&self, name: &str) -> Option<&TaxCategory> {
+    /// Finds a category by id, or else by name.
+    fn find_by_name(&self, name: &str) -> Option<&TaxCategory> {
         let by_name = || self.taxes.iter().find(|tax| slug(&tax.name) == name);
         self.taxes
             .iter()
@@ -67,8 +69,8 @@ impl Merger {
             .or_else(by_name)
     }
 
-    /// Puts a category's id into the row; answers with the category if it is new.
-    pub(super) fn name_tax(
+    /// Replaces the row's tax with a category id. Returns the category if it is new.
+    pub(super) fn resolve_tax(
         &mut self,
         patch: &mut RowPatch,
         old: Option<&Item>,
@@ -78,31 +80,32 @@ impl Merger {
             return Ok(None);
         }
         let text = patch.text("tax")?.to_owned();
-        if text.is_empty() && old.is_none() && self.usual_tax.is_some() {
+        if text.is_empty() && old.is_none() && self.default_tax.is_some() {
             self.note(patch.row, "No tax is given: new items are sold without tax");
         }
         let (name, rate) = (name_in(patch)?, self.rate_of(&text));
         let named = self
-            .named(&name)
+            .find_by_name(&name)
             .filter(|tax| tax.id.0 == name || rate.is_none());
         let stated = included_in(&name);
         let included = stated.unwrap_or_else(|| self.includes_tax(patch));
-        let kept = old.map(|old| old.tax.0.clone()).filter(|tax| tax != NO_TAX);
-        // A plain `19%` never means a category that was made for `19% excl.` against the store's habit.
+        let current = old.map(|old| old.tax.0.clone()).filter(|tax| tax != NO_TAX);
+        // A plain `19%` never matches a category that was created for `19% excl.` as an exception to the
+        // store's convention.
         let fits = |tax: &TaxCategory| {
             Some(tax.rate) == rate
                 && (tax.included == included || stated.or(included_in(&tax.id.0)).is_none())
         };
-        let same_rate = self.plainest(fits, kept.as_ref());
+        let same_rate = self.best_match(fits, current.as_ref());
         let id = match (named.or(same_rate), name.trim_end_matches("-rate")) {
             (Some(tax), _) => tax.id.0.clone(),
             (_, name) if NONE.contains(&name) => NO_TAX.to_owned(),
-            (_, "yes" | "y" | "true" | "default-tax" | "taxable") => kept
+            (_, "yes" | "y" | "true" | "default-tax" | "taxable") => current
                 .clone()
-                .or_else(|| self.usual_tax.clone())
+                .or_else(|| self.default_tax.clone())
                 .unwrap_or(STANDARD.to_owned()),
             (_, STANDARD) if patch.is_foreign => {
-                self.usual_tax.clone().unwrap_or(STANDARD.to_owned())
+                self.default_tax.clone().unwrap_or(STANDARD.to_owned())
             }
             (_, name) => name.to_owned(),
         };
@@ -116,14 +119,15 @@ impl Merger {
                 included,
                 parts: Vec::new(),
             }),
-            None if old.is_some() && kept.as_ref() != Some(&id) => {
+            None if old.is_some() && current.as_ref() != Some(&id) => {
                 return Err(patch.problem(
                     "tax",
                     "the store has no such tax category: import it first, or write its rate",
                 ));
             }
             None => {
-                self.note(patch.row, &format!("The store has no tax category {id}: these items cannot be sold until a file of taxes gives its rate"));
+                self.note(patch.row, &format!("The store has no tax category {id}: these items cannot be sold until a tax \
+                 file gives its rate"));
                 None
             }
         };
@@ -131,8 +135,9 @@ impl Merger {
         Ok(new)
     }
 
-    /// Several categories may have one rate: an item keeps its own, and otherwise gets the plainest.
-    fn plainest(
+    /// Chooses among the categories that match. Prefers the item's current category, then the standard one,
+    /// then one without parts.
+    fn best_match(
         &self,
         fits: impl Fn(&TaxCategory) -> bool,
         own: Option<&String>,
@@ -148,7 +153,7 @@ impl Merger {
     }
 
     fn assume_tax(&mut self, patch: &mut RowPatch) {
-        let usual = self.usual_tax.clone().filter(|_| patch.is_foreign);
+        let usual = self.default_tax.clone().filter(|_| patch.is_foreign);
         let note = usual.as_ref().map_or(
             "No tax is given: new items are sold without tax".to_owned(),
             |id| format!("No tax is given: new items get the tax {id}"),
@@ -157,7 +162,8 @@ impl Merger {
         patch.set("tax", usual.unwrap_or_default());
     }
 
-    /// Like the store's other taxes whose names do not say so, or else as is usual with its currency.
+    /// Returns whether a new tax is included in prices. Follows the store's other taxes (ignoring those whose
+    /// names say "incl" or "excl"), or else the convention for its currency.
     fn includes_tax(&self, patch: &RowPatch) -> bool {
         let plain = self
             .taxes
@@ -170,10 +176,11 @@ impl Merger {
     }
 }
 
-/// The name of a row's tax, as an id. A small number with decimals is refused: 0.07 may be 7% or 0.07%.
+/// Converts the name of a row's tax to an id. Rejects a small decimal number as ambiguous: 0.07 could mean 7%
+/// or 0.07%.
 fn name_in(patch: &RowPatch) -> Result<String, ImportProblem> {
     let text = patch.get("tax");
-    match plain_number(text) {
+    match normalize_number(text) {
         Some(zero) if zero == "0" => Ok(zero),
         Some(number) if number.contains('.') && rate_in(text).is_none() => {
             Err(patch.problem("tax", "write the rate with its percent sign, such as 7%"))
@@ -182,7 +189,7 @@ fn name_in(patch: &RowPatch) -> Result<String, ImportProblem> {
     }
 }
 
-/// Whether a tax is part of the price, where a name such as `19-excl` says so.
+/// Returns whether a tax is included in the price, if a name such as `19-excl` specifies that.
 fn included_in(name: &str) -> Option<bool> {
     name.split('-').find_map(|word| match word {
         "inc" | "incl" | "included" | "inclusive" | "inkl" => Some(true),
@@ -191,17 +198,18 @@ fn included_in(name: &str) -> Option<bool> {
     })
 }
 
-/// A store's standard tax, or its only one.
-pub(super) fn usual_tax(taxes: &[TaxCategory]) -> Option<String> {
+/// Returns the store's standard tax, or its only tax.
+pub(super) fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
     let mut levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
     let only = levied.next().filter(|_| levied.next().is_none());
     let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD);
     standard.or(only).map(|tax| tax.id.0.clone())
 }
 
-/// The sum of the percentages in `GST 5% + PST 7%`. A bare number is one from 4 up: 1 may be a class, and 0.2 a fifth.
+/// Returns the sum of the percentages in text such as `GST 5% + PST 7%`. A bare number counts as a percentage
+/// only from 4 up, because 1 could be a tax class and 0.2 a fraction.
 fn rate_in(text: &str) -> Option<Rate> {
-    let percent = |number: &str| Rate::parse_percent(&plain_number(number)?).ok();
+    let percent = |number: &str| Rate::parse_percent(&normalize_number(number)?).ok();
     let Some((rates, _)) = text.rsplit_once('%') else {
         return percent(text).filter(|rate| rate.millionths() >= 40_000);
     };
@@ -213,9 +221,9 @@ fn rate_in(text: &str) -> Option<Rate> {
     let sum: i64 = numbers
         .map(|number| Some(percent(number?.trim_start_matches(','))?.millionths()))
         .sum::<Option<_>>()?;
-    of_millionths(sum)
+    rate_from_millionths(sum)
 }
 
-fn of_millionths(rate: i64) -> Option<Rate> {
+fn rate_from_millionths(rate: i64) -> Option<Rate> {
     Rate::parse_percent(&format!("{}.{:04}", rate / 10_000, rate % 10_000)).ok()
 }

@@ -1,4 +1,4 @@
-//! A terminal that has the lane print before it answers.
+//! Tests a terminal that sends print requests before its response.
 
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
@@ -7,30 +7,34 @@ use serde_json::json;
 
 use super::*;
 
-/// Reads what the lane sends.
-fn heard(stream: &mut TcpStream) -> TerminalMessage {
-    frame::read(stream).expect("the lane speaks")
+/// Reads one message from the lane.
+fn receive(stream: &mut TcpStream) -> TerminalMessage {
+    frame::read(stream).expect("the lane sends a message")
 }
 
-/// Sends a message as a terminal writes it.
-fn say(stream: &mut TcpStream, message: &serde_json::Value) {
+/// Writes one framed message, as a terminal would.
+fn send(stream: &mut TcpStream, message: &serde_json::Value) {
     let body = message.to_string();
     let length = u32::try_from(body.len()).expect("a short message");
-    stream.write_all(&length.to_be_bytes()).expect("it is sent");
-    stream.write_all(body.as_bytes()).expect("it is sent");
+    stream
+        .write_all(&length.to_be_bytes())
+        .expect("the write succeeds");
+    stream
+        .write_all(body.as_bytes())
+        .expect("the write succeeds");
 }
 
 #[test]
-fn what_a_terminal_has_printed_comes_with_its_answer() {
+fn print_requests_are_attached_to_the_payment_response() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let terminal = Terminal::new(TerminalSettings {
-        address: listener.local_addr().expect("its address"),
+        address: listener.local_addr().expect("the listener has an address"),
         sale_id: "Lane 1".to_owned(),
         poi_id: "POI-1".to_owned(),
-        connect_limit: Duration::from_secs(20),
-        answer_limit: Duration::from_secs(20),
-        doubt_limit: Duration::ZERO,
-        ask_again_every: Duration::from_millis(1),
+        connect_timeout: Duration::from_secs(20),
+        response_timeout: Duration::from_secs(20),
+        recovery_timeout: Duration::ZERO,
+        poll_interval: Duration::from_millis(1),
     });
     let header = |category: &str, kind: &str, id: &str| {
         json!({"MessageClass": "Service", "MessageCategory": category, "MessageType": kind,
@@ -48,29 +52,33 @@ fn what_a_terminal_has_printed_comes_with_its_answer() {
         "PaymentResponse": {"Response": {"Result": "Success"},
             "POIData": {"POITransactionID": {"TransactionID": "7", "TimeStamp": "now"}},
             "PaymentResult": {"AmountsResp": {"AuthorizedAmount": 5.00}}}}});
-    let papers = [
+    let print_requests = [
         print("NotRequired", "CustomerReceipt", "YOURS"),
         print("PrintEnd", "CashierReceipt", "OURS"),
     ];
-    let at_terminal = std::thread::spawn(move || {
-        let (mut stream, _) = listener.accept().expect("the lane calls");
-        heard(&mut stream);
-        papers.iter().for_each(|paper| say(&mut stream, paper));
-        let TerminalMessage::Answer(taken) = heard(&mut stream) else {
-            panic!("the lane answers what it was asked");
+    let terminal_thread = std::thread::spawn(move || {
+        let (mut stream, _) = listener.accept().expect("the lane connects");
+        receive(&mut stream);
+        print_requests
+            .iter()
+            .for_each(|paper| send(&mut stream, paper));
+        let TerminalMessage::Response(ack) = receive(&mut stream) else {
+            panic!("expected the lane to acknowledge the print request");
         };
-        assert_eq!(taken.message_header.device_id.as_deref(), Some("7"));
-        let printed = taken.print_response.expect("it is about the paper");
+        assert_eq!(ack.message_header.device_id.as_deref(), Some("7"));
+        let printed = ack.print_response.expect("a print response");
         assert_eq!(printed.document_qualifier, "CashierReceipt");
-        say(&mut stream, &answer);
+        send(&mut stream, &answer);
     });
     let amount = Money::from_minor(500, Currency::USD);
     let outcome = terminal.pay(&PaymentNumber::new(1), amount, None, "now");
-    at_terminal.join().expect("the terminal is content");
+    terminal_thread
+        .join()
+        .expect("the terminal thread succeeds");
     let PaymentOutcome::Approved(approval) = outcome else {
         panic!("{outcome:?}");
     };
     assert_eq!(approval.slip, ["OURS"]);
     assert_eq!(approval.customer_slip, ["YOURS"]);
-    assert!(approval.signature);
+    assert!(approval.requires_signature);
 }

@@ -1,5 +1,5 @@
-//! The card terminal as the customer's display: what the sale comes to, after each scan and while it is
-//! paid. It never keeps a payment waiting: what cannot be shown at once is left out.
+//! Uses the card terminal as a customer display, showing the sale's total after each scan and during payment.
+//! It never delays a payment: an update that cannot be shown immediately is skipped.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,16 +13,16 @@ use storage::StateReader;
 use super::CardTerminal;
 use crate::register::RegisterState;
 
-/// Until a terminal that showed nothing is asked again: many have no such display.
-const AGAIN_AFTER: Duration = Duration::from_secs(60);
+/// The delay before retrying a terminal that failed to show anything. Many terminals have no such display.
+const RETRY_DELAY: Duration = Duration::from_secs(60);
 
 pub struct CustomerDisplay {
     terminal: Arc<dyn CardTerminal>,
     state: StateReader,
     clock: SharedClock,
-    /// What it shows; nothing where it shows what it likes.
+    /// The rows currently displayed. Empty if the terminal is showing its own content.
     rows: Vec<String>,
-    again_at: Duration,
+    retry_at: Duration,
 }
 
 impl CustomerDisplay {
@@ -36,16 +36,16 @@ impl CustomerDisplay {
             state,
             clock,
             rows: Vec::new(),
-            again_at: Duration::ZERO,
+            retry_at: Duration::ZERO,
         }
     }
 
-    /// Shows how the sale stands, where that is not what is shown. The answer says whether it was.
+    /// Updates the display if its content has changed. The returned future reports whether that succeeded.
     pub fn show(&mut self, now: &RegisterState) -> Option<BoxFuture<'static, bool>> {
-        if self.clock.monotonic() < self.again_at {
+        if self.clock.monotonic() < self.retry_at {
             return None;
         }
-        // Between two sales the store's name, where a sale was shown before.
+        // Between sales, show the store's name if a sale was displayed before.
         let totals = now.totals.as_ref();
         if totals.is_none() && self.rows.len() <= 1 {
             return None;
@@ -63,10 +63,10 @@ impl CustomerDisplay {
         Some(self.terminal.show(rows))
     }
 
-    pub fn shown(&mut self, it_was: bool) {
-        if !it_was {
+    pub fn on_shown(&mut self, was_shown: bool) {
+        if !was_shown {
             self.rows.clear();
-            self.again_at = self.clock.monotonic() + AGAIN_AFTER;
+            self.retry_at = self.clock.monotonic() + RETRY_DELAY;
         }
     }
 }

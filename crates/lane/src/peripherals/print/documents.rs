@@ -1,10 +1,11 @@
-//! Which paper comes of what happens at a register, and when the drawer opens.
+//! Decides which documents a register event produces and when the cash drawer opens.
 
 use std::sync::Arc;
 
 use catalog::{Reference, Settings};
 use devices::{
-    Beside, Document, Picture, PrintKind, ReceiptStyle, ReportHead, ReportKind, ReportNames, Title,
+    Bitmap, Document, DocumentTitle, PrintKind, ReceiptAttachment, ReceiptStyle, ReportHeader,
+    ReportKind, ReportNames,
 };
 use ledger::{StoreView, TableError};
 use promotions::PromotionFile;
@@ -13,63 +14,71 @@ use storage::StateReader;
 
 use super::{ReprintLog, Signatures};
 
-/// Lays out what is printed by itself.
+/// Lays out the documents that are printed automatically.
 pub struct Layout {
     pub state: StateReader,
-    pub papers: Arc<ReprintLog>,
+    pub reprint_log: Arc<ReprintLog>,
     pub lane_name: String,
     pub signatures: Signatures,
 }
 
 impl Layout {
-    /// The papers that an event leads to, with their titles.
-    pub fn papers_of(&self, event: &Event) -> Vec<(String, Document)> {
+    /// Returns the documents to print for an event, with their titles.
+    pub fn documents_for(&self, event: &Event) -> Vec<(String, Document)> {
         match event {
-            Event::Training { event } => self.papers_of(event),
+            Event::Training { event } => self.documents_for(event),
             Event::Completed { receipt, .. } => {
-                let signed = Signatures::is_due(receipt).then(|| self.signatures.on(receipt));
+                let signed =
+                    Signatures::is_due(receipt).then(|| self.signatures.with_signature(receipt));
                 let receipt = signed.as_ref().unwrap_or(receipt);
                 let settings = self.settings();
-                // Whoever takes a receipt back signs for it.
+                // A receipt that voids another is always printed, because it must be signed.
                 let is_printed = !settings.receipts_on_request || receipt.detail.voids.is_some();
-                // The one is worth money, and the other is to be signed, so they are printed in any case.
+                // These are always printed, because store credit is worth money and the card slip must be
+                // signed.
                 let due = [
-                    Beside::CreditNote
-                        .goes_with(receipt)
-                        .then_some(Beside::CreditNote),
-                    devices::wants_signature(receipt).then_some(Beside::CardSlip),
+                    ReceiptAttachment::StoreCredit
+                        .applies_to(receipt)
+                        .then_some(ReceiptAttachment::StoreCredit),
+                    devices::requires_signature(receipt).then_some(ReceiptAttachment::CardSlip),
                 ];
-                let due: Vec<Beside> = due.into_iter().flatten().collect();
+                let due: Vec<ReceiptAttachment> = due.into_iter().flatten().collect();
                 if !is_printed && due.is_empty() {
                     return Vec::new();
                 }
-                let style = style_of(settings, PrintKind::Original);
+                let style = receipt_style(settings, PrintKind::Original);
                 let due = due.into_iter();
-                let due = due.filter_map(|beside| beside_on_paper(beside, receipt, &style));
+                let due = due.filter_map(|beside| attachment_document(beside, receipt, &style));
                 let receipt = is_printed.then(|| {
-                    self.papers.hand_out_receipt(&receipt.id, Some(&receipt.id));
-                    let title = Title::Receipt(&receipt.id).said(style.language);
-                    (title, devices::document(receipt, &style))
+                    self.reprint_log
+                        .record_receipt(&receipt.id, Some(&receipt.id));
+                    let title = DocumentTitle::Receipt(&receipt.id).localize(style.language);
+                    (title, devices::receipt_document(receipt, &style))
                 });
                 receipt.into_iter().chain(due).collect()
             }
-            Event::Suspended { slip, open, at, .. } => {
+            Event::Suspended {
+                ticket, open, at, ..
+            } => {
                 let Settings {
                     store_name,
                     language,
                     ..
                 } = self.settings();
-                let document = devices::slip(slip, open, &store_name, *at, language);
-                vec![(Title::Slip(slip).said(language), document)]
+                let document = devices::suspend_ticket(ticket, open, &store_name, *at, language);
+                vec![(
+                    DocumentTitle::SuspendTicket(ticket).localize(language),
+                    document,
+                )]
             }
             Event::ReportedZ {
                 number, report, at, ..
             } => {
-                let reprint = self.papers.hand_out_z(*number);
+                let reprint = self.reprint_log.record_z(*number);
                 let settings = self.settings();
-                let title = Title::ReportZ(*number).said(settings.language);
+                let title = DocumentTitle::ReportZ(*number).localize(settings.language);
                 let names = self.names_of(report);
-                let document = z_on_paper(
+                let document = z_report_document(
                     *number,
                     report,
                     *at,
@@ -91,7 +100,7 @@ impl Layout {
         let read = read.map_err(|error| error.to_string());
         let names = read.and_then(|names| names.map_err(|error| error.to_string()));
         names.unwrap_or_else(|error| {
-            tracing::warn!(%error, "a report has no names");
+            tracing::warn!(%error, "failed to read the names for a report");
             ReportNames::default()
         })
     }
@@ -99,14 +108,14 @@ impl Layout {
     pub fn settings(&self) -> Settings {
         let read = self.state.read(|tables| StoreView::new(tables).settings());
         read.map(Arc::unwrap_or_clone).unwrap_or_else(|error| {
-            tracing::warn!(%error, "a paper has the look of a new store");
+            tracing::warn!(%error, "failed to read the settings; printing with the defaults");
             Settings::default()
         })
     }
 }
 
-/// A Z report as the store has it look.
-pub fn z_on_paper(
+/// Lays out a Z report using the store's settings.
+pub fn z_report_document(
     number: u64,
     report: &Tally,
     at: LocalTime,
@@ -115,7 +124,7 @@ pub fn z_on_paper(
     reprint: bool,
     names: ReportNames,
 ) -> Document {
-    let head = ReportHead {
+    let head = ReportHeader {
         store_name: settings.store_name.clone(),
         kind: ReportKind::Z(number),
         lane_name: lane_name.to_owned(),
@@ -127,7 +136,7 @@ pub fn z_on_paper(
     devices::report(&head, report, settings.currency)
 }
 
-/// How the store calls by now what a report has sums by.
+/// Looks up the current names of the cashiers, departments and promotions in a report.
 pub fn report_names(report: &Tally, store: &StoreView<'_>) -> Result<ReportNames, TableError> {
     let cashiers = report.cashiers.keys().filter_map(|id| {
         let employee = store.employee(&id.as_str().into())?;
@@ -141,7 +150,7 @@ pub fn report_names(report: &Tally, store: &StoreView<'_>) -> Result<ReportNames
         true => None,
         false => store.promotions_at(store.version())?,
     };
-    // Of a file that a later release wrote nothing is known but the ids.
+    // If a newer release wrote the promotion file, only the ids are available.
     let file = file.and_then(|text| PromotionFile::parse(&text).ok());
     let promotions = file.into_iter().flat_map(|file| file.promotions);
     Ok(ReportNames {
@@ -151,27 +160,27 @@ pub fn report_names(report: &Tally, store: &StoreView<'_>) -> Result<ReportNames
     })
 }
 
-/// A receipt as the store has it look.
-pub fn receipt_on_paper(receipt: &Receipt, settings: Settings, kind: PrintKind) -> Document {
-    devices::document(receipt, &style_of(settings, kind))
+/// Lays out a receipt using the store's settings.
+pub fn receipt_document(receipt: &Receipt, settings: Settings, kind: PrintKind) -> Document {
+    devices::receipt_document(receipt, &receipt_style(settings, kind))
 }
 
-/// A paper that goes with a receipt, with its title; none where the receipt has nothing for it.
-pub fn beside_on_paper(
-    beside: Beside,
+/// Lays out an attachment of a receipt, with its title. Returns `None` if the receipt has no such document.
+pub fn attachment_document(
+    beside: ReceiptAttachment,
     receipt: &Receipt,
     style: &ReceiptStyle,
 ) -> Option<(String, Document)> {
     let document = beside.document(receipt, style)?;
-    let title = Title::Beside(beside, &receipt.id).said(style.language);
+    let title = DocumentTitle::Attachment(beside, &receipt.id).localize(style.language);
     Some((title, document))
 }
 
-/// How the store has its receipts look.
-pub fn style_of(settings: Settings, kind: PrintKind) -> ReceiptStyle {
+/// Builds the receipt style from the store's settings.
+pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
     let logo = &settings.receipt_logo;
-    // What settings may say was looked at before they took effect.
-    let logo = (!logo.is_empty()).then(|| Picture::from_base64(logo));
+    // The logo was validated before the settings took effect.
+    let logo = (!logo.is_empty()).then(|| Bitmap::from_base64(logo));
     ReceiptStyle {
         address: settings.address,
         footer: settings.receipt_footer,
@@ -182,7 +191,7 @@ pub fn style_of(settings: Settings, kind: PrintKind) -> ReceiptStyle {
     }
 }
 
-/// Whether a paper of this waits until the signing device has signed it, or has failed.
+/// Whether printing for this event waits until the signing device has signed it or failed.
 pub fn waits_for_signature(event: &Event) -> bool {
     match event {
         Event::Completed { receipt, .. } => Signatures::is_due(receipt),
@@ -191,21 +200,21 @@ pub fn waits_for_signature(event: &Event) -> bool {
     }
 }
 
-/// Whether the drawer opens when this has happened. In training it stays shut.
+/// Whether this event opens the cash drawer. The drawer never opens in training mode.
 pub fn opens_drawer(event: &Event) -> bool {
     match event {
         Event::Tendered { tender, .. } => matches!(
             tender,
             Tender::Cash { .. }
                 | Tender::ForeignCash { .. }
-                | Tender::Cheque { .. }
+                | Tender::Check { .. }
                 | Tender::Voucher { .. }
         ),
         Event::NoSale { .. }
         | Event::CashMoved { .. }
         | Event::DrawerOpened { .. }
         | Event::TenderVoided { .. }
-        | Event::TendersReturned { .. } => true,
+        | Event::TendersCanceled { .. } => true,
         _ => false,
     }
 }

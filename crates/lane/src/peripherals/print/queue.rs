@@ -1,82 +1,83 @@
-//! The papers that wait for a printer, in a file.
+//! The persistent queue of print jobs.
 
 use std::collections::VecDeque;
 
-use devices::{Document, Picture};
+use devices::{Bitmap, Document};
 use ledger::{LaneId, Seq};
 use providers::SharedDisk;
 use serde::{Deserialize, Serialize};
 
-use super::CameOut;
+use super::PrintProgress;
 
-const QUEUE_FILE: &str = "papers.json";
+const QUEUE_FILE: &str = "print-queue.json";
 const QUEUE_FORMAT: u32 = 1;
-/// The most papers that wait.
-pub const PAPERS_MAX: usize = 200;
+/// The maximum number of queued jobs.
+pub const JOBS_MAX: usize = 200;
 
-/// How many papers of other lanes are remembered: more than may wait at one, so that none is taken twice.
-const TAKEN_KEPT: usize = 2 * PAPERS_MAX;
+/// How many jobs from other lanes are remembered for deduplication. This exceeds the size of a lane's queue,
+/// so no job is accepted twice.
+const RECEIVED_MAX: usize = 2 * JOBS_MAX;
 
-/// [`PAPERS_MAX`] papers wait already.
+/// The queue already holds [`JOBS_MAX`] jobs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QueueFull;
 
-/// A paper that waits, as it is listed.
+/// The summary of a queued print job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Waiting {
-    /// From 1, in the order in which they were asked for; never used again.
+pub struct PrintJobInfo {
+    /// The job number. Numbers start at 1, follow the order of submission and are never reused.
     pub number: u64,
-    /// What it is, in the store's language, such as `Receipt 1-000042`.
+    /// The localized title, such as `Receipt 1-000042`.
     pub title: String,
-    /// By the lane's wall clock, in milliseconds since 1970.
+    /// The creation time in Unix milliseconds, by the lane's wall clock.
     pub made_at_ms: u64,
-    /// A printer may have taken some of it.
+    /// Whether a printer may have printed part of the job.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub begun: bool,
+    pub started: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Paper {
+struct PrintJob {
     #[serde(flatten)]
-    listed: Waiting,
-    /// What is printed, but for the logo.
+    info: PrintJobInfo,
+    /// The document without its logo.
     document: Document,
-    /// The place of its logo among those that are kept.
+    /// The index of the document's logo in `logos`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     logo: Option<usize>,
-    /// Where it may have come out before, it is marked.
+    /// Whether to mark the document as a reprint, because it may have been printed before.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     reprint: bool,
 }
 
-/// What is kept over a restart.
+/// The contents of the queue file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct Kept {
+struct QueueState {
     format: u32,
-    /// The number of the last paper.
+    /// The number of the most recent job.
     last: u64,
-    /// The last entry of the lane's journal whose paper was made; none while there is no printer.
+    /// The last journal entry that was processed for printing, or `None` while there is no printer.
     through: Option<Seq>,
-    papers: Vec<Paper>,
-    /// A logo is kept once for all papers that have it.
+    jobs: Vec<PrintJob>,
+    /// The logos, each stored once for all jobs that use it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    logos: Vec<Picture>,
-    /// The papers that other lanes handed over last.
+    logos: Vec<Bitmap>,
+    /// The jobs most recently received from other lanes.
     #[serde(default, skip_serializing_if = "VecDeque::is_empty")]
-    taken: VecDeque<Origin>,
+    received: VecDeque<JobOrigin>,
 }
 
-/// Which paper of another lane it was.
+/// Identifies a job that came from another lane.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Origin {
+pub struct JobOrigin {
     pub lane: LaneId,
     pub number: u64,
     pub made_at_ms: u64,
 }
 
-impl Kept {
-    /// Takes the logo out of a document; its place among those that are kept.
-    fn keep_logo(&mut self, document: &mut Document) -> Option<usize> {
+impl QueueState {
+    /// Moves the logo from a document into `logos` and returns its index.
+    fn extract_logo(&mut self, document: &mut Document) -> Option<usize> {
         let logo = document.take_logo()?;
         let known = self.logos.iter().position(|known| *known == logo);
         Some(known.unwrap_or_else(|| {
@@ -85,84 +86,88 @@ impl Kept {
         }))
     }
 
-    /// A paper as it is printed.
-    fn whole(&self, paper: &Paper) -> Document {
-        let logo = paper.logo.and_then(|place| self.logos.get(place));
+    /// Returns a job's document as it is printed, with its logo and any reprint mark.
+    fn full_document(&self, job: &PrintJob) -> Document {
+        let logo = job.logo.and_then(|place| self.logos.get(place));
         let document = match logo {
-            Some(logo) => paper.document.with_logo(logo.clone()),
-            None => paper.document.clone(),
+            Some(logo) => job.document.with_logo(logo.clone()),
+            None => job.document.clone(),
         };
-        match paper.reprint {
+        match job.reprint {
             true => document.as_reprint(),
             false => document,
         }
     }
 }
 
-pub struct Queue {
+pub struct PrintQueue {
     disk: SharedDisk,
-    kept: Kept,
+    state: QueueState,
 }
 
-impl Queue {
-    /// Reads what was kept. `printing_from` is the end of the journal where there is a printer: what is
-    /// behind the place of an earlier one is printed as well.
-    pub fn open(disk: SharedDisk, printing_from: Option<Seq>) -> Queue {
-        let nothing = Kept {
+impl PrintQueue {
+    /// Loads the queue. `printing_from` is the end of the journal if the lane has a printer. If an earlier
+    /// position was saved, printing resumes from there instead.
+    pub fn open(disk: SharedDisk, printing_from: Option<Seq>) -> PrintQueue {
+        let nothing = QueueState {
             format: QUEUE_FORMAT,
             last: 0,
             through: None,
-            papers: Vec::new(),
+            jobs: Vec::new(),
             logos: Vec::new(),
-            taken: VecDeque::new(),
+            received: VecDeque::new(),
         };
-        let mut kept = read(&disk).unwrap_or(nothing);
-        for paper in &mut kept.papers {
-            paper.reprint |= std::mem::take(&mut paper.listed.begun);
+        let mut state = read(&disk).unwrap_or(nothing);
+        for job in &mut state.jobs {
+            job.reprint |= std::mem::take(&mut job.info.started);
         }
-        let before = kept.through;
-        // A place that the journal never reached is that of another journal.
+        let before = state.through;
+        // A saved position beyond the end of the journal must belong to a different journal.
         let reached = before.filter(|through| printing_from.is_some_and(|end| *through <= end));
-        kept.through = reached.or(printing_from);
-        let queue = Queue { disk, kept };
-        if before != queue.kept.through {
+        state.through = reached.or(printing_from);
+        let queue = PrintQueue { disk, state };
+        if before != queue.state.through {
             queue.write();
         }
         queue
     }
 
-    pub fn through(&self) -> Option<Seq> {
-        self.kept.through
+    pub fn processed_through(&self) -> Option<Seq> {
+        self.state.through
     }
 
-    /// Notes that what this entry leads to is in the queue; written with the next paper.
-    pub fn looked_at(&mut self, seq: Seq) {
-        self.kept.through = self.kept.through.map(|through| through.max(seq));
+    /// Records that this entry's documents have been queued. The position is persisted with the next write.
+    pub fn mark_processed(&mut self, seq: Seq) {
+        self.state.through = self.state.through.map(|through| through.max(seq));
     }
 
     pub fn is_empty(&self) -> bool {
-        self.kept.papers.is_empty()
+        self.state.jobs.is_empty()
     }
 
-    pub fn waiting(&self) -> Vec<Waiting> {
-        let papers = self.kept.papers.iter();
-        papers.map(|paper| paper.listed.clone()).collect()
+    pub fn jobs(&self) -> Vec<PrintJobInfo> {
+        let jobs = self.state.jobs.iter();
+        jobs.map(|job| job.info.clone()).collect()
     }
 
-    /// Keeps all of some papers or none; answers with the number of the last one.
-    pub fn push(&mut self, papers: Vec<(String, Document)>, now_ms: u64) -> Result<u64, QueueFull> {
-        if self.kept.papers.len() + papers.len() > PAPERS_MAX {
+    /// Queues all of the documents or none of them, and returns the last job number.
+    pub fn push(
+        &mut self,
+        documents: Vec<(String, Document)>,
+        now_ms: u64,
+    ) -> Result<u64, QueueFull> {
+        if self.state.jobs.len() + documents.len() > JOBS_MAX {
             return Err(QueueFull);
         }
-        for (title, mut document) in papers {
-            self.kept.last += 1;
-            let logo = self.kept.keep_logo(&mut document);
-            self.kept.papers.push(Paper {
-                listed: Waiting {
-                    number: self.kept.last,
+        for (title, mut document) in documents {
+            self.state.last += 1;
+            let logo = self.state.extract_logo(&mut document);
+            self.state.jobs.push(PrintJob {
+                info: PrintJobInfo {
+                    number: self.state.last,
                     title,
                     made_at_ms: now_ms,
-                    begun: false,
+                    started: false,
                 },
                 document,
                 logo,
@@ -170,108 +175,109 @@ impl Queue {
             });
         }
         self.write();
-        Ok(self.kept.last)
+        Ok(self.state.last)
     }
 
-    /// Keeps a paper of another lane, once. It may ask again where the answer was lost.
-    pub fn take(
+    /// Queues a job from another lane. Duplicates are ignored, because the sender retries if the response is
+    /// lost.
+    pub fn receive(
         &mut self,
-        from: Origin,
+        from: JobOrigin,
         title: String,
         document: Document,
         now_ms: u64,
     ) -> Result<(), QueueFull> {
-        if self.kept.taken.contains(&from) {
+        if self.state.received.contains(&from) {
             return Ok(());
         }
-        if self.kept.papers.len() >= PAPERS_MAX {
+        if self.state.jobs.len() >= JOBS_MAX {
             return Err(QueueFull);
         }
-        if self.kept.taken.len() >= TAKEN_KEPT {
-            self.kept.taken.pop_front();
+        if self.state.received.len() >= RECEIVED_MAX {
+            self.state.received.pop_front();
         }
-        // Written with the paper.
-        self.kept.taken.push_back(from);
+        // `push` persists this together with the job.
+        self.state.received.push_back(from);
         self.push(vec![(title, document)], now_ms).map(|_| ())
     }
 
-    /// All papers, for another lane's printer. Until it is known what became of them they may come out there.
-    pub fn hand_over(&mut self) -> Vec<(Waiting, Document)> {
-        for paper in &mut self.kept.papers {
-            paper.reprint |= std::mem::replace(&mut paper.listed.begun, true);
+    /// Returns all jobs for redirection to another lane. Until their outcome is known, they count as possibly
+    /// printed.
+    pub fn hand_over(&mut self) -> Vec<(PrintJobInfo, Document)> {
+        for job in &mut self.state.jobs {
+            job.reprint |= std::mem::replace(&mut job.info.started, true);
         }
         self.write();
-        let papers = self.kept.papers.iter();
-        papers
-            .map(|paper| (paper.listed.clone(), self.kept.whole(paper)))
+        let jobs = self.state.jobs.iter();
+        jobs.map(|job| (job.info.clone(), self.state.full_document(job)))
             .collect()
     }
 
-    /// The oldest paper, which a printer takes now.
-    pub fn begin(&mut self) -> Option<(u64, Document)> {
-        let paper = self.kept.papers.first_mut()?;
-        let is_new = !std::mem::replace(&mut paper.listed.begun, true);
-        let number = paper.listed.number;
-        let document = self.kept.whole(self.kept.papers.first()?);
+    /// Marks the oldest job as started and returns it.
+    pub fn start_next(&mut self) -> Option<(u64, Document)> {
+        let job = self.state.jobs.first_mut()?;
+        let is_new = !std::mem::replace(&mut job.info.started, true);
+        let number = job.info.number;
+        let document = self.state.full_document(self.state.jobs.first()?);
         if is_new {
             self.write();
         }
         Some((number, document))
     }
 
-    pub fn not_printed(&mut self, number: u64, came_out: CameOut) {
-        let papers = &mut self.kept.papers;
-        let Some(paper) = papers.iter_mut().find(|p| p.listed.number == number) else {
+    pub fn record_failure(&mut self, number: u64, progress: PrintProgress) {
+        let jobs = &mut self.state.jobs;
+        let Some(job) = jobs.iter_mut().find(|p| p.info.number == number) else {
             return;
         };
-        let before = (paper.listed.begun, paper.reprint);
-        paper.listed.begun = came_out == CameOut::Part;
-        paper.reprint |= came_out == CameOut::Unknown;
-        if (paper.listed.begun, paper.reprint) != before {
+        let before = (job.info.started, job.reprint);
+        job.info.started = progress == PrintProgress::Partial;
+        job.reprint |= progress == PrintProgress::Unknown;
+        if (job.info.started, job.reprint) != before {
             self.write();
         }
     }
 
-    /// Takes a paper out; whether it was there.
+    /// Removes a job and returns whether it existed.
     pub fn remove(&mut self, number: u64) -> bool {
-        let before = self.kept.papers.len();
-        let papers = &mut self.kept.papers;
-        papers.retain(|paper| paper.listed.number != number);
-        let was_there = papers.len() < before;
+        let before = self.state.jobs.len();
+        let jobs = &mut self.state.jobs;
+        jobs.retain(|job| job.info.number != number);
+        let was_there = jobs.len() < before;
         if was_there {
-            // Places stay the same while a paper needs any of them.
-            if papers.iter().all(|paper| paper.logo.is_none()) {
-                self.kept.logos.clear();
+            // Logo indexes must stay stable while any job refers to one.
+            if jobs.iter().all(|job| job.logo.is_none()) {
+                self.state.logos.clear();
             }
             self.write();
         }
         was_there
     }
 
-    /// Papers are no money: a disk that does not take them stops nothing.
+    /// Saves the queue. A failure is only logged, because losing a print job loses no money.
     pub fn write(&self) {
-        let bytes = serde_json::to_vec(&self.kept).expect("plain data always encodes");
+        let bytes = serde_json::to_vec(&self.state).expect("plain data always encodes");
         if let Err(error) = self.disk.write(QUEUE_FILE, &bytes) {
-            tracing::warn!(%error, "the papers that wait would be lost by a restart");
+            tracing::warn!(%error, "failed to save the print queue; a restart would lose its jobs");
         }
     }
 }
 
-/// A file that cannot be read, or that a later release wrote, is moved aside.
-fn read(disk: &SharedDisk) -> Option<Kept> {
+/// Reads the queue file. A corrupt file, or one written by a newer release, is quarantined.
+fn read(disk: &SharedDisk) -> Option<QueueState> {
     let bytes = match disk.read(QUEUE_FILE) {
         Ok(bytes) => bytes?,
         Err(error) => {
-            tracing::warn!(%error, "the papers that waited cannot be read");
+            tracing::warn!(%error, "failed to read the print queue");
             return None;
         }
     };
-    match serde_json::from_slice::<Kept>(&bytes) {
-        Ok(kept) if kept.format == QUEUE_FORMAT => Some(kept),
+    match serde_json::from_slice::<QueueState>(&bytes) {
+        Ok(state) if state.format == QUEUE_FORMAT => Some(state),
         other => {
             let reason = other.err().map(|error| error.to_string());
-            let aside = disk.set_aside(QUEUE_FILE);
-            tracing::warn!(?reason, ?aside, "the papers that waited cannot be read");
+            let aside = disk.quarantine(QUEUE_FILE);
+            tracing::warn!(?reason, ?aside, "failed to read the print queue");
             None
         }
     }

@@ -1,8 +1,8 @@
-//! Papers that wait for a printer which does not print, at another lane's.
+//! Redirects print jobs from a failing printer to another lane's printer.
 //!
-//! The other lane keeps them as its own, so they come out there also after a restart. Before a paper leaves it is
-//! noted that it may come out elsewhere; where nobody can say whether it arrived, it comes out here, marked as a
-//! reprint. The other lane knows the papers that it took, and takes none twice.
+//! The other lane adds the jobs to its own queue, so they survive a restart there. Before a job is sent, it
+//! is marked as possibly printed. If it is unknown whether the job arrived, it is printed here as a reprint.
+//! The other lane remembers the jobs it has received and never accepts one twice.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,74 +17,74 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use tokio::sync::oneshot;
-use wire::{HandedPaper, LaneRequest, LaneResponse};
+use wire::{ForwardedPrintJob, LaneRequest, LaneResponse};
 
-use super::{Gone, Parting, PrintHandle, Waiting};
+use super::{PrintHandle, PrintJobInfo, RedirectBatch, RedirectOutcome};
 use crate::Core;
-use crate::cluster::rpc_client::LinkError;
+use crate::cluster::rpc_client::RpcError;
 
-/// How long a lane may take to keep a paper.
-const KEPT_WITHIN: Duration = Duration::from_secs(3);
-/// Between two looks at whether papers have waited for too long.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+/// How long a lane may take to accept a job.
+const ACCEPT_TIMEOUT: Duration = Duration::from_secs(3);
+/// How often to check whether jobs have been stuck for too long.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The papers that another lane prints now.
+/// The result of redirecting print jobs to another lane.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PapersSent {
+pub struct RedirectedJobs {
     pub lane_number: u32,
     pub lane_name: String,
-    pub papers: usize,
+    pub jobs: usize,
 }
 
-impl PapersSent {
-    pub fn said(&self, language: Language) -> String {
-        let (count, lane) = (self.papers, &self.lane_name);
-        unsent::Papers { count, lane }.said(language)
+impl RedirectedJobs {
+    pub fn localize(&self, language: Language) -> String {
+        let (count, lane) = (self.jobs, &self.lane_name);
+        unsent::Redirected { count, lane }.localize(language)
     }
 }
 
-/// Why no paper was sent.
+/// The reason no job was redirected.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NotSent {
-    Nothing,
-    UnderWay,
+pub enum RedirectError {
+    NoJobs,
+    InProgress,
     NoLane,
-    /// In words.
+    /// The other lanes refused, with these localized reasons.
     Refused(String),
     Unreadable(String),
 }
 
-/// The way of papers to other lanes. Clones share it.
+/// Redirects print jobs to other lanes. Clones share the spooler.
 #[derive(Clone)]
-pub struct Elsewhere {
+pub struct PrintRedirector {
     pub core: Core,
     pub print: PrintHandle,
 }
 
-impl Elsewhere {
-    /// Has what waits here printed at the lane with this number, or at the first one that can.
-    pub async fn send(&self, to: Option<u32>) -> Result<PapersSent, NotSent> {
-        if self.print.waiting().is_empty() {
-            return Err(NotSent::Nothing);
+impl PrintRedirector {
+    /// Redirects the queued jobs to the lane with the given number, or to the first lane that can print them.
+    pub async fn send(&self, to: Option<u32>) -> Result<RedirectedJobs, RedirectError> {
+        if self.print.jobs().is_empty() {
+            return Err(RedirectError::NoJobs);
         }
-        let lanes = self.others(to)?;
+        let lanes = self.candidate_lanes(to)?;
         if lanes.is_empty() {
-            return Err(NotSent::NoLane);
+            return Err(RedirectError::NoLane);
         }
         let (done, sent) = oneshot::channel();
-        let way = self.clone();
-        // Whoever asked may go: what is on its way arrives all the same.
-        providers::spawn(async move { drop(done.send(way.carry(&lanes).await)) });
-        sent.await.unwrap_or(Err(NotSent::UnderWay))
+        let redirector = self.clone();
+        // Use a separate task, so that the transfer completes even if the caller stops waiting.
+        providers::spawn(async move { drop(done.send(redirector.transfer(&lanes).await)) });
+        sent.await.unwrap_or(Err(RedirectError::InProgress))
     }
 
-    fn others(&self, to: Option<u32>) -> Result<Vec<LaneRecord>, NotSent> {
+    fn candidate_lanes(&self, to: Option<u32>) -> Result<Vec<LaneRecord>, RedirectError> {
         let lanes = self
             .core
             .state
             .read(|tables| StoreView::new(tables).lanes())
-            .map_err(|error| NotSent::Unreadable(error.to_string()))?
-            .map_err(|error| NotSent::Unreadable(error.to_string()))?;
+            .map_err(|error| RedirectError::Unreadable(error.to_string()))?
+            .map_err(|error| RedirectError::Unreadable(error.to_string()))?;
         let others = lanes
             .into_iter()
             .filter(|lane| lane.is_member() && lane.lane != self.core.identity.lane);
@@ -92,30 +92,32 @@ impl Elsewhere {
         Ok(wanted.collect())
     }
 
-    /// Takes the papers from lane to lane until one has some of them.
-    async fn carry(&self, lanes: &[LaneRecord]) -> Result<PapersSent, NotSent> {
+    /// Offers the jobs to each lane in turn until one accepts some of them.
+    async fn transfer(&self, lanes: &[LaneRecord]) -> Result<RedirectedJobs, RedirectError> {
         let parting = self.print.hand_over().await;
-        let Parting { papers, back } = parting.ok_or(NotSent::UnderWay)?;
-        if papers.is_empty() {
-            // The last one came out here in the meantime.
-            return Err(NotSent::Nothing);
+        let RedirectBatch { jobs, outcomes } = parting.ok_or(RedirectError::InProgress)?;
+        if jobs.is_empty() {
+            // The last job was printed here in the meantime.
+            return Err(RedirectError::NoJobs);
         }
-        let papers: Vec<HandedPaper> = papers
+        let jobs: Vec<ForwardedPrintJob> = jobs
             .into_iter()
-            .map(|(listed, document)| self.handed(listed, &document))
+            .map(|(listed, document)| self.to_wire(listed, &document))
             .collect();
         let mut refusals = Vec::new();
-        let mut gone: BTreeMap<u64, Option<Gone>> = BTreeMap::new();
+        let mut gone: BTreeMap<u64, Option<RedirectOutcome>> = BTreeMap::new();
         let mut sent = None;
         for lane in lanes {
-            let refusal = self.to_lane(lane, &papers, &mut gone).await;
-            let taken = gone.values().filter(|gone| **gone == Some(Gone::Yes));
+            let refusal = self.send_to_lane(lane, &jobs, &mut gone).await;
+            let taken = gone
+                .values()
+                .filter(|gone| **gone == Some(RedirectOutcome::Accepted));
             let taken = taken.count();
             if taken > 0 {
-                sent = Some(PapersSent {
+                sent = Some(RedirectedJobs {
                     lane_number: lane.number,
                     lane_name: lane.name.clone(),
-                    papers: taken,
+                    jobs: taken,
                 });
             }
             refusals.extend(refusal.map(|why| format!("{}: {why}", lane.name)));
@@ -123,22 +125,22 @@ impl Elsewhere {
                 break;
             }
         }
-        let numbers = papers.iter().map(|paper| paper.number);
-        let told = numbers.filter_map(|number| {
+        let numbers = jobs.iter().map(|job| job.number);
+        let known = numbers.filter_map(|number| {
             let gone = gone.get(&number).copied();
-            Some((number, gone.unwrap_or(Some(Gone::No))?))
+            Some((number, gone.unwrap_or(Some(RedirectOutcome::NotSent))?))
         });
-        // The desk ends with the lane.
-        drop(back.send(told.collect()));
-        sent.ok_or_else(|| NotSent::Refused(refusals.join("; ")))
+        // This fails only if the lane is shutting down.
+        drop(outcomes.send(known.collect()));
+        sent.ok_or_else(|| RedirectError::Refused(refusals.join("; ")))
     }
 
-    fn handed(&self, listed: Waiting, document: &Document) -> HandedPaper {
+    fn to_wire(&self, listed: PrintJobInfo, document: &Document) -> ForwardedPrintJob {
         let document = serde_json::to_vec(document).expect("plain data always encodes");
-        HandedPaper {
+        ForwardedPrintJob {
             from: self.core.identity.lane,
             number: listed.number,
-            made_at_ms: listed.made_at_ms,
+            created_at_ms: listed.made_at_ms,
             title: listed.title,
             document: ByteBuf::from(document),
         }
@@ -150,82 +152,81 @@ impl Elsewhere {
         settings.unwrap_or_default()
     }
 
-    /// Hands papers to a lane until it takes no more, and notes in `gone` which it has, or may have; answers why it
-    /// takes no more.
-    async fn to_lane(
+    /// Sends jobs to a lane until it stops accepting them, and records in `outcomes` which ones it has or may
+    /// have. Returns the reason it stopped, if any.
+    async fn send_to_lane(
         &self,
         lane: &LaneRecord,
-        papers: &[HandedPaper],
-        gone: &mut BTreeMap<u64, Option<Gone>>,
+        papers: &[ForwardedPrintJob],
+        outcomes: &mut BTreeMap<u64, Option<RedirectOutcome>>,
     ) -> Option<String> {
         let language = self.settings().language;
-        let why = |text: Text| Some(text.said(language).to_owned());
+        let why = |text: Text| Some(text.localize(language).to_owned());
         let peer = PeerId(lane.peer.clone());
         if !self.core.network.connected().contains(&peer) {
             return why(unsent::UNREACHABLE);
         }
-        for paper in papers {
-            let ask = LaneRequest::Print(paper.clone());
-            let asked = self
+        for job in papers {
+            let request = LaneRequest::Print(job.clone());
+            let response = self
                 .core
-                .links
-                .ask(&peer, StreamClass::Control, ask, KEPT_WITHIN);
-            match asked.await {
-                Ok(LaneResponse::PaperKept) => {
-                    gone.insert(paper.number, Some(Gone::Yes));
+                .rpc
+                .call(&peer, StreamClass::Control, request, ACCEPT_TIMEOUT);
+            match response.await {
+                Ok(LaneResponse::PrintJobQueued) => {
+                    outcomes.insert(job.number, Some(RedirectOutcome::Accepted));
                 }
                 Ok(LaneResponse::Refused { reason }) => return Some(reason),
-                Ok(_) => return why(unsent::OTHER_RELEASE),
-                Err(LinkError::NotSeated(_)) => return why(unsent::JUST_STARTED),
+                Ok(_) => return why(unsent::OTHER_VERSION),
+                Err(RpcError::NotAccepted(_)) => return why(unsent::JUST_STARTED),
                 Err(error) => {
                     if may_have_arrived(&error) {
-                        gone.insert(paper.number, None);
+                        outcomes.insert(job.number, None);
                     }
-                    tracing::warn!(%error, lane = lane.name, "it may not have a paper");
-                    return why(unsent::UNANSWERED);
+                    tracing::warn!(%error, lane = lane.name, "a redirected print job may not have arrived");
+                    return why(unsent::NO_RESPONSE);
                 }
             }
         }
         None
     }
 
-    /// Sends papers by itself where the store's settings say so, for as long as the lane runs.
-    pub async fn follow(self) {
+    /// Redirects stuck jobs automatically if the store's settings enable that. Runs until the lane closes.
+    pub async fn run(self) {
         let mut since = None;
         loop {
-            self.core.clock.sleep(LOOK_EVERY).await;
+            self.core.clock.sleep(POLL_INTERVAL).await;
             let now = self.core.clock.monotonic();
             if !self.is_stuck() {
                 since = None;
                 continue;
             }
             let stuck_for = now.saturating_sub(*since.get_or_insert(now));
-            let after_s = self.settings().papers_elsewhere_after_s;
+            let after_s = self.settings().print_redirect_after_s;
             if after_s == 0 || stuck_for < Duration::from_secs(u64::from(after_s)) {
                 continue;
             }
             since = None;
             match self.send(None).await {
-                Ok(sent) => tracing::info!(?sent, "another lane prints what waited"),
-                Err(why) => tracing::warn!(%why, "papers wait"),
+                Ok(sent) => tracing::info!(?sent, "redirected print jobs to another lane"),
+                Err(why) => tracing::warn!(%why, "failed to redirect print jobs"),
             }
         }
     }
 
-    /// Whether papers wait for a printer that does not print.
+    /// Whether jobs are queued for a printer that has a fault.
     fn is_stuck(&self) -> bool {
         let status = self.print.status.borrow();
         let printer = status.as_ref();
-        printer.is_some_and(|printer| printer.waiting > 0 && printer.trouble.is_some())
+        printer.is_some_and(|printer| printer.waiting > 0 && printer.error.is_some())
     }
 }
 
-fn may_have_arrived(error: &LinkError) -> bool {
+fn may_have_arrived(error: &RpcError) -> bool {
     match error {
-        LinkError::Timeout(..) | LinkError::Network(NetworkError::Closed(_)) => true,
-        LinkError::Network(_)
-        | LinkError::Busy(_)
-        | LinkError::NotSeated(_)
-        | LinkError::Wire(_) => false,
+        RpcError::Timeout(..) | RpcError::Network(NetworkError::Closed(_)) => true,
+        RpcError::Network(_) | RpcError::Busy(_) | RpcError::NotAccepted(_) | RpcError::Wire(_) => {
+            false
+        }
     }
 }

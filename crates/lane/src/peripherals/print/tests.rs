@@ -1,15 +1,15 @@
-//! The desk's file, and which events lead to what.
+//! Tests for the print queue's file and for the events that open the cash drawer.
 
 use std::sync::Arc;
 
-use devices::{Document, Picture};
+use devices::{Bitmap, Document};
 use providers::SharedDisk;
 use sale::{Event, Tender};
 use storage::FileDisk;
 
-use super::CameOut;
+use super::PrintProgress;
 use super::documents::opens_drawer;
-use super::queue::{Origin, PAPERS_MAX, Queue, QueueFull};
+use super::queue::{JOBS_MAX, JobOrigin, PrintQueue, QueueFull};
 
 fn folder() -> tempfile::TempDir {
     tempfile::tempdir().expect("a temporary folder")
@@ -19,36 +19,36 @@ fn disk(folder: &tempfile::TempDir) -> SharedDisk {
     Arc::new(FileDisk::new(folder.path()).expect("the folder can be used"))
 }
 
-fn paper(text: &str) -> Document {
+fn text_document(text: &str) -> Document {
     let row = serde_json::json!({ "align": "left", "emphasis": "plain", "text": text });
     let document = serde_json::json!({ "language": "en", "blocks": [{ "row": row }] });
     serde_json::from_value(document).expect("a document")
 }
 
-/// A paper with its title.
+/// Returns one document with its title.
 fn one(title: &str, text: &str) -> Vec<(String, Document)> {
-    vec![(title.to_owned(), paper(text))]
+    vec![(title.to_owned(), text_document(text))]
 }
 
-/// What a printer would be given next.
-fn next(queue: &mut Queue) -> Option<String> {
+/// Returns the text of the next job to print.
+fn next(queue: &mut PrintQueue) -> Option<String> {
     queue
-        .begin()
-        .map(|(_, document)| devices::text_of(&document))
+        .start_next()
+        .map(|(_, document)| devices::render_text(&document))
 }
 
 #[test]
-fn papers_wait_over_a_restart_and_come_out_in_order() {
+fn jobs_survive_a_restart_and_print_in_order() {
     let folder = folder();
-    let mut queue = Queue::open(disk(&folder), Some(7));
+    let mut queue = PrintQueue::open(disk(&folder), Some(7));
     assert_eq!(queue.push(one("Receipt 1", "one"), 5), Ok(1));
     assert_eq!(queue.push(one("Receipt 2", "two"), 6), Ok(2));
     drop(queue);
-    let mut queue = Queue::open(disk(&folder), Some(9));
+    let mut queue = PrintQueue::open(disk(&folder), Some(9));
     assert_eq!(
-        queue.through(),
+        queue.processed_through(),
         Some(7),
-        "what came behind is still to be printed"
+        "later entries still need to be printed"
     );
     assert_eq!(next(&mut queue).as_deref(), Some("one\n"));
     assert!(queue.remove(1));
@@ -56,183 +56,190 @@ fn papers_wait_over_a_restart_and_come_out_in_order() {
     assert_eq!(next(&mut queue).as_deref(), Some("two\n"));
     assert!(queue.remove(2));
     assert!(queue.is_empty());
-    // A number is never given twice.
+    // Job numbers are never reused.
     assert_eq!(queue.push(one("Receipt 3", "three"), 7), Ok(3));
 }
 
 const LOGO: &str = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNgYGCo/4dAFXLoCFmWgQEAcXEPbTZYubMAAAAASUVORK5CYII=";
 
-fn logo() -> Picture {
-    Picture::from_base64(LOGO).expect("a picture")
+fn logo() -> Bitmap {
+    Bitmap::from_base64(LOGO).expect("a picture")
 }
 
 #[test]
-fn a_logo_is_kept_once_for_all_papers() {
+fn a_logo_is_stored_once_for_all_jobs() {
     let folder = folder();
     let disk = disk(&folder);
-    let mut queue = Queue::open(disk.clone(), Some(7));
-    let with_logo = paper("with").with_logo(logo());
+    let mut queue = PrintQueue::open(disk.clone(), Some(7));
+    let with_logo = text_document("with").with_logo(logo());
     let papers = vec![("Receipt 1".to_owned(), with_logo.clone()); 3];
     queue.push(papers, 5).unwrap();
     queue.push(one("Receipt 2", "without"), 5).unwrap();
     let written = || {
-        let file = disk.read("papers.json").unwrap().unwrap();
+        let file = disk.read("print-queue.json").unwrap().unwrap();
         String::from_utf8(file).unwrap()
     };
     assert_eq!(written().matches("iVBOR").count(), 1, "{}", written());
     drop(queue);
-    let mut queue = Queue::open(disk.clone(), Some(7));
+    let mut queue = PrintQueue::open(disk.clone(), Some(7));
     for number in 1..=3 {
-        assert_eq!(queue.begin(), Some((number, with_logo.clone())));
+        assert_eq!(queue.start_next(), Some((number, with_logo.clone())));
         assert!(queue.remove(number));
     }
     assert_eq!(next(&mut queue).as_deref(), Some("without\n"));
-    assert!(!written().contains("iVBOR"), "no paper has it any more");
+    assert!(
+        !written().contains("iVBOR"),
+        "no job uses the logo any more"
+    );
 }
 
-/// The file as it lies on the disk, with all that may stand in it.
+/// Returns a queue file that uses every field.
 fn golden() -> String {
     let logo = logo().to_base64();
     let document = r#"{"language":"de","blocks":[{"row":{"align":"center","emphasis":"tall","text":"Laden"}},"rule","blank",{"row":{"align":"left","emphasis":"bold","text":"Brötchen"}},{"barcode":"1-000001"},{"qr":"https://example.com/1-000001"}]}"#;
     let begun = format!(
-        r#"{{"number":1,"title":"Receipt 1-000001","made_at_ms":1795873620000,"begun":true,"document":{document},"logo":0}}"#
+        r#"{{"number":1,"title":"Receipt 1-000001","made_at_ms":1795873620000,"started":true,"document":{document},"logo":0}}"#
     );
     let reprint = r#"{"number":2,"title":"Slip 4","made_at_ms":1795873621000,"document":{"language":"en","blocks":[]},"reprint":true}"#;
     let taken =
         r#"{"lane":"07070707070707070707070707070707","number":9,"made_at_ms":1795873621000}"#;
     format!(
-        r#"{{"format":1,"last":2,"through":7,"papers":[{begun},{reprint}],"logos":["{logo}"],"taken":[{taken}]}}"#
+        r#"{{"format":1,"last":2,"through":7,"jobs":[{begun},{reprint}],"logos":["{logo}"],"received":[{taken}]}}"#
     )
 }
 
 #[test]
-fn the_file_is_read_and_written() {
+fn the_queue_file_round_trips() {
     let folder = folder();
     let disk = disk(&folder);
-    disk.write("papers.json", golden().as_bytes()).unwrap();
-    let mut queue = Queue::open(disk.clone(), Some(7));
-    let kept: Vec<_> = queue
-        .waiting()
-        .iter()
-        .map(|p| (p.number, p.begun))
-        .collect();
+    disk.write("print-queue.json", golden().as_bytes()).unwrap();
+    let mut queue = PrintQueue::open(disk.clone(), Some(7));
+    let kept: Vec<_> = queue.jobs().iter().map(|p| (p.number, p.started)).collect();
     assert_eq!(kept, [(1, false), (2, false)]);
     queue.write();
-    let written = disk.read("papers.json").unwrap().unwrap();
-    // What a printer may have taken some of is a reprint from now on.
+    let written = disk.read("print-queue.json").unwrap().unwrap();
+    // A job that may have been partly printed becomes a reprint.
     let reprints = golden()
-        .replace(r#""begun":true,"#, "")
+        .replace(r#""started":true,"#, "")
         .replace(r#""logo":0}"#, r#""logo":0,"reprint":true}"#);
     assert_eq!(String::from_utf8(written).unwrap(), reprints);
     assert!(next(&mut queue).unwrap().contains("NACHDRUCK"));
 }
 
 #[test]
-fn what_may_have_come_out_is_marked() {
-    let check = |came_out: Option<CameOut>, restarts: bool, expected: bool| {
+fn a_possibly_printed_job_is_marked_as_a_reprint() {
+    let check = |progress: Option<PrintProgress>, restarts: bool, expected: bool| {
         let folder = folder();
-        let mut queue = Queue::open(disk(&folder), Some(1));
+        let mut queue = PrintQueue::open(disk(&folder), Some(1));
         queue.push(one("Receipt 1", "one"), 5).unwrap();
         assert_eq!(next(&mut queue).as_deref(), Some("one\n"));
-        if let Some(came_out) = came_out {
-            queue.not_printed(1, came_out);
+        if let Some(progress) = progress {
+            queue.record_failure(1, progress);
         }
         if restarts {
             drop(queue);
-            queue = Queue::open(disk(&folder), Some(1));
+            queue = PrintQueue::open(disk(&folder), Some(1));
         }
         let again = next(&mut queue).unwrap();
         assert_eq!(
             again.contains("REPRINT"),
             expected,
-            "{came_out:?} {restarts}"
+            "{progress:?} {restarts}"
         );
     };
-    check(Some(CameOut::Nothing), false, false);
-    check(Some(CameOut::Nothing), true, false);
-    check(Some(CameOut::Part), false, false);
-    check(Some(CameOut::Part), true, true);
-    check(Some(CameOut::Unknown), false, true);
-    check(Some(CameOut::Unknown), true, true);
-    // The lane stopped in the middle of it.
+    check(Some(PrintProgress::Nothing), false, false);
+    check(Some(PrintProgress::Nothing), true, false);
+    check(Some(PrintProgress::Partial), false, false);
+    check(Some(PrintProgress::Partial), true, true);
+    check(Some(PrintProgress::Unknown), false, true);
+    check(Some(PrintProgress::Unknown), true, true);
+    // The lane stopped while printing.
     check(None, true, true);
 }
 
 #[test]
-fn what_may_have_come_out_at_another_lane_is_marked_here() {
-    let check = |came_out: Option<CameOut>, expected: bool| {
+fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
+    let check = |progress: Option<PrintProgress>, expected: bool| {
         let folder = folder();
-        let mut queue = Queue::open(disk(&folder), Some(1));
+        let mut queue = PrintQueue::open(disk(&folder), Some(1));
         queue.push(one("Receipt 1", "one"), 5).unwrap();
         let handed = queue.hand_over();
-        assert_eq!(devices::text_of(&handed[0].1), "one\n");
-        match came_out {
-            Some(came_out) => queue.not_printed(1, came_out),
-            // The lane stopped before it knew.
+        assert_eq!(devices::render_text(&handed[0].1), "one\n");
+        match progress {
+            Some(progress) => queue.record_failure(1, progress),
+            // The lane stopped before it learned the outcome.
             None => {
                 drop(queue);
-                queue = Queue::open(disk(&folder), Some(1));
+                queue = PrintQueue::open(disk(&folder), Some(1));
             }
         }
         let again = next(&mut queue).unwrap();
-        assert_eq!(again.contains("REPRINT"), expected, "{came_out:?}");
+        assert_eq!(again.contains("REPRINT"), expected, "{progress:?}");
     };
-    check(Some(CameOut::Nothing), false);
-    check(Some(CameOut::Unknown), true);
+    check(Some(PrintProgress::Nothing), false);
+    check(Some(PrintProgress::Unknown), true);
     check(None, true);
 }
 
 #[test]
-fn a_paper_of_another_lane_is_taken_once() {
+fn a_job_from_another_lane_is_accepted_only_once() {
     let folder = folder();
-    let mut queue = Queue::open(disk(&folder), Some(1));
-    let origin = |number, made_at_ms| Origin {
+    let mut queue = PrintQueue::open(disk(&folder), Some(1));
+    let origin = |number, made_at_ms| JobOrigin {
         lane: ledger::LaneId([7; 16]),
         number,
         made_at_ms,
     };
-    let take = |queue: &mut Queue, origin| {
+    let take = |queue: &mut PrintQueue, origin| {
         let title = "Receipt 2-1".to_owned();
-        queue.take(origin, title, paper("one"), 5).unwrap();
-        queue.waiting().len()
+        queue
+            .receive(origin, title, text_document("one"), 5)
+            .unwrap();
+        queue.jobs().len()
     };
     assert_eq!(take(&mut queue, origin(1, 5)), 1);
     assert_eq!(take(&mut queue, origin(1, 5)), 1);
     queue.remove(1);
     drop(queue);
-    let mut queue = Queue::open(disk(&folder), Some(1));
-    assert_eq!(take(&mut queue, origin(1, 5)), 0, "it came out before");
+    let mut queue = PrintQueue::open(disk(&folder), Some(1));
+    assert_eq!(take(&mut queue, origin(1, 5)), 0, "it was already printed");
     assert_eq!(take(&mut queue, origin(2, 5)), 1);
-    // A lane whose papers were lost counts them from 1 again.
+    // A lane that lost its queue numbers its jobs from 1 again.
     assert_eq!(take(&mut queue, origin(1, 99)), 2);
 }
 
 #[test]
-fn a_lane_without_a_printer_keeps_what_waits_and_prints_nothing_of_what_it_sells() {
+fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
     let folder = folder();
-    let mut queue = Queue::open(disk(&folder), Some(7));
+    let mut queue = PrintQueue::open(disk(&folder), Some(7));
     queue.push(one("Receipt 1", "one"), 5).unwrap();
     drop(queue);
-    let queue = Queue::open(disk(&folder), None);
-    assert_eq!((queue.through(), queue.waiting().len()), (None, 1));
+    let queue = PrintQueue::open(disk(&folder), None);
+    assert_eq!((queue.processed_through(), queue.jobs().len()), (None, 1));
     drop(queue);
-    // What it sold meanwhile stays unprinted when it has one again.
-    let queue = Queue::open(disk(&folder), Some(90));
-    assert_eq!((queue.through(), queue.waiting().len()), (Some(90), 1));
+    // Sales made without a printer are not printed once it is attached again.
+    let queue = PrintQueue::open(disk(&folder), Some(90));
+    assert_eq!(
+        (queue.processed_through(), queue.jobs().len()),
+        (Some(90), 1)
+    );
 }
 
 #[test]
-fn a_place_behind_the_end_of_the_journal_is_not_kept() {
+fn a_position_past_the_end_of_the_journal_is_discarded() {
     let folder = folder();
-    drop(Queue::open(disk(&folder), Some(90)));
-    assert_eq!(Queue::open(disk(&folder), Some(3)).through(), Some(3));
+    drop(PrintQueue::open(disk(&folder), Some(90)));
+    assert_eq!(
+        PrintQueue::open(disk(&folder), Some(3)).processed_through(),
+        Some(3)
+    );
 }
 
 #[test]
-fn only_so_many_papers_wait() {
+fn the_queue_is_bounded() {
     let folder = folder();
-    let mut queue = Queue::open(disk(&folder), Some(1));
-    for _ in 0..PAPERS_MAX {
+    let mut queue = PrintQueue::open(disk(&folder), Some(1));
+    for _ in 0..JOBS_MAX {
         queue.push(one("Receipt", "one"), 5).unwrap();
     }
     assert_eq!(queue.push(one("Receipt", "one"), 5), Err(QueueFull));
@@ -241,26 +248,26 @@ fn only_so_many_papers_wait() {
 }
 
 #[test]
-fn a_file_of_a_later_release_is_moved_aside() {
+fn a_file_from_a_newer_release_is_quarantined() {
     let folder = folder();
     let check = |bytes: &[u8]| {
-        disk(&folder).write("papers.json", bytes).unwrap();
-        let queue = Queue::open(disk(&folder), Some(3));
+        disk(&folder).write("print-queue.json", bytes).unwrap();
+        let queue = PrintQueue::open(disk(&folder), Some(3));
         assert!(queue.is_empty());
         drop(queue);
     };
-    check(br#"{"format":4,"last":1,"through":1,"papers":[]}"#);
+    check(br#"{"format":4,"last":1,"through":1,"jobs":[]}"#);
     check(b"nothing like it");
     let files = folder.path().read_dir().unwrap();
     let aside = files.filter(|file| {
         let name = file.as_ref().unwrap().file_name();
-        name.to_string_lossy().starts_with("papers.json.")
+        name.to_string_lossy().starts_with("print-queue.json.")
     });
     assert_eq!(aside.count(), 2);
 }
 
 #[test]
-fn the_drawer_opens_for_what_lies_in_it() {
+fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
     let check = |event: &str, expected: bool| {
         let event: Event = serde_json::from_str(event).unwrap();
         assert_eq!(opens_drawer(&event), expected, "{event:?}");
@@ -279,7 +286,7 @@ fn the_drawer_opens_for_what_lies_in_it() {
     };
     check(&tendered(&Tender::Cash { amount: money }), true);
     let number = "17".to_owned();
-    let cheque = Tender::Cheque {
+    let cheque = Tender::Check {
         number: number.clone(),
         amount: money,
     };

@@ -1,9 +1,9 @@
-//! A problem of label setting: the rules by which units go into sets, and the bound on what the remaining units
-//! can add.
+//! A label-setting problem instance: the rules for assigning units to sets, and the upper bound on the gain
+//! of the remaining units.
 
-mod made;
+mod duals;
 mod packing;
-mod prices;
+mod reconstruct;
 mod units;
 
 use std::collections::BTreeSet;
@@ -11,106 +11,113 @@ use std::collections::BTreeSet;
 use money::Rate;
 
 use crate::solver::{
-    ChosenSet, Kind, Place, Reward, SetOffer, Shape, part_off, tier_of, titles_off,
+    ChosenSet, Placement, Reward, SetOffer, Shape, UnitKind, distinct_set_discount, part_discount,
+    tier_of,
 };
 
-use made::Maker;
-use units::{Unit, units_of};
+use reconstruct::SetBuilder;
+use units::{Unit, instance_units};
 
-/// Parts of a minor unit in which bounds are counted.
-pub(super) const FINE: i128 = 1 << 16;
-/// The most units that take part; more are left out, and the answer is then not proven.
+/// The fixed-point scale of bounds: the number of subdivisions of one minor unit.
+pub(super) const SCALE: i128 = 1 << 16;
+/// The maximum number of units in an instance. Any more are ignored, and the result is then not proven
+/// optimal.
 const UNITS_MAX: usize = 2_000;
-/// The most open sets of different titles; fewer where there are many units, so that their product is
-/// no more than the second.
+/// The maximum number of open distinct-item sets. It is lowered if needed to keep open sets × units within
+/// `OPEN_UNITS_MAX`.
 const OPEN_MAX: usize = 32;
 const OPEN_UNITS_MAX: i64 = 4_096;
-/// The words of an open set of different titles.
+/// The number of state words for an open distinct-item set.
 const OPEN_WORDS: usize = 4;
-const TITLES: usize = 0;
-const WORTH: usize = 1;
-/// The title that was added last, plus one; 0 once another title is handed out.
-const LAST: usize = 2;
-/// The titles in it that come in several kinds, as bits.
-const MASK: usize = 3;
+const TITLES_WORD: usize = 0;
+const VALUE_WORD: usize = 1;
+/// The word that holds the last title added, plus one. It is reset to 0 when the search moves on to another
+/// title.
+const LAST_TITLE_WORD: usize = 2;
+/// The word that holds a bit mask of the set's titles that occur in several kinds.
+const TITLE_MASK_WORD: usize = 3;
 
-/// What is done with one unit.
+/// The decision for one unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Choice {
     Skip,
-    /// Into the open set of an offer, by the place of `Unit::places`.
+    /// Add the unit to an offer's open set. The value is an index into `Unit::placements`.
     Place(u16),
-    /// Into an open set of different titles, by its order in the state.
+    /// Add the unit to an open distinct-item set, identified by its position in the state.
     Join {
         place: u16,
         open: u16,
     },
 }
 
-/// What is known of a state without looking at all of it, kept up with each choice.
+/// A summary of a state, updated incrementally with each choice.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Digest {
-    /// The same for states that are the same.
+    /// Equal states have equal hashes.
     pub hash: u64,
-    /// What the open sets of parts are worth beyond what was gained for them, in `FINE` parts.
-    open: i128,
-    /// How many offers have a set that is not complete, but for those of different titles.
+    /// An upper bound on the further gain from open sets with parts, scaled by `SCALE`.
+    open_set_bound: i128,
+    /// The number of offers with an incomplete set, excluding distinct-item offers.
     incomplete: u32,
 }
 
 pub(super) struct Instance {
-    offers: Vec<Rules>,
-    /// The offers whose open sets are worth something else with every step: all but those of parts.
-    moving: Vec<usize>,
-    /// Of those, the offers of different titles.
+    offers: Vec<OfferModel>,
+    /// The offers whose open-set bound changes at every step, which is all except those with parts.
+    step_dependent: Vec<usize>,
+    /// The distinct-item offers, a subset of `step_dependent`.
     different: Vec<usize>,
     kinds: Vec<Unit>,
-    /// The caller's kinds, and how many units of each, one kind of the instance after the other.
+    /// The caller's kinds and their unit counts, grouped by the instance's kinds.
     members: Vec<(usize, u32)>,
-    /// What units get off at most in each of their places, in `FINE` parts, likewise.
-    offs: Vec<i128>,
-    /// The kinds that each offer takes, ascending.
-    takers: Vec<Vec<usize>>,
-    /// The kind of the unit that each step hands out.
+    /// The maximum discount of each kind in each of its placements, scaled by `SCALE` and grouped by kind.
+    discounts: Vec<i128>,
+    /// The kinds that are eligible for each offer, in ascending order.
+    eligible: Vec<Vec<usize>>,
+    /// The kind of the unit that each step assigns.
     steps: Vec<usize>,
-    /// What the units from each step on can add at most, in `FINE` parts.
-    to_come: Vec<i128>,
-    /// How many titles come from each step on.
-    titles_to_come: Vec<usize>,
-    /// What one label costs from each step on.
+    /// For each step, an upper bound on the gain of all units from that step on, scaled by `SCALE`.
+    remaining_bound: Vec<i128>,
+    /// For each step, the number of distinct titles from that step on.
+    remaining_titles: Vec<usize>,
+    /// For each step, the work of extending one label from that step to the end.
     work_from: Vec<u64>,
     state_size: usize,
-    whole: bool,
+    is_complete: bool,
 }
 
-struct Rules {
-    /// The caller's offer.
+struct OfferModel {
+    /// The offer's index in the caller's list.
     index: usize,
-    turn: Turn,
-    /// Where its words are in a state, and where those of the next begin.
+    kind: OfferKind,
+    /// The start of the offer's words in a state. `end` is one past the last.
     at: usize,
     end: usize,
-    /// The word that counts its sets, where they are limited, and the limit.
+    /// If the number of sets is limited, the state word that counts them and the limit.
     sets: Option<(usize, i64)>,
-    /// The word that sums its discount, where that is capped, and the cap.
+    /// If the discount is capped, the state word that accumulates it and the cap.
     cap: Option<(usize, i64)>,
-    /// What bounds the rest of the search, in `FINE` parts: of parts, the price of a place in each,
-    /// those of a set together no more than what it costs and `over`. Of cheapest-free sets, by kind,
-    /// never rising: a unit that is paid for earns it for each free one, which pays it for each paid
-    /// one. As in a set no free unit comes before a paid one, that never sums to less than nothing.
+    /// The dual prices that bound the rest of the search, scaled by `SCALE`.
+    ///
+    /// An offer with parts has one price per part. The prices of a set's positions sum to at most the set's
+    /// cost plus `limit_price`.
+    ///
+    /// A cheapest-free offer has one price per kind, and the prices never increase. A paid unit earns its
+    /// price for each free unit, and a free unit pays its price for each paid unit. No free unit precedes a
+    /// paid one in a set, so these transfers never sum to a negative amount.
     prices: Vec<i128>,
-    /// What a set pays for being one of a limited number, in `FINE` parts.
-    over: i128,
+    /// The dual price of the limit on the number of sets, scaled by `SCALE`.
+    limit_price: i128,
 }
 
-enum Turn {
+enum OfferKind {
     Parts {
-        /// Units and reward of each part.
+        /// The number of units and the reward of each part.
         parts: Vec<(i64, Reward)>,
         whole: Reward,
-        /// What a set costs: its price, or less than nothing for an amount off.
+        /// The fixed cost of a set: its price, or a negative value for an amount off.
         cost: i64,
-        /// The most sets that there are units for.
+        /// The maximum number of sets that the available units allow.
         sets_max: i64,
     },
     Cheapest {
@@ -121,46 +128,46 @@ enum Turn {
     Different {
         tiers: Vec<(u32, Reward)>,
         open: usize,
-        /// The titles that there are, or that a set may have: one with all of them is complete, and leaves
-        /// the state. 0 where its sets are limited, and so must stay to be counted.
+        /// The number of titles at which a set is complete and is removed from the state. It is 0 if the
+        /// number of sets is limited, because the sets must then stay in the state to be counted.
         all: usize,
-        /// The most titles that a set may have.
+        /// The maximum number of titles in a set.
         titles_max: i64,
     },
 }
 
 impl Instance {
-    /// The problem of some offers over `counts` units of each kind. Kinds come dearest first; `among` names,
-    /// ascending, at least those that the offers take.
+    /// Builds the instance for a component's offers, with `counts` units of each kind. Kinds must be sorted
+    /// most expensive first. `among` must be sorted and include every kind that is eligible for the offers.
     pub fn new(
-        kinds: &[Kind],
+        kinds: &[UnitKind],
         counts: &[u32],
         offers: &[SetOffer],
         (component, among): (&[usize], &[usize]),
     ) -> Instance {
-        let (units, members) = units_of((kinds, counts, among), offers, component);
-        let mut takers: Vec<Vec<usize>> = vec![Vec::new(); component.len()];
+        let (units, members) = instance_units((kinds, counts, among), offers, component);
+        let mut eligible: Vec<Vec<usize>> = vec![Vec::new(); component.len()];
         for (at, unit) in units.iter().enumerate() {
-            for place in unit.places.iter() {
-                if takers[place.offer].last() != Some(&at) {
-                    takers[place.offer].push(at);
+            for place in unit.placements.iter() {
+                if eligible[place.offer].last() != Some(&at) {
+                    eligible[place.offer].push(at);
                 }
             }
         }
         let mut instance = Instance {
-            takers,
-            moving: Vec::new(),
+            eligible,
+            step_dependent: Vec::new(),
             different: Vec::new(),
             offers: Vec::with_capacity(component.len()),
             kinds: units,
             members,
-            offs: Vec::new(),
+            discounts: Vec::new(),
             steps: Vec::new(),
-            to_come: Vec::new(),
-            titles_to_come: Vec::new(),
+            remaining_bound: Vec::new(),
+            remaining_titles: Vec::new(),
             work_from: Vec::new(),
             state_size: 0,
-            whole: true,
+            is_complete: true,
         };
         for &index in component {
             let place = instance.offers.len();
@@ -169,16 +176,16 @@ impl Instance {
         }
         let turns = instance.offers.iter().enumerate();
         for (place, rules) in turns {
-            match rules.turn {
-                Turn::Parts { .. } => {}
-                Turn::Cheapest { .. } => instance.moving.push(place),
-                Turn::Different { .. } => {
-                    instance.moving.push(place);
+            match rules.kind {
+                OfferKind::Parts { .. } => {}
+                OfferKind::Cheapest { .. } => instance.step_dependent.push(place),
+                OfferKind::Different { .. } => {
+                    instance.step_dependent.push(place);
                     instance.different.push(place);
                 }
             }
         }
-        instance.count_offs();
+        instance.compute_discounts();
         for (at, kind) in instance.kinds.iter().enumerate() {
             let count: u32 = instance
                 .members_of(kind)
@@ -186,35 +193,35 @@ impl Instance {
                 .map(|(_, count)| *count)
                 .sum();
             let room = UNITS_MAX - instance.steps.len();
-            instance.whole &= count as usize <= room;
+            instance.is_complete &= count as usize <= room;
             instance
                 .steps
                 .extend(std::iter::repeat_n(at, room.min(count as usize)));
         }
-        instance.count_to_come();
+        instance.compute_remaining_bound();
         instance.work_from = vec![0; instance.steps.len() + 1];
         let each = instance.label_work();
         for (step, kind) in instance.steps.iter().enumerate().rev() {
-            let choices = instance.kinds[*kind].places.len() as u64 + 1;
+            let choices = instance.kinds[*kind].placements.len() as u64 + 1;
             instance.work_from[step] = instance.work_from[step + 1] + choices * each;
         }
-        instance.count_titles_to_come();
+        instance.compute_remaining_titles();
         instance
     }
 
-    fn count_titles_to_come(&mut self) {
-        self.titles_to_come = vec![0; self.steps.len() + 1];
+    fn compute_remaining_titles(&mut self) {
+        self.remaining_titles = vec![0; self.steps.len() + 1];
         if self.different.is_empty() {
             return;
         }
         let mut titles = BTreeSet::new();
         for (step, kind) in self.steps.iter().enumerate().rev() {
             titles.insert(self.kinds[*kind].title);
-            self.titles_to_come[step] = titles.len();
+            self.remaining_titles[step] = titles.len();
         }
     }
 
-    /// The caller's kinds that a kind is of, and how many units of each.
+    /// Returns the caller's kinds that were merged into `unit`, with their unit counts.
     fn members_of(&self, unit: &Unit) -> &[(usize, u32)] {
         &self.members[unit.members.clone()]
     }
@@ -227,36 +234,35 @@ impl Instance {
         self.state_size
     }
 
-    /// What making one label costs: its words are copied, which is quick, and what changes with
-    /// every step is looked at.
+    /// Returns the work of generating one label: copying its words, which is cheap, and recomputing the
+    /// step-dependent bounds.
     pub fn label_work(&self) -> u64 {
-        let moving = self.moving.iter().map(|place| &self.offers[*place]);
-        let moving: usize = moving.map(|rules| rules.end - rules.at).sum();
-        (8 + self.state_size / 8 + moving / 2) as u64
+        let step_dependent = self.step_dependent.iter().map(|place| &self.offers[*place]);
+        let step_dependent: usize = step_dependent.map(|rules| rules.end - rules.at).sum();
+        (8 + self.state_size / 8 + step_dependent / 2) as u64
     }
 
-    /// The work of one label and all that follow from it, if one of its choices is kept in each
-    /// step, from a step on.
+    /// Returns the work of extending one label from `step` to the end, keeping one successor at each step.
     pub fn work_from(&self, step: usize) -> u64 {
         self.work_from[step]
     }
 
-    /// Whether every unit takes part.
-    pub fn is_whole(&self) -> bool {
-        self.whole
+    /// Whether the instance models the whole problem, without any size limit having cut it down.
+    pub fn is_complete(&self) -> bool {
+        self.is_complete
     }
 
-    /// Words for an offer's state; grows the state.
-    fn words(&mut self, count: usize) -> usize {
+    /// Allocates `count` words in the state and returns the offset of the first.
+    fn allocate_words(&mut self, count: usize) -> usize {
         let at = self.state_size;
         self.state_size += count;
         at
     }
 
-    fn rules(&mut self, index: usize, offer: &SetOffer, place: usize) -> Rules {
+    fn rules(&mut self, index: usize, offer: &SetOffer, place: usize) -> OfferModel {
         let turn = match &*offer.shape {
             Shape::Parts { parts, whole } => self.parts(place, parts, *whole),
-            Shape::Cheapest { of, units, reward } => Turn::Cheapest {
+            Shape::Cheapest { of, units, reward } => OfferKind::Cheapest {
                 of: i64::from(*of),
                 units: i64::from(*units),
                 reward: *reward,
@@ -269,21 +275,21 @@ impl Instance {
                 let open = usize::try_from(sets).unwrap_or(0);
                 let most = usize::try_from(OPEN_UNITS_MAX / units.max(1)).unwrap_or(0);
                 let most = most.clamp(4, OPEN_MAX);
-                self.whole &= open <= most;
+                self.is_complete &= open <= most;
                 let titles: BTreeSet<i64> = self
                     .kinds
                     .iter()
-                    .filter(|kind| kind.is_for(place))
+                    .filter(|kind| kind.is_eligible_for(place))
                     .map(|kind| kind.title)
                     .collect();
-                // What a set cannot come to is no hope.
+                // Drop tiers that no set can reach, because they would loosen the bound.
                 let reached = |(from, _): &&(u32, Reward)| *from as usize <= titles.len();
                 let tiers: Vec<(u32, Reward)> = tiers.iter().filter(reached).copied().collect();
                 let titles_max = match tiers.last() {
                     Some((most, Reward::Price(_))) => titles.len().min(*most as usize),
                     _ => titles.len(),
                 };
-                Turn::Different {
+                OfferKind::Different {
                     tiers,
                     open: open.min(most),
                     all: match offer.sets_max {
@@ -294,39 +300,43 @@ impl Instance {
                 }
             }
         };
-        let prices = self.first_prices(place, &turn);
+        let prices = self.initial_prices(place, &turn);
         let words = match &turn {
-            Turn::Parts { parts, .. } => parts.len(),
-            Turn::Cheapest { .. } => 1,
-            Turn::Different { open, .. } => open * OPEN_WORDS,
+            OfferKind::Parts { parts, .. } => parts.len(),
+            OfferKind::Cheapest { .. } => 1,
+            OfferKind::Different { open, .. } => open * OPEN_WORDS,
         };
-        let at = self.words(words);
-        let counted = !matches!(turn, Turn::Different { .. });
+        let at = self.allocate_words(words);
+        let counted = !matches!(turn, OfferKind::Different { .. });
         let sets = offer.sets_max.filter(|_| counted);
-        let sets = sets.map(|max| (self.words(1), i64::from(max)));
+        let sets = sets.map(|max| (self.allocate_words(1), i64::from(max)));
         let cap = offer.cap.filter(|_| counted);
-        let cap = cap.map(|cap| (self.words(1), cap));
-        Rules {
+        let cap = cap.map(|cap| (self.allocate_words(1), cap));
+        OfferModel {
             index,
-            turn,
+            kind: turn,
             at,
             end: self.state_size,
             sets,
             cap,
             prices,
-            over: 0,
+            limit_price: 0,
         }
     }
 
-    /// How many units may go into a part.
+    /// Returns the number of units that are eligible for a part.
     fn units_for(&self, offer: usize, part: usize) -> i64 {
-        let takes = |kind: &&Unit| kind.places.binary_search(&Place { offer, part }).is_ok();
-        let kinds = self.takers[offer].iter().map(|kind| &self.kinds[*kind]);
+        let takes = |kind: &&Unit| {
+            kind.placements
+                .binary_search(&Placement { offer, part })
+                .is_ok()
+        };
+        let kinds = self.eligible[offer].iter().map(|kind| &self.kinds[*kind]);
         let counts = kinds.filter(takes).flat_map(|kind| self.members_of(kind));
         counts.map(|(_, count)| i64::from(*count)).sum()
     }
 
-    fn parts(&self, place: usize, parts: &[crate::solver::Part], whole: Reward) -> Turn {
+    fn parts(&self, place: usize, parts: &[crate::solver::Part], whole: Reward) -> OfferKind {
         let cost = match whole {
             Reward::Price(price) => price,
             Reward::Amount(off) => -off,
@@ -338,7 +348,7 @@ impl Instance {
             .collect();
         let sets = (0..parts.len()).map(|part| self.units_for(place, part) / parts[part].0);
         let sets_max = sets.min().unwrap_or(0);
-        Turn::Parts {
+        OfferKind::Parts {
             parts,
             whole,
             cost,
@@ -346,16 +356,16 @@ impl Instance {
         }
     }
 
-    /// What can be done with the unit of a step, in a state that was brought to it (`begin`).
+    /// Collects the possible decisions for a step's unit. `begin_step` must have been called on the state.
     pub fn choices(&self, step: usize, state: &[i64], choices: &mut Vec<Choice>) {
         choices.push(Choice::Skip);
         let kind = &self.kinds[self.steps[step]];
-        for (number, place) in kind.places.iter().enumerate() {
+        for (number, place) in kind.placements.iter().enumerate() {
             let number = number as u16;
             let rules = &self.offers[place.offer];
             let left = rules.sets.map(|(word, max)| max - state[word]);
-            match &rules.turn {
-                Turn::Parts {
+            match &rules.kind {
+                OfferKind::Parts {
                     parts, sets_max, ..
                 } => {
                     let sets = left.unwrap_or(*sets_max).min(*sets_max);
@@ -363,12 +373,12 @@ impl Instance {
                         choices.push(Choice::Place(number));
                     }
                 }
-                Turn::Cheapest { .. } => {
+                OfferKind::Cheapest { .. } => {
                     if left.is_none_or(|left| left > 0) {
                         choices.push(Choice::Place(number));
                     }
                 }
-                Turn::Different {
+                OfferKind::Different {
                     open, titles_max, ..
                 } => {
                     let sets = &state[rules.at..rules.at + open * OPEN_WORDS];
@@ -378,28 +388,36 @@ impl Instance {
         }
     }
 
-    /// The state and its digest before the first step.
+    /// Returns the initial state and its digest.
     pub fn start(&self) -> (Vec<i64>, Digest) {
         let state = vec![0; self.state_size];
-        let parts = self.offers.iter().filter(|rules| rules.is_of_parts());
+        let parts = self.offers.iter().filter(|rules| rules.has_parts());
         let digest = Digest {
-            open: parts.map(|rules| rules.open(None, 0, &state)).sum(),
+            open_set_bound: parts
+                .map(|rules| rules.open_set_bound(None, 0, &state))
+                .sum(),
             ..Digest::default()
         };
         (state, digest)
     }
 
-    /// Does it, and answers what it gains at once.
-    pub fn take(&self, step: usize, choice: Choice, state: &mut [i64], digest: &mut Digest) -> i64 {
+    /// Applies a choice to the state and returns its immediate gain.
+    pub fn apply_choice(
+        &self,
+        step: usize,
+        choice: Choice,
+        state: &mut [i64],
+        digest: &mut Digest,
+    ) -> i64 {
         let kind = &self.kinds[self.steps[step]];
         let (number, open) = match choice {
             Choice::Skip => return 0,
             Choice::Place(number) => (usize::from(number), None),
             Choice::Join { place, open } => (usize::from(place), Some(usize::from(open))),
         };
-        let place = kind.places[number];
+        let place = kind.placements[number];
         let rules = &self.offers[place.offer];
-        if let Some(gain) = rules.fill(kind, place.part, state, digest) {
+        if let Some(gain) = rules.try_add_fast(kind, place.part, state, digest) {
             return gain;
         }
         let before = rules.digest(state);
@@ -411,7 +429,7 @@ impl Instance {
         gain
     }
 
-    fn place(&self, kind: &Unit, place: Place, state: &mut [i64]) -> i64 {
+    fn place(&self, kind: &Unit, place: Placement, state: &mut [i64]) -> i64 {
         let rules = &self.offers[place.offer];
         let capped = |off: i64, state: &mut [i64]| match rules.cap {
             None => off,
@@ -421,64 +439,65 @@ impl Instance {
                 off
             }
         };
-        match &rules.turn {
-            Turn::Parts {
+        match &rules.kind {
+            OfferKind::Parts {
                 parts, whole, cost, ..
             } => {
-                let off = part_off(kind.value, parts[place.part].1, *whole);
+                let off = part_discount(kind.value, parts[place.part].1, *whole);
                 let off = match whole {
                     Reward::Price(_) => off,
                     _ => capped(off, state),
                 };
-                let mut gain = off - kind.alone;
+                let mut gain = off - kind.standalone;
                 let filled = &mut state[rules.at..rules.at + parts.len()];
                 filled[place.part] += 1;
                 if filled
                     .iter()
                     .zip(parts)
-                    .all(|(there, (units, _))| there >= units)
+                    .all(|(count_so_far, (units, _))| count_so_far >= units)
                 {
                     filled
                         .iter_mut()
                         .zip(parts)
-                        .for_each(|(there, (units, _))| *there -= units);
+                        .for_each(|(count_so_far, (units, _))| *count_so_far -= units);
                     gain -= cost;
                     rules.sets.inspect(|(word, _)| state[*word] += 1);
                 }
                 gain
             }
-            Turn::Cheapest { of, units, reward } => {
-                let there = state[rules.at];
-                let off = match there >= of - units {
-                    true => capped(reward.off(kind.value), state),
+            OfferKind::Cheapest { of, units, reward } => {
+                let count_so_far = state[rules.at];
+                let off = match count_so_far >= of - units {
+                    true => capped(reward.discount_on(kind.value), state),
                     false => 0,
                 };
-                state[rules.at] = (there + 1) % of;
-                if there + 1 == *of {
+                state[rules.at] = (count_so_far + 1) % of;
+                if count_so_far + 1 == *of {
                     rules.sets.inspect(|(word, _)| state[*word] += 1);
                 }
-                off - kind.alone
+                off - kind.standalone
             }
-            Turn::Different { .. } => 0,
+            OfferKind::Different { .. } => 0,
         }
     }
 
-    /// Brings a state to a step, before its choices are looked at: they name open sets by their order,
-    /// which this may change. The title that was added last only matters while more units of it come.
-    pub fn begin(&self, step: usize, state: &mut [i64], digest: &mut Digest) {
+    /// Prepares a state for a step by forgetting each open set's last title once no more units of it remain.
+    /// This may reorder the open sets, so it must run before `choices`, which refers to them by position.
+    pub fn begin_step(&self, step: usize, state: &mut [i64], digest: &mut Digest) {
         let kind = &self.kinds[self.steps[step]];
         for place in &self.different {
             let rules = &self.offers[*place];
             let sets = &state[rules.at..rules.end];
-            let forgets = |set: &[i64]| set[LAST] != 0 && set[LAST] != kind.title + 1;
+            let forgets =
+                |set: &[i64]| set[LAST_TITLE_WORD] != 0 && set[LAST_TITLE_WORD] != kind.title + 1;
             if !sets.chunks_exact(OPEN_WORDS).any(forgets) {
                 continue;
             }
             let before = rules.digest(state);
             let sets = &mut state[rules.at..rules.end];
             for set in sets.chunks_exact_mut(OPEN_WORDS) {
-                if set[LAST] != kind.title + 1 {
-                    set[LAST] = 0;
+                if set[LAST_TITLE_WORD] != kind.title + 1 {
+                    set[LAST_TITLE_WORD] = 0;
                 }
             }
             sort_open(sets);
@@ -486,75 +505,81 @@ impl Instance {
         }
     }
 
-    /// The most that a label with this gain can come to.
-    pub fn hope(&self, step: usize, gain: i64, state: &[i64], digest: &Digest) -> i64 {
+    /// Returns an upper bound on the final gain of a label.
+    pub fn upper_bound(&self, step: usize, gain: i64, state: &[i64], digest: &Digest) -> i64 {
         let next = self.steps.get(step).copied();
-        let titles = self.titles_to_come[step];
-        let moving = self.moving.iter().map(|place| &self.offers[*place]);
-        let moving: i128 = moving.map(|rules| rules.open(next, titles, state)).sum();
-        let fine = i128::from(gain) * FINE + digest.open + moving + self.to_come[step];
-        i64::try_from(fine.div_euclid(FINE)).unwrap_or(i64::MAX)
+        let titles = self.remaining_titles[step];
+        let step_dependent = self.step_dependent.iter().map(|place| &self.offers[*place]);
+        let step_dependent: i128 = step_dependent
+            .map(|rules| rules.open_set_bound(next, titles, state))
+            .sum();
+        let fine = i128::from(gain) * SCALE
+            + digest.open_set_bound
+            + step_dependent
+            + self.remaining_bound[step];
+        i64::try_from(fine.div_euclid(SCALE)).unwrap_or(i64::MAX)
     }
 
-    /// What the state adds when no unit comes any more; `None` where a set is not complete.
-    pub fn at_the_end(&self, state: &[i64], digest: &Digest) -> Option<i64> {
+    /// Returns the additional gain from closing the open sets when no units remain, or `None` if a set is
+    /// incomplete.
+    pub fn closing_gain(&self, state: &[i64], digest: &Digest) -> Option<i64> {
         if digest.incomplete > 0 {
             return None;
         }
         let mut more = 0;
         for place in &self.different {
             let rules = &self.offers[*place];
-            let Turn::Different { tiers, .. } = &rules.turn else {
+            let OfferKind::Different { tiers, .. } = &rules.kind else {
                 continue;
             };
             for set in state[rules.at..rules.end].chunks_exact(OPEN_WORDS) {
-                let titles = usize::try_from(set[TITLES]).unwrap_or(0);
+                let titles = usize::try_from(set[TITLES_WORD]).unwrap_or(0);
                 if titles > 0 {
-                    more += titles_off(tiers, titles, set[WORTH])?;
+                    more += distinct_set_discount(tiers, titles, set[VALUE_WORD])?;
                 }
             }
         }
         Some(more)
     }
 
-    /// The sets that the choices make, with the caller's offers and kinds.
+    /// Reconstructs the chosen sets, in terms of the caller's offers and kinds.
     pub fn sets(&self, choices: &[Choice]) -> Vec<ChosenSet> {
-        let mut makers: Vec<Maker> = self.offers.iter().map(Maker::new).collect();
+        let mut builders: Vec<SetBuilder> = self.offers.iter().map(SetBuilder::new).collect();
         let mut left = self.members.clone();
         for (step, choice) in choices.iter().enumerate() {
             let kind = &self.kinds[self.steps[step]];
-            for maker in &mut makers {
-                maker.forget_last(kind);
+            for builder in &mut builders {
+                builder.forget_last_title(kind);
             }
             let (number, open) = match *choice {
                 Choice::Skip => continue,
                 Choice::Place(number) => (number, None),
                 Choice::Join { place, open } => (place, Some(usize::from(open))),
             };
-            let place = kind.places[usize::from(number)];
+            let place = kind.placements[usize::from(number)];
             let mut members = left[kind.members.clone()].iter_mut();
             let Some((member, count)) = members.find(|(_, count)| *count > 0) else {
                 continue;
             };
             *count -= 1;
-            makers[place.offer].add((*member, place.part), kind, open);
+            builders[place.offer].add((*member, place.part), kind, open);
         }
-        makers.into_iter().flat_map(Maker::finish).collect()
+        builders.into_iter().flat_map(SetBuilder::finish).collect()
     }
 }
 
 impl Digest {
-    /// One offer's part of a state became another.
+    /// Updates the digest after one offer's part of the state has changed.
     fn change(&mut self, before: Digest, after: Digest) {
         self.hash = (self.hash.wrapping_add(after.hash)).wrapping_sub(before.hash);
-        self.open += after.open - before.open;
+        self.open_set_bound += after.open_set_bound - before.open_set_bound;
         self.incomplete = self.incomplete + after.incomplete - before.incomplete;
     }
 }
 
-/// A number for a word of a state, whose sums tell states apart (the finaliser of a splitmix64).
-/// Most words are 0, and so is the number of those.
-fn mixed(at: usize, word: i64) -> u64 {
+/// Hashes one word of a state with the splitmix64 finalizer. A state's hash is the sum of its word hashes.
+/// Most words are 0, which hashes to 0.
+fn hash_word(at: usize, word: i64) -> u64 {
     if word == 0 {
         return 0;
     }
@@ -565,17 +590,17 @@ fn mixed(at: usize, word: i64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// Puts a unit into an open set of different titles, and answers what it gains at once.
-fn join(kind: &Unit, rules: &Rules, open: usize, state: &mut [i64]) -> i64 {
+/// Adds a unit to an open distinct-item set and returns the immediate gain.
+fn join(kind: &Unit, rules: &OfferModel, open: usize, state: &mut [i64]) -> i64 {
     let at = rules.at + open * OPEN_WORDS;
-    state[at + TITLES] += 1;
-    state[at + WORTH] += kind.value;
-    state[at + LAST] = kind.title + 1;
-    state[at + MASK] |= kind.bit;
-    let mut gain = -kind.alone;
-    if let Turn::Different { tiers, all, .. } = &rules.turn {
-        if state[at + TITLES] == *all as i64 {
-            gain += titles_off(tiers, *all, state[at + WORTH]).unwrap_or(0);
+    state[at + TITLES_WORD] += 1;
+    state[at + VALUE_WORD] += kind.value;
+    state[at + LAST_TITLE_WORD] = kind.title + 1;
+    state[at + TITLE_MASK_WORD] |= kind.bit;
+    let mut gain = -kind.standalone;
+    if let OfferKind::Different { tiers, all, .. } = &rules.kind {
+        if state[at + TITLES_WORD] == *all as i64 {
+            gain += distinct_set_discount(tiers, *all, state[at + VALUE_WORD]).unwrap_or(0);
             state[at..at + OPEN_WORDS].fill(0);
         }
         sort_open(&mut state[rules.at..rules.end]);
@@ -583,124 +608,130 @@ fn join(kind: &Unit, rules: &Rules, open: usize, state: &mut [i64]) -> i64 {
     gain
 }
 
-impl Rules {
-    fn is_of_parts(&self) -> bool {
-        matches!(self.turn, Turn::Parts { .. })
+impl OfferModel {
+    fn has_parts(&self) -> bool {
+        matches!(self.kind, OfferKind::Parts { .. })
     }
 
-    /// Puts a unit into a part of a set that stays open, which changes but one word, and answers what it
-    /// gains at once; nothing is done where more changes.
-    fn fill(
+    /// The fast path for adding a unit to a part of a set that stays open, which changes only one word.
+    /// Returns the immediate gain, or `None` without changing anything if the fast path does not apply.
+    fn try_add_fast(
         &self,
         kind: &Unit,
         part: usize,
         state: &mut [i64],
         digest: &mut Digest,
     ) -> Option<i64> {
-        let Turn::Parts { parts, whole, .. } = &self.turn else {
+        let OfferKind::Parts { parts, whole, .. } = &self.kind else {
             return None;
         };
         let filled = &mut state[self.at..self.at + parts.len()];
-        let there = filled[part];
+        let count_so_far = filled[part];
         let mut others = filled.iter().zip(parts).enumerate();
-        let completes = there + 1 >= parts[part].0
-            && others.all(|(other, (there, (units, _)))| other == part || there >= units);
+        let completes = count_so_far + 1 >= parts[part].0
+            && others
+                .all(|(other, (count_so_far, (units, _)))| other == part || count_so_far >= units);
         if completes || self.cap.is_some() {
             return None;
         }
-        digest.incomplete += u32::from(filled.iter().all(|there| *there == 0));
-        digest.open -= self.prices[part];
+        digest.incomplete += u32::from(filled.iter().all(|count_so_far| *count_so_far == 0));
+        digest.open_set_bound -= self.prices[part];
         let word = self.at + part;
-        digest.hash =
-            (digest.hash.wrapping_add(mixed(word, there + 1))).wrapping_sub(mixed(word, there));
+        digest.hash = (digest.hash.wrapping_add(hash_word(word, count_so_far + 1)))
+            .wrapping_sub(hash_word(word, count_so_far));
         filled[part] += 1;
-        Some(part_off(kind.value, parts[part].1, *whole) - kind.alone)
+        Some(part_discount(kind.value, parts[part].1, *whole) - kind.standalone)
     }
 
-    /// The digest of its words alone.
+    /// Returns the digest of only this offer's words.
     fn digest(&self, state: &[i64]) -> Digest {
         let words = &state[self.at..self.end];
-        let (sets, open) = match &self.turn {
-            Turn::Parts { parts, .. } => (parts.len(), self.open(None, 0, state)),
-            Turn::Cheapest { .. } => (1, 0),
-            Turn::Different { .. } => (0, 0),
+        let (sets, open_set_bound) = match &self.kind {
+            OfferKind::Parts { parts, .. } => (parts.len(), self.open_set_bound(None, 0, state)),
+            OfferKind::Cheapest { .. } => (1, 0),
+            OfferKind::Different { .. } => (0, 0),
         };
         let hashes = words
             .iter()
             .zip(self.at..)
-            .map(|(word, at)| mixed(at, *word));
+            .map(|(word, at)| hash_word(at, *word));
         Digest {
             hash: hashes.fold(0, u64::wrapping_add),
-            open,
-            incomplete: u32::from(words[..sets].iter().any(|there| *there > 0)),
+            open_set_bound,
+            incomplete: u32::from(words[..sets].iter().any(|count_so_far| *count_so_far > 0)),
         }
     }
 
-    /// What an open set may still be worth beyond what was gained for it, in `FINE` parts, where
-    /// the units to come are of the kind `next` and those after it, and of so many titles.
-    fn open(&self, next: Option<usize>, titles: usize, state: &[i64]) -> i128 {
-        match &self.turn {
-            Turn::Parts { parts, .. } => {
+    /// Returns an upper bound on the further gain from this offer's open sets, scaled by `SCALE`. The
+    /// remaining units start at the kind `next` and have `titles` distinct titles.
+    fn open_set_bound(&self, next: Option<usize>, titles: usize, state: &[i64]) -> i128 {
+        match &self.kind {
+            OfferKind::Parts { parts, .. } => {
                 let filled = &state[self.at..self.at + parts.len()];
                 // Most parts of most sets are empty.
                 let prices = filled.iter().zip(&self.prices);
-                let prices = prices.filter(|(there, _)| **there != 0);
+                let prices = prices.filter(|(count_so_far, _)| **count_so_far != 0);
                 let paid: i128 = prices
-                    .map(|(there, price)| i128::from(*there) * price)
+                    .map(|(count_so_far, price)| i128::from(*count_so_far) * price)
                     .sum();
                 match self.sets {
-                    Some((word, max)) => i128::from(max - state[word]) * self.over - paid,
+                    Some((word, max)) => i128::from(max - state[word]) * self.limit_price - paid,
                     None => -paid,
                 }
             }
-            Turn::Cheapest { of, units, .. } => {
-                let there = state[self.at];
+            OfferKind::Cheapest { of, units, .. } => {
+                let count_so_far = state[self.at];
                 let price = next.map_or(0, |kind| self.prices[kind]);
-                if there == 0 || price == 0 {
+                if count_so_far == 0 || price == 0 {
                     return 0;
                 }
-                let times = match there <= of - units {
-                    true => there * units,
-                    false => (of - there) * (of - units),
+                let times = match count_so_far <= of - units {
+                    true => count_so_far * units,
+                    false => (of - count_so_far) * (of - units),
                 };
                 price * i128::from(times)
             }
-            Turn::Different { tiers, open, .. } => {
+            OfferKind::Different { tiers, open, .. } => {
                 let sets = &state[self.at..self.at + open * OPEN_WORDS];
-                let worth = sets.chunks_exact(OPEN_WORDS).map(|set| match set[TITLES] {
-                    0 => 0,
-                    there => {
-                        let there = usize::try_from(there).unwrap_or(0);
-                        let reached = (there..=there + titles).filter_map(|n| tier_of(tiers, n));
-                        titles_share(reached, there as i64, set[WORTH])
-                    }
-                });
+                let worth = sets
+                    .chunks_exact(OPEN_WORDS)
+                    .map(|set| match set[TITLES_WORD] {
+                        0 => 0,
+                        count_so_far => {
+                            let count_so_far = usize::try_from(count_so_far).unwrap_or(0);
+                            let reached = (count_so_far..=count_so_far + titles)
+                                .filter_map(|n| tier_of(tiers, n));
+                            distinct_set_bound(reached, count_so_far as i64, set[VALUE_WORD])
+                        }
+                    });
                 worth.sum()
             }
         }
     }
 }
 
-fn div_up(a: i128, b: i128) -> i128 {
+fn div_ceil(a: i128, b: i128) -> i128 {
     -(-a).div_euclid(b)
 }
 
-/// A share in `FINE` parts, and half a minor unit more for the rounding.
-fn share_up(value: i64, rate: Rate) -> i128 {
+/// Returns an upper bound on a percentage of `value`, scaled by `SCALE`. It includes half a minor unit for
+/// rounding.
+fn percent_upper_bound(value: i64, rate: Rate) -> i128 {
     const WHOLE: i64 = 1_000_000;
     let millionths = rate.millionths();
-    // What is bought and sold needs no wide numbers, which are slow.
+    // Realistic prices fit in 64 bits, so avoid slow 128-bit arithmetic.
     if (0..1 << 26).contains(&value) && (0..=WHOLE).contains(&millionths) {
-        let share = (value * millionths * FINE as i64 + WHOLE - 1) / WHOLE;
-        return i128::from(share) + FINE / 2;
+        let share = (value * millionths * SCALE as i64 + WHOLE - 1) / WHOLE;
+        return i128::from(share) + SCALE / 2;
     }
-    let share = i128::from(value) * i128::from(millionths) * FINE;
-    div_up(share, i128::from(WHOLE)) + FINE / 2
+    let share = i128::from(value) * i128::from(millionths) * SCALE;
+    div_ceil(share, i128::from(WHOLE)) + SCALE / 2
 }
 
-/// The most that so many units of a set of different titles, which cost `worth`, add to what it gets off
-/// where it comes to one of these tiers, in `FINE` parts. Of a price each unit bears its part.
-fn titles_share(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, worth: i64) -> i128 {
+/// Returns an upper bound on how much `units` units with a total price of `worth` add to the discount of a
+/// distinct-item set that reaches one of these tiers, scaled by `SCALE`. A fixed set price is divided evenly
+/// among the units.
+fn distinct_set_bound(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, worth: i64) -> i128 {
     let (mut rate, mut left) = (Rate::ZERO, None);
     for (titles, reward) in tiers {
         match reward {
@@ -708,18 +739,18 @@ fn titles_share(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, worth: i
             Reward::Price(price) => {
                 let titles = i128::from(titles);
                 let own = i128::from(worth) * titles - i128::from(price) * i128::from(units);
-                left = left.max(Some(div_up(own * FINE, titles)));
+                left = left.max(Some(div_ceil(own * SCALE, titles)));
             }
             Reward::Nothing | Reward::Amount(_) => {}
         }
     }
     match left {
         Some(left) if rate == Rate::ZERO => left,
-        left => share_up(worth, rate).max(left.unwrap_or(0)),
+        left => percent_upper_bound(worth, rate).max(left.unwrap_or(0)),
     }
 }
 
-/// The fullest first, the empty ones last; equal ones are alike.
+/// Sorts the open sets, fullest first, so that equivalent states compare equal.
 fn sort_open(sets: &mut [i64]) {
     let mut open: Vec<[i64; OPEN_WORDS]> = sets
         .chunks_exact(OPEN_WORDS)
@@ -731,7 +762,7 @@ fn sort_open(sets: &mut [i64]) {
     }
 }
 
-/// Joining each different open set that lacks the title, or opening one more.
+/// Adds a choice for each distinct open set that lacks the unit's title, and one for opening a new set.
 fn different_choices(
     kind: &Unit,
     place: u16,
@@ -740,8 +771,8 @@ fn different_choices(
 ) {
     let mut before: Option<&[i64]> = None;
     for (open, set) in sets.chunks_exact(OPEN_WORDS).enumerate() {
-        let has_it = set[LAST] == kind.title + 1 || set[MASK] & kind.bit != 0;
-        if !has_it && before != Some(set) && set[TITLES] < titles_max {
+        let has_it = set[LAST_TITLE_WORD] == kind.title + 1 || set[TITLE_MASK_WORD] & kind.bit != 0;
+        if !has_it && before != Some(set) && set[TITLES_WORD] < titles_max {
             let open = open as u16;
             choices.push(Choice::Join { place, open });
         }

@@ -1,72 +1,80 @@
-//! Chooses whole sets instead of single units. If very many offers compete for few units, most choices for a
-//! unit only start sets that are never completed.
+//! Selects whole sets instead of single units. When many offers compete for few units, most per-unit choices
+//! only start sets that are never completed.
 //!
-//! The prices of `prices` say what every unit is worth at most. The loss of a set is how much less it gains
-//! than its units are worth, and the loss of an unused unit is its price; neither is negative. All losses
-//! together are exactly how far a solution is below the bound. So a solution that beats the best known one has
-//! no set with a larger loss than the gap between that and the bound, and a search can stop once its losses
-//! exceed the gap. The remaining sets are listed and chosen kind by kind: of two ways to have the same units
-//! left, the one with the smaller loss is kept.
+//! The dual prices give an upper bound on the value of every unit. The loss (reduced cost) of a set is the
+//! value of its units minus its gain, and the loss of an unused unit is its price. Neither is negative, and
+//! the losses of a solution sum to exactly its distance from the bound. So a solution that beats the
+//! incumbent contains no set whose loss exceeds the optimality gap, and a search can stop once its losses
+//! exceed that gap.
+//!
+//! The remaining sets are enumerated and then selected kind by kind. Of two partial solutions that leave the
+//! same units, the one with the smaller loss is kept.
 
-use super::{FINE, Instance, Turn};
-use crate::solver::{ChosenSet, SetOffer, Work, has_title, leaves_one};
+use super::{Instance, OfferKind, SCALE};
+use crate::solver::{ChosenSet, SetOffer, WorkBudget, has_title, has_unit_left};
 
-/// The most sets that are listed.
+/// The maximum number of sets to enumerate.
 const SETS_MAX: usize = 3_000;
-/// The most steps of the listing.
-const LISTING_MAX: u64 = 30_000;
-/// What looking whether a set can be chosen costs.
+/// The maximum number of steps in one enumeration.
+const ENUMERATION_STEPS_MAX: u64 = 30_000;
+/// The work of checking whether a set can be selected.
 const TRY_WORK: u64 = 2;
-/// A search has no end in sight where more than so many sets, times units, may be in something better,
-const HOPELESS: usize = 3_000;
-/// and the bound is further from what is known than its so-manieth part.
-const FAR: i128 = 20;
-/// What looking at a whole set costs, in steps.
-const NOTE_WORK: u64 = 16;
-/// How often the listing is begun again with smaller losses where there are too many sets.
-const LISTINGS_MAX: u32 = 6;
-/// Choices kept for each kind in the first search.
-const NARROW: usize = 8;
-/// Choices kept for each kind in the second.
-const WIDE: usize = 8_192;
+/// A search is considered intractable if candidate sets × units exceeds this and the optimality gap is large.
+const INTRACTABLE_SIZE: usize = 3_000;
+/// The optimality gap is large if it exceeds `1 / LARGE_GAP_DIVISOR` of the bound.
+const LARGE_GAP_DIVISOR: i128 = 20;
+/// The work of evaluating a complete set, in steps.
+const EVALUATE_SET_WORK: u64 = 16;
+/// The maximum number of enumeration attempts. If there are too many sets, the next attempt uses a smaller
+/// loss limit.
+const ENUMERATION_ATTEMPTS_MAX: u32 = 6;
+/// The number of partial solutions kept per kind in the first search.
+const INITIAL_BEAM_WIDTH: usize = 8;
+/// The number of partial solutions kept per kind in the second search.
+const FINAL_BEAM_WIDTH: usize = 8_192;
 
-/// The kinds that may be in a place of a set, and what each loses there.
+/// The kinds that can fill a position in a set, each with its loss there.
 type Slot = Vec<(usize, i64)>;
 
-/// A set that may be chosen.
-struct Listed {
+/// A set that the search may select.
+struct CandidateSet {
     offer: usize,
-    /// Kind and part of each unit, kinds ascending.
+    /// The kind and part of each unit, sorted by kind.
     units: Vec<(usize, usize)>,
     loss: i64,
 }
 
-/// What is left of each kind, and then of each limited offer; and how it came to that.
+/// A partial solution. Its remaining units and offer limits are stored separately.
 #[derive(Clone, Copy, Default)]
-struct Way {
+struct PartialSolution {
     loss: i64,
     hash: u64,
-    /// The sets that were chosen last, newest first, in `Search::chosen`.
+    /// The index in `Search::chosen` of the most recently selected set, which is the head of a linked list.
     chosen: u32,
 }
 
-/// What was found.
-pub(in crate::solver::label_setting) struct Packed {
-    /// Sets that gain more than what was known, and what they gain.
+/// The result of a set packing search.
+pub(in crate::solver::label_setting) struct PackingResult {
+    /// The gain and sets of a solution that beats the incumbent, if one was found.
     pub better: Option<(i64, Vec<ChosenSet>)>,
-    /// Whether nothing gains more than that, or than what was known.
+    /// Whether the best known solution is proven optimal.
     pub proven: bool,
-    /// No end of the search is in sight.
-    pub hopeless: bool,
+    /// Whether the search gave up because it was unlikely to finish.
+    pub intractable: bool,
 }
 
 impl Instance {
-    /// Looks for sets that gain more than `known`. Spends from `work`.
-    pub fn pack(&self, offers: &[SetOffer], known: i64, work: &mut Work) -> Packed {
-        let mut packed = Packed {
+    /// Searches for sets that gain more than `incumbent`, spending from `work`.
+    pub fn pack(
+        &self,
+        offers: &[SetOffer],
+        incumbent: i64,
+        work: &mut WorkBudget,
+    ) -> PackingResult {
+        let mut packed = PackingResult {
             better: None,
             proven: false,
-            hopeless: false,
+            intractable: false,
         };
         let bound = self.bound();
         let capped = self
@@ -76,26 +84,26 @@ impl Instance {
         let Some(mut search) = Search::new(self, bound).filter(|_| !capped) else {
             return packed;
         };
-        let mut allowed = search.allowed(known);
+        let mut allowed = search.allowed_loss(incumbent);
         if allowed < 0 {
-            packed.proven = self.is_whole();
+            packed.proven = self.is_complete();
             return packed;
         }
-        let listed = search.list(offers, allowed, work);
-        for width in [NARROW, WIDE] {
+        let listed = search.enumerate(offers, allowed, work);
+        for width in [INITIAL_BEAM_WIDTH, FINAL_BEAM_WIDTH] {
             let found = search.choose(allowed, width, work);
             if let Some((loss, sets)) = found.best {
-                let gain = (bound - i128::from(loss)).div_euclid(FINE);
-                let gain = i64::try_from(gain).unwrap_or(known);
-                allowed = search.allowed(gain);
+                let gain = (bound - i128::from(loss)).div_euclid(SCALE);
+                let gain = i64::try_from(gain).unwrap_or(incumbent);
+                allowed = search.allowed_loss(gain);
                 packed.better = Some((gain, sets));
             }
-            if !found.cut || allowed < 0 {
-                packed.proven = self.is_whole() && listed >= allowed;
+            if !found.truncated || allowed < 0 {
+                packed.proven = self.is_complete() && listed >= allowed;
                 break;
             }
-            if search.is_hopeless(allowed) {
-                packed.hopeless = true;
+            if search.is_intractable(allowed) {
+                packed.intractable = true;
                 break;
             }
         }
@@ -106,34 +114,34 @@ impl Instance {
 struct Search<'g> {
     instance: &'g Instance,
     bound: i128,
-    /// What a unit of each kind, and then a set of each limited offer, is worth at most.
-    worth: Vec<i64>,
-    /// How many there are of each.
+    /// The dual price of each resource: first the unit kinds, then the limits of limited offers.
+    dual_prices: Vec<i64>,
+    /// The capacity of each resource.
     counts: Vec<u16>,
-    /// The place of each offer among what is counted, where it is limited.
+    /// The resource index of each offer's limit, if it has one.
     limit: Vec<Option<usize>>,
-    /// By their first kind, and then by what they lose.
-    sets: Vec<Listed>,
-    /// Where the sets of each kind begin, and at last where all end.
+    /// The candidate sets, sorted by their first kind and then by loss.
+    sets: Vec<CandidateSet>,
+    /// The offset in `sets` at which each kind starts, followed by the total length.
     from: Vec<usize>,
-    /// Chosen sets, each with the one that was chosen before it; 0 is none.
+    /// Linked list nodes, as (selected set, previous node). Node 0 ends a list.
     chosen: Vec<(u32, u32)>,
 }
 
 struct Chosen {
     best: Option<(i64, Vec<ChosenSet>)>,
-    cut: bool,
+    truncated: bool,
 }
 
 impl<'g> Search<'g> {
-    /// `None` where amounts are too large to be counted here.
+    /// Returns `None` if the amounts are too large for this search's integer types.
     fn new(instance: &'g Instance, bound: i128) -> Option<Search<'g>> {
         if bound > i128::from(i64::MAX / 4) {
             return None;
         }
         let kinds = 0..instance.kinds.len();
-        let mut worth: Vec<i64> = kinds
-            .map(|kind| i64::try_from(instance.adds_at_most(kind)).ok())
+        let mut dual_prices: Vec<i64> = kinds
+            .map(|kind| i64::try_from(instance.max_net_gain(kind)).ok())
             .collect::<Option<_>>()?;
         let count = |members: &[(usize, u32)]| members.iter().map(|(_, count)| count).sum::<u32>();
         let mut counts: Vec<u16> = (instance.kinds.iter())
@@ -143,14 +151,14 @@ impl<'g> Search<'g> {
         for rules in &instance.offers {
             limit.push(rules.sets.map(|_| counts.len()));
             if let Some((_, max)) = rules.sets {
-                worth.push(i64::try_from(rules.over).ok()?);
+                dual_prices.push(i64::try_from(rules.limit_price).ok()?);
                 counts.push(max.clamp(0, i64::from(u16::MAX)) as u16);
             }
         }
         Some(Search {
             instance,
             bound,
-            worth,
+            dual_prices,
             counts,
             limit,
             sets: Vec::new(),
@@ -159,36 +167,38 @@ impl<'g> Search<'g> {
         })
     }
 
-    /// What may be lost by anything that gains more than `known`.
-    fn allowed(&self, known: i64) -> i64 {
-        let allowed = self.bound - (i128::from(known) + 1) * FINE;
+    /// Returns the largest total loss that a solution can have and still beat `incumbent`.
+    fn allowed_loss(&self, incumbent: i64) -> i64 {
+        let allowed = self.bound - (i128::from(incumbent) + 1) * SCALE;
         i64::try_from(allowed).unwrap_or(-1)
     }
 
-    /// Whether the bound is far from what is known, and very many sets are between them.
-    fn is_hopeless(&self, allowed: i64) -> bool {
+    /// Whether the optimality gap is large and very many sets fall within it.
+    fn is_intractable(&self, allowed: i64) -> bool {
         let sets = self.sets.iter().filter(|set| set.loss <= allowed).count();
-        let far = i128::from(allowed) * FAR > self.bound;
-        far && sets * self.instance.steps.len() > HOPELESS
+        let is_gap_large = i128::from(allowed) * LARGE_GAP_DIVISOR > self.bound;
+        is_gap_large && sets * self.instance.steps.len() > INTRACTABLE_SIZE
     }
 
-    /// Lists the sets that lose no more than is allowed. Answers up to which loss all are listed.
-    fn list(&mut self, offers: &[SetOffer], allowed: i64, work: &mut Work) -> i64 {
+    /// Enumerates the sets whose loss is at most `allowed`. Returns the loss up to which the enumeration is
+    /// complete.
+    fn enumerate(&mut self, offers: &[SetOffer], allowed: i64, work: &mut WorkBudget) -> i64 {
         let mut most = allowed;
-        for round in 0..LISTINGS_MAX {
-            let mut lister = Lister {
+        for round in 0..ENUMERATION_ATTEMPTS_MAX {
+            let mut enumerator = Enumerator {
                 search: self,
                 most,
                 units: Vec::new(),
                 priced: Vec::new(),
                 sets: Vec::new(),
                 steps: 0,
-                steps_max: LISTING_MAX.min(work.left()),
+                steps_max: ENUMERATION_STEPS_MAX.min(work.left()),
             };
-            let whole = (0..offers_of(lister.search)).all(|place| lister.offer(offers, place));
-            work.spend(lister.steps);
-            let sets = lister.sets;
-            if whole || round + 1 == LISTINGS_MAX || work.left() == 0 {
+            let whole =
+                (0..offer_count(enumerator.search)).all(|place| enumerator.offer(offers, place));
+            work.spend(enumerator.steps);
+            let sets = enumerator.sets;
+            if whole || round + 1 == ENUMERATION_ATTEMPTS_MAX || work.left() == 0 {
                 self.sort(sets);
                 return if whole { most } else { -1 };
             }
@@ -197,15 +207,15 @@ impl<'g> Search<'g> {
         -1
     }
 
-    /// Of sets of the same units only the one that loses least is kept.
-    fn sort(&mut self, mut sets: Vec<Listed>) {
+    /// Sorts and stores the sets. Of sets with the same units, only the one with the smallest loss is kept.
+    fn sort(&mut self, mut sets: Vec<CandidateSet>) {
         sets.sort_by(|a, b| {
-            (self.counted(a).cmp(self.counted(b)))
+            (self.resources(a).cmp(self.resources(b)))
                 .then_with(|| (a.loss, a.offer).cmp(&(b.loss, b.offer)))
         });
-        sets.dedup_by(|later, earlier| self.counted(later).eq(self.counted(earlier)));
+        sets.dedup_by(|later, earlier| self.resources(later).eq(self.resources(earlier)));
         sets.sort_by_key(|set| (set.units.first().map(|(kind, _)| *kind), set.loss));
-        let first = |set: &Listed| set.units.first().map_or(0, |(kind, _)| *kind);
+        let first = |set: &CandidateSet| set.units.first().map_or(0, |(kind, _)| *kind);
         let kinds = 0..=self.instance.kinds.len();
         self.from = kinds
             .map(|kind| sets.partition_point(|set| first(set) < kind))
@@ -213,139 +223,155 @@ impl<'g> Search<'g> {
         self.sets = sets;
     }
 
-    /// What a set uses up: its units, and one of its offer where that is limited.
-    fn counted(&self, set: &Listed) -> impl Iterator<Item = usize> {
+    /// Returns the resources that a set consumes: its units, and one use of its offer if that is limited.
+    fn resources(&self, set: &CandidateSet) -> impl Iterator<Item = usize> {
         let units = set.units.iter().map(|(kind, _)| *kind);
         units.chain(self.limit[set.offer])
     }
 
-    /// Chooses sets kind by kind, keeping so many ways for each.
-    fn choose(&mut self, allowed: i64, width: usize, work: &mut Work) -> Chosen {
+    /// Selects sets kind by kind, keeping at most `width` partial solutions for each.
+    fn choose(&mut self, allowed: i64, width: usize, work: &mut WorkBudget) -> Chosen {
         let size = self.counts.len();
         let each = size as u64 / 4 + 8;
         self.chosen.clear();
         self.chosen.push((0, 0));
-        let mut cut = false;
-        let (mut left, mut ways) = (self.counts.clone(), vec![Way::default()]);
-        let (mut next_left, mut next_ways) = (Vec::new(), Vec::new());
+        let mut truncated = false;
+        let (mut left, mut partials) = (self.counts.clone(), vec![PartialSolution::default()]);
+        let (mut next_left, mut next_partials) = (Vec::new(), Vec::new());
         let mut state = Vec::with_capacity(size);
         for kind in 0..self.instance.kinds.len() {
             next_left.clear();
-            next_ways.clear();
-            // What each kind to come may cost, so that the last of them has as much as the first.
+            next_partials.clear();
+            // Divide the budget evenly among the remaining kinds.
             let share = work.left() / TRY_WORK / (self.instance.kinds.len() - kind) as u64;
             let most = usize::try_from(share / each).unwrap_or(usize::MAX).max(1);
-            let mut next = Next {
+            let mut next = Frontier {
                 left: &mut next_left,
-                ways: &mut next_ways,
+                partials: &mut next_partials,
                 most,
                 tries_left: share.max(1),
-                cut: false,
+                truncated: false,
             };
-            for (at, way) in ways.iter().enumerate() {
+            for (at, partial) in partials.iter().enumerate() {
                 state.clear();
                 state.extend_from_slice(&left[at * size..(at + 1) * size]);
-                self.take(kind, self.from[kind], *way, &mut state, allowed, &mut next);
+                self.extend(
+                    kind,
+                    self.from[kind],
+                    *partial,
+                    &mut state,
+                    allowed,
+                    &mut next,
+                );
             }
-            cut |= next.cut;
+            truncated |= next.truncated;
             let tries = share.max(1) - next.tries_left;
-            work.spend(tries * TRY_WORK + next_ways.len() as u64 * each);
-            let kept = best_ways(&next_left, &next_ways, size);
-            cut |= kept.len() > width;
+            work.spend(tries * TRY_WORK + next_partials.len() as u64 * each);
+            let kept = best_partials(&next_left, &next_partials, size);
+            truncated |= kept.len() > width;
             left.clear();
-            ways.clear();
+            partials.clear();
             for at in kept.into_iter().take(width) {
                 left.extend_from_slice(&next_left[at * size..(at + 1) * size]);
-                ways.push(next_ways[at]);
+                partials.push(next_partials[at]);
             }
         }
-        // What limited offers are worth and was not used is lost as well.
-        let total = |at: usize, way: &Way| {
+        // The unused capacity of limited offers also counts as a loss.
+        let total = |at: usize, partial: &PartialSolution| {
             let kinds = self.instance.kinds.len();
             let rest = left[at * size + kinds..(at + 1) * size].iter();
-            let rest = rest.zip(&self.worth[kinds..]);
-            way.loss + rest.map(|(n, worth)| i64::from(*n) * worth).sum::<i64>()
+            let rest = rest.zip(&self.dual_prices[kinds..]);
+            partial.loss + rest.map(|(n, worth)| i64::from(*n) * worth).sum::<i64>()
         };
-        let ends = ways
+        let ends = partials
             .iter()
             .enumerate()
-            .map(|(at, way)| (total(at, way), at));
+            .map(|(at, partial)| (total(at, partial), at));
         let best = ends.min().filter(|(loss, _)| *loss <= allowed);
-        let best = best.map(|(loss, at)| (loss, self.sets_of(ways[at].chosen)));
-        Chosen { best, cut }
+        let best = best.map(|(loss, at)| (loss, self.sets_of(partials[at].chosen)));
+        Chosen { best, truncated }
     }
 
-    /// Every way to go on with the units of a kind that are left: with sets from `from` on that
-    /// begin with it, and the rest left out.
-    fn take(
+    /// Generates every extension of a partial solution for the remaining units of a kind: select sets that
+    /// start with that kind, from index `from` on, and leave the rest unused.
+    fn extend(
         &mut self,
         kind: usize,
         from: usize,
-        way: Way,
+        partial: PartialSolution,
         state: &mut [u16],
         allowed: i64,
-        next: &mut Next<'_>,
+        next: &mut Frontier<'_>,
     ) {
-        if next.ways.len() >= next.most || next.tries_left == 0 {
-            next.cut = true;
+        if next.partials.len() >= next.most || next.tries_left == 0 {
+            next.truncated = true;
             return;
         }
-        let there = state[kind];
-        let left_out = way.loss.saturating_add(i64::from(there) * self.worth[kind]);
+        let available = state[kind];
+        let left_out = partial
+            .loss
+            .saturating_add(i64::from(available) * self.dual_prices[kind]);
         if left_out <= allowed {
             next.left.extend_from_slice(state);
             let at = next.left.len() - state.len() + kind;
             next.left[at] = 0;
-            let hash = way.hash.wrapping_sub(mixed(kind, there));
-            next.ways.push(Way {
+            let hash = partial.hash.wrapping_sub(hash_count(kind, available));
+            next.partials.push(PartialSolution {
                 loss: left_out,
                 hash,
-                ..way
+                ..partial
             });
         }
-        if there == 0 {
+        if available == 0 {
             return;
         }
         for at in from..self.from[kind + 1] {
-            let loss = way.loss + self.sets[at].loss;
+            let loss = partial.loss + self.sets[at].loss;
             if loss > allowed {
                 break;
             }
             if next.tries_left == 0 {
-                next.cut = true;
+                next.truncated = true;
                 return;
             }
             next.tries_left -= 1;
-            let Some(hash) = self.use_up(at, state, way.hash) else {
+            let Some(hash) = self.consume(at, state, partial.hash) else {
                 continue;
             };
-            self.chosen.push((at as u32, way.chosen));
+            self.chosen.push((at as u32, partial.chosen));
             let chosen = self.chosen.len() as u32 - 1;
-            self.take(kind, at, Way { loss, hash, chosen }, state, allowed, next);
+            self.extend(
+                kind,
+                at,
+                PartialSolution { loss, hash, chosen },
+                state,
+                allowed,
+                next,
+            );
             let set = &self.sets[at];
-            self.counted(set).for_each(|used| state[used] += 1);
+            self.resources(set).for_each(|used| state[used] += 1);
         }
     }
 
-    /// Takes what a set uses out of what is left, and answers the new hash; nothing where it is not
-    /// there.
-    fn use_up(&self, at: usize, state: &mut [u16], mut hash: u64) -> Option<u64> {
+    /// Subtracts a set's resources from `state` and returns the new hash. Returns `None` and leaves `state`
+    /// unchanged if they are not available.
+    fn consume(&self, at: usize, state: &mut [u16], mut hash: u64) -> Option<u64> {
         let set = &self.sets[at];
-        for (done, used) in self.counted(set).enumerate() {
+        for (done, used) in self.resources(set).enumerate() {
             if state[used] == 0 {
-                self.counted(set)
+                self.resources(set)
                     .take(done)
                     .for_each(|used| state[used] += 1);
                 return None;
             }
-            hash = hash.wrapping_sub(mixed(used, state[used]));
+            hash = hash.wrapping_sub(hash_count(used, state[used]));
             state[used] -= 1;
-            hash = hash.wrapping_add(mixed(used, state[used]));
+            hash = hash.wrapping_add(hash_count(used, state[used]));
         }
         Some(hash)
     }
 
-    /// The caller's sets.
+    /// Converts a list of selected sets to the caller's offers and kinds.
     fn sets_of(&self, mut chosen: u32) -> Vec<ChosenSet> {
         let mut left = self.instance.members.clone();
         let mut sets = Vec::new();
@@ -369,30 +395,30 @@ impl<'g> Search<'g> {
     }
 }
 
-/// Where the ways of the next kind are put.
-struct Next<'n> {
+/// Collects the partial solutions for the next kind.
+struct Frontier<'n> {
     left: &'n mut Vec<u16>,
-    ways: &'n mut Vec<Way>,
-    /// The most ways, and whether there would have been more.
+    partials: &'n mut Vec<PartialSolution>,
+    /// The maximum number of partial solutions. `truncated` is set if there would have been more.
     most: usize,
-    cut: bool,
-    /// Sets that may still be looked at.
+    truncated: bool,
+    /// The number of sets that may still be tried.
     tries_left: u64,
 }
 
-fn offers_of(search: &Search<'_>) -> usize {
+fn offer_count(search: &Search<'_>) -> usize {
     search.instance.offers.len()
 }
 
-fn mixed(at: usize, left: u16) -> u64 {
-    super::mixed(at, i64::from(left))
+fn hash_count(at: usize, left: u16) -> u64 {
+    super::hash_word(at, i64::from(left))
 }
 
-/// The places of the ways, one for each that is different, those that lost least first.
-fn best_ways(left: &[u16], ways: &[Way], size: usize) -> Vec<usize> {
+/// Returns the index of the best partial solution for each distinct state, smallest loss first.
+fn best_partials(left: &[u16], partials: &[PartialSolution], size: usize) -> Vec<usize> {
     let state = |at: usize| &left[at * size..(at + 1) * size];
-    let mut order: Vec<(u64, i64, usize)> = (ways.iter().enumerate())
-        .map(|(at, way)| (way.hash, way.loss, at))
+    let mut order: Vec<(u64, i64, usize)> = (partials.iter().enumerate())
+        .map(|(at, partial)| (partial.hash, partial.loss, at))
         .collect();
     order.sort_unstable_by(|a, b| {
         (a.0.cmp(&b.0))
@@ -405,39 +431,39 @@ fn best_ways(left: &[u16], ways: &[Way], size: usize) -> Vec<usize> {
     kept.into_iter().map(|(_, at)| at).collect()
 }
 
-/// Lists the sets of offers that lose no more than `most`.
-struct Lister<'s, 'g> {
+/// Enumerates the sets whose loss is at most `most`.
+struct Enumerator<'s, 'g> {
     search: &'s Search<'g>,
     most: i64,
-    /// Kind and part of each unit of the set that is being put together.
+    /// The kind and part of each unit in the set being built.
     units: Vec<(usize, usize)>,
-    /// Value and part of each of them, where the set is looked at as a whole.
+    /// The price and part of each of those units, used to evaluate the complete set.
     priced: Vec<(i64, usize)>,
-    sets: Vec<Listed>,
+    sets: Vec<CandidateSet>,
     steps: u64,
     steps_max: u64,
 }
 
-impl Lister<'_, '_> {
-    /// Answers whether all of the offer's sets are listed.
+impl Enumerator<'_, '_> {
+    /// Enumerates an offer's sets and returns whether the enumeration is complete.
     fn offer(&mut self, offers: &[SetOffer], place: usize) -> bool {
         let instance = self.search.instance;
         let offer = &offers[instance.offers[place].index];
-        let slots: Vec<Slot> = match &instance.offers[place].turn {
-            Turn::Parts { parts, .. } => {
+        let slots: Vec<Slot> = match &instance.offers[place].kind {
+            OfferKind::Parts { parts, .. } => {
                 let slots = parts.iter().enumerate().flat_map(|(part, (units, _))| {
                     std::iter::repeat_n(part, usize::try_from(*units).unwrap_or(0))
                 });
                 let parts: Vec<usize> = slots.collect();
                 return self.parts(offer, place, &parts);
             }
-            Turn::Cheapest { of, units, .. } => {
+            OfferKind::Cheapest { of, units, .. } => {
                 let roles = (0..*of).map(|at| at >= of - units);
                 roles
                     .map(|free| self.slacks(place, 0, Some(free)))
                     .collect()
             }
-            Turn::Different { .. } => return self.different(offer, place),
+            OfferKind::Different { .. } => return self.different(offer, place),
         };
         self.slots(offer, place, &slots, 0)
     }
@@ -454,22 +480,22 @@ impl Lister<'_, '_> {
         self.part_slots(offer, place, (parts, &slots), 0)
     }
 
-    /// The kinds that may be in a part, and what each loses there: of units that are free or paid
-    /// for, in that role.
+    /// Returns the kinds that can fill a part, each with its loss there. For a cheapest-free set, `free`
+    /// selects the free or the paid role.
     fn slacks(&self, place: usize, part: usize, free: Option<bool>) -> Slot {
         let instance = self.search.instance;
         let mut slacks = Vec::new();
-        for &kind in &instance.takers[place] {
+        for &kind in &instance.eligible[place] {
             let unit = &instance.kinds[kind];
-            let wanted = crate::solver::Place { offer: place, part };
-            let Ok(number) = unit.places.binary_search(&wanted) else {
+            let wanted = crate::solver::Placement { offer: place, part };
+            let Ok(number) = unit.placements.binary_search(&wanted) else {
                 continue;
             };
             let worth = match free {
-                None => instance.worth(kind, number).0,
-                Some(free) => instance.worth_in_role(kind, number, free),
+                None => instance.net_gain(kind, number).0,
+                Some(free) => instance.net_gain_in_role(kind, number, free),
             };
-            let slack = i128::from(self.search.worth[kind]) - worth;
+            let slack = i128::from(self.search.dual_prices[kind]) - worth;
             if let Ok(slack) = i64::try_from(slack)
                 && slack <= self.most
             {
@@ -479,7 +505,7 @@ impl Lister<'_, '_> {
         slacks
     }
 
-    /// Fills the slots of parts one after the other; kinds of one part ascend.
+    /// Fills the slots of a set with parts recursively. Within a part, kinds are in ascending order.
     fn part_slots(
         &mut self,
         offer: &SetOffer,
@@ -489,17 +515,17 @@ impl Lister<'_, '_> {
     ) -> bool {
         let at = self.units.len();
         let Some(slot) = slots.get(at) else {
-            return self.note(offer, place);
+            return self.record_set(offer, place);
         };
         let before = at
             .checked_sub(1)
             .filter(|before| parts[*before] == parts[at]);
         let least = before.map_or(0, |before| self.units[before].0);
         for &(kind, slack) in slot.iter().filter(|(kind, _)| *kind >= least) {
-            if lost + slack > self.most || !self.has(kind) {
+            if lost + slack > self.most || !self.has_spare_unit(kind) {
                 continue;
             }
-            if self.is_spent() {
+            if self.step_exceeds_budget() {
                 return false;
             }
             self.units.push((kind, parts[at]));
@@ -512,18 +538,18 @@ impl Lister<'_, '_> {
         true
     }
 
-    /// Fills slots that all take the same kinds, the dearest first.
+    /// Fills slots that all accept the same kinds, most expensive first.
     fn slots(&mut self, offer: &SetOffer, place: usize, slots: &[Slot], lost: i64) -> bool {
         let at = self.units.len();
         let Some(slot) = slots.get(at) else {
-            return self.note(offer, place);
+            return self.record_set(offer, place);
         };
         let least = self.units.last().map_or(0, |(kind, _)| *kind);
         for &(kind, slack) in slot.iter().filter(|(kind, _)| *kind >= least) {
-            if lost + slack > self.most || !self.has(kind) {
+            if lost + slack > self.most || !self.has_spare_unit(kind) {
                 continue;
             }
-            if self.is_spent() {
+            if self.step_exceeds_budget() {
                 return false;
             }
             self.units.push((kind, 0));
@@ -542,7 +568,8 @@ impl Lister<'_, '_> {
         self.titles(offer, place, &slacks, 0)
     }
 
-    /// Adds units of further titles, kinds ascending; each set on the way may be one.
+    /// Extends a distinct-item set with further titles in ascending order of kind, recording each
+    /// intermediate set.
     fn titles(
         &mut self,
         offer: &SetOffer,
@@ -550,7 +577,7 @@ impl Lister<'_, '_> {
         slacks: &[(usize, i64)],
         lost: i64,
     ) -> bool {
-        if !self.units.is_empty() && !self.note(offer, place) {
+        if !self.units.is_empty() && !self.record_set(offer, place) {
             return false;
         }
         for (at, &(kind, slack)) in slacks.iter().enumerate() {
@@ -558,7 +585,7 @@ impl Lister<'_, '_> {
             if lost + slack > self.most || has_title(&self.units, kind, title) {
                 continue;
             }
-            if self.is_spent() {
+            if self.step_exceeds_budget() {
                 return false;
             }
             self.units.push((kind, 0));
@@ -571,30 +598,32 @@ impl Lister<'_, '_> {
         true
     }
 
-    /// Whether there is one more unit of a kind than the set has already.
-    fn has(&self, kind: usize) -> bool {
-        leaves_one(&self.units, kind, usize::from(self.search.counts[kind]))
+    /// Whether a unit of this kind remains that the set has not used.
+    fn has_spare_unit(&self, kind: usize) -> bool {
+        has_unit_left(&self.units, kind, usize::from(self.search.counts[kind]))
     }
 
-    fn is_spent(&mut self) -> bool {
+    fn step_exceeds_budget(&mut self) -> bool {
         self.steps += 1;
         self.steps > self.steps_max
     }
 
-    /// Lists the set, if it does not lose too much. Answers whether there is room for more.
-    fn note(&mut self, offer: &SetOffer, place: usize) -> bool {
-        self.steps += NOTE_WORK;
+    /// Records the current set unless its loss is too large. Returns whether more sets can be recorded.
+    fn record_set(&mut self, offer: &SetOffer, place: usize) -> bool {
+        self.steps += EVALUATE_SET_WORK;
         let instance = self.search.instance;
         self.priced.clear();
         let priced = self.units.iter();
         let priced = priced.map(|&(kind, part)| (instance.kinds[kind].value, part));
         self.priced.extend(priced);
-        let off = offer.whole_discount(&self.priced);
+        let off = offer.total_discount(&self.priced);
         let kinds = || self.units.iter().map(|(kind, _)| *kind);
-        let alone: i64 = kinds().map(|kind| instance.kinds[kind].alone).sum();
+        let alone: i64 = kinds().map(|kind| instance.kinds[kind].standalone).sum();
         let worth = kinds().chain(self.search.limit[place]);
-        let worth: i128 = worth.map(|kind| i128::from(self.search.worth[kind])).sum();
-        let loss = worth - i128::from(off - alone) * FINE;
+        let worth: i128 = worth
+            .map(|kind| i128::from(self.search.dual_prices[kind]))
+            .sum();
+        let loss = worth - i128::from(off - alone) * SCALE;
         let Ok(loss) = i64::try_from(loss) else {
             return true;
         };
@@ -603,7 +632,7 @@ impl Lister<'_, '_> {
         }
         let mut units = self.units.clone();
         units.sort_unstable();
-        self.sets.push(Listed {
+        self.sets.push(CandidateSet {
             offer: place,
             units,
             loss,

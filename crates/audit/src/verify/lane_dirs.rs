@@ -1,0 +1,136 @@
+//! Checks the lane data directories given on the command line: which store they belong to, and whether their
+//! files are intact.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use api::API_FILE;
+use lane::{Identity, LANE_FILE};
+use ledger::StoreId;
+use storage::check_databases;
+
+use super::findings::{AuditCheck, Findings};
+
+/// A file that exists once a lane has been started, even if its databases have since been deleted.
+const STARTED_FILE: &str = "journal.db.status";
+const JOURNAL_FILE: &str = "journal.db";
+const STATE_FILE: &str = "store.db";
+
+/// A lane's data directory.
+pub struct LaneDataDir {
+    pub path: PathBuf,
+    pub identity: Identity,
+    pub journal_is_intact: bool,
+    pub state_is_intact: bool,
+}
+
+impl LaneDataDir {
+    pub fn journal_location(&self) -> String {
+        self.path.join(JOURNAL_FILE).display().to_string()
+    }
+
+    pub fn state_location(&self) -> String {
+        self.path.join(STATE_FILE).display().to_string()
+    }
+
+    /// Whether a lane process is using this directory, or was killed while using it.
+    pub fn may_be_running(&self) -> bool {
+        self.path.join(API_FILE).exists()
+    }
+}
+
+/// Determines the store that most of the directories belong to, and returns it with its directories.
+pub fn select_store(
+    dirs: &[PathBuf],
+    findings: &mut Findings,
+) -> (Option<StoreId>, Vec<(PathBuf, Identity)>) {
+    let mut identities = Vec::new();
+    for dir in dirs {
+        findings.checked(AuditCheck::DataDirs, 1);
+        match identity(dir) {
+            Ok(identity) => identities.push((dir.clone(), identity)),
+            Err(reason) => {
+                findings.problem(AuditCheck::DataDirs, &dir.display().to_string(), reason)
+            }
+        }
+    }
+    let store = majority_store(&identities);
+    let mut kept: Vec<(PathBuf, Identity)> = Vec::new();
+    for (path, identity) in identities {
+        let location = path.display().to_string();
+        let duplicate = kept.iter().find(|(_, known)| known.lane == identity.lane);
+        if Some(identity.store) != store {
+            let message = format!(
+                "This lane belongs to a different store, {} ({}), and was skipped. Verify \
+                 one store at a time.",
+                identity.store, identity.store_name
+            );
+            findings.problem(AuditCheck::DataDirs, &location, message);
+        } else if let Some((duplicate, _)) = duplicate {
+            let message = format!(
+                "This is the same lane as in {} and was skipped. List each lane once, and \
+                 never run a cloned data directory.",
+                duplicate.display()
+            );
+            findings.problem(AuditCheck::DataDirs, &location, message);
+        } else {
+            kept.push((path, identity));
+        }
+    }
+    (store, kept)
+}
+
+fn identity(dir: &Path) -> Result<Identity, String> {
+    let path = dir.join(LANE_FILE);
+    let bytes = std::fs::read(&path).map_err(|error| match error.kind() {
+        std::io::ErrorKind::NotFound => "This is not a lane's data directory.".into(),
+        _ => format!("{} cannot be read: {error}.", path.display()),
+    })?;
+    Identity::parse(bytes).map_err(|error| format!("{error}."))
+}
+
+/// Returns the store that the most directories belong to. Ties go to the smaller id.
+fn majority_store(identities: &[(PathBuf, Identity)]) -> Option<StoreId> {
+    let mut named: BTreeMap<StoreId, usize> = BTreeMap::new();
+    for (_, identity) in identities {
+        *named.entry(identity.store).or_default() += 1;
+    }
+    let most = named.values().max().copied();
+    let mut named = named.into_iter();
+    named
+        .find(|(_, n)| Some(*n) == most)
+        .map(|(store, _)| store)
+}
+
+/// Checks a directory's database files. Returns `None` if the lane was never started.
+pub fn check_files(
+    path: PathBuf,
+    identity: Identity,
+    findings: &mut Findings,
+) -> Option<LaneDataDir> {
+    if !path.join(JOURNAL_FILE).exists() && !path.join(STARTED_FILE).exists() {
+        findings.note(format!("{} was never started.", path.display()));
+        return None;
+    }
+    let mut lane_dir = LaneDataDir {
+        path,
+        identity,
+        journal_is_intact: true,
+        state_is_intact: true,
+    };
+    for (file, checked) in check_databases(&lane_dir.path) {
+        findings.checked(AuditCheck::Files, 1);
+        let Err(error) = checked else {
+            continue;
+        };
+        let location = lane_dir.path.join(file).display().to_string();
+        let message = format!("{error}. Its contents were not checked.");
+        findings.problem(AuditCheck::Files, &location, message);
+        match file {
+            JOURNAL_FILE => lane_dir.journal_is_intact = false,
+            STATE_FILE => lane_dir.state_is_intact = false,
+            _ => {}
+        }
+    }
+    Some(lane_dir)
+}

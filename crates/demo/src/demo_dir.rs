@@ -1,0 +1,331 @@
+//! The demo directory: its lock, its setup state and its layout.
+//!
+//! Only one demo can use a directory at a time. Each setup step is recorded after it completes, so the next
+//! run finishes an interrupted setup. Nothing is ever deleted.
+
+use std::collections::BTreeSet;
+use std::fs::{File, TryLockError};
+use std::net::{Ipv4Addr, TcpListener};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, bail};
+use lane::LANE_FILE;
+use serde::{Deserialize, Serialize};
+
+const STATE_FILE: &str = "demo.json";
+const LOCK_FILE: &str = "demo.lock";
+const CATALOG_FILE: &str = "catalog.csv";
+const FORMAT: u32 = 1;
+/// The maximum number of old directories kept next to the current one.
+const OLD_MAX: u32 = 1000;
+
+/// The saved setup state.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct State {
+    format: u32,
+    /// The loopback port that head office listens on.
+    hq_port: u16,
+    /// The files imported so far, by kind, or as `items:` plus a hash for a user-supplied catalog.
+    imported: BTreeSet<String>,
+}
+
+/// A demo directory, locked by this process.
+pub struct DemoDir {
+    dir: PathBuf,
+    state: State,
+    /// Held while the demo runs. The OS releases the lock however the demo exits.
+    _lock: File,
+}
+
+impl DemoDir {
+    /// Opens and locks the directory, creating it if necessary. With `fresh`, an existing directory is
+    /// renamed first and its new path is returned. Fails if another demo is using the directory or if it
+    /// contains unrelated files.
+    pub fn open(dir: &Path, fresh: bool) -> anyhow::Result<(DemoDir, Option<PathBuf>)> {
+        let dir = std::path::absolute(dir)?;
+        let moved = match fresh && dir.exists() {
+            true => Some(archive(&dir)?),
+            false => None,
+        };
+        std::fs::create_dir_all(&dir)
+            .with_context(|| format!("cannot create the directory {}", dir.display()))?;
+        ensure_demo_dir(&dir)?;
+        let lock = lock(&dir)?;
+        let state = match read_state(&dir)? {
+            Some(state) => state,
+            None => State {
+                format: FORMAT,
+                hq_port: free_port()?,
+                imported: BTreeSet::new(),
+            },
+        };
+        let folder = DemoDir {
+            dir,
+            state,
+            _lock: lock,
+        };
+        folder.save_state()?;
+        Ok((folder, moved))
+    }
+
+    /// Returns the path for display, relative to the current directory if possible.
+    pub fn display_path(&self) -> &Path {
+        match std::env::current_dir() {
+            Ok(here) => self.dir.strip_prefix(here).unwrap_or(&self.dir),
+            Err(_) => &self.dir,
+        }
+    }
+
+    pub fn hq(&self) -> PathBuf {
+        self.dir.join("hq")
+    }
+
+    /// Returns the directory name of lane `number`, starting from 1.
+    pub fn lane_name(number: u32) -> String {
+        format!("lane-{number}")
+    }
+
+    pub fn lane(&self, number: u32) -> PathBuf {
+        self.dir.join(DemoDir::lane_name(number))
+    }
+
+    /// Returns the directory that holds the processes' output.
+    pub fn logs(&self) -> PathBuf {
+        self.dir.join("logs")
+    }
+
+    /// Returns the file in which robots record their progress through a source of baskets.
+    pub fn progress(&self, source: &str) -> PathBuf {
+        self.dir.join("robots").join(format!("{source}.jsonl"))
+    }
+
+    /// Returns whether lane `number` is a member of the store.
+    pub fn has_lane(&self, number: u32) -> bool {
+        self.lane(number).join(LANE_FILE).exists()
+    }
+
+    /// Returns the number of consecutive member lanes, starting from lane 1.
+    pub fn lanes(&self) -> u32 {
+        (1..).take_while(|number| self.has_lane(*number)).count() as u32
+    }
+
+    pub fn hq_port(&self) -> u16 {
+        self.state.hq_port
+    }
+
+    /// Chooses another port for head office.
+    pub fn change_hq_port(&mut self) -> anyhow::Result<()> {
+        self.state.hq_port = free_port()?;
+        self.save_state()
+    }
+
+    pub fn is_imported(&self, key: &str) -> bool {
+        self.state.imported.contains(key)
+    }
+
+    /// Returns whether the store uses a user-supplied catalog.
+    pub fn has_custom_catalog(&self) -> bool {
+        self.state
+            .imported
+            .iter()
+            .any(|key| key.starts_with("items:"))
+    }
+
+    pub fn mark_imported(&mut self, key: &str) -> anyhow::Result<()> {
+        self.state.imported.insert(key.to_owned());
+        self.save_state()
+    }
+
+    /// Saves the catalog so that robots can use its items in later runs.
+    pub fn save_catalog(&self, bytes: &[u8]) -> anyhow::Result<()> {
+        self.write(CATALOG_FILE, bytes)
+    }
+
+    /// Returns the saved catalog, which may be gzip-compressed.
+    pub fn catalog(&self) -> anyhow::Result<Vec<u8>> {
+        let path = self.dir.join(CATALOG_FILE);
+        std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))
+    }
+
+    fn save_state(&self) -> anyhow::Result<()> {
+        let text = serde_json::to_string_pretty(&self.state)?;
+        self.write(STATE_FILE, text.as_bytes())
+    }
+
+    /// Replaces a file atomically.
+    fn write(&self, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
+        let path = self.dir.join(name);
+        let draft = self.dir.join(format!("{name}.new"));
+        std::fs::write(&draft, bytes)
+            .and_then(|()| std::fs::rename(&draft, &path))
+            .with_context(|| format!("cannot write {}", path.display()))
+    }
+}
+
+fn lock(dir: &Path) -> anyhow::Result<File> {
+    let path = dir.join(LOCK_FILE);
+    let file = File::options()
+        .create(true)
+        .truncate(false)
+        .write(true)
+        .open(&path)
+        .with_context(|| format!("cannot write {}", path.display()))?;
+    match file.try_lock() {
+        Ok(()) => Ok(file),
+        Err(TryLockError::WouldBlock) => bail!(
+            "another demo is running on {}: stop it with Ctrl-C, or choose another \
+             directory with --dir",
+            dir.display()
+        ),
+        Err(TryLockError::Error(error)) => {
+            Err(error).with_context(|| format!("cannot lock {}", path.display()))
+        }
+    }
+}
+
+/// Fails if the directory contains files that a demo did not create.
+fn ensure_demo_dir(dir: &Path) -> anyhow::Result<()> {
+    if dir.join(STATE_FILE).exists() {
+        return Ok(());
+    }
+    let begun = [STATE_FILE, LOCK_FILE, "demo.json.new"];
+    for entry in std::fs::read_dir(dir)? {
+        let name = entry?.file_name();
+        if !begun.iter().any(|known| name == *known) {
+            bail!(
+                "{} contains a file that does not belong to a demo ({}): choose another \
+                 directory with --dir",
+                dir.display(),
+                name.display()
+            );
+        }
+    }
+    Ok(())
+}
+
+fn archive(dir: &Path) -> anyhow::Result<PathBuf> {
+    ensure_demo_dir(dir)?;
+    let _not_running = lock(dir)?;
+    for number in 1..=OLD_MAX {
+        let mut name = dir.as_os_str().to_owned();
+        name.push(format!(".old-{number}"));
+        let aside = PathBuf::from(name);
+        if !aside.exists() {
+            std::fs::rename(dir, &aside)
+                .with_context(|| format!("cannot rename {}", dir.display()))?;
+            return Ok(aside);
+        }
+    }
+    bail!(
+        "there are {OLD_MAX} old directories next to {}: remove some",
+        dir.display()
+    )
+}
+
+fn read_state(dir: &Path) -> anyhow::Result<Option<State>> {
+    let path = dir.join(STATE_FILE);
+    let text = match std::fs::read_to_string(&path) {
+        Ok(text) => text,
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+        Err(error) => {
+            return Err(error).with_context(|| format!("cannot read {}", path.display()));
+        }
+    };
+    let state: State = serde_json::from_str(&text).with_context(|| {
+        format!(
+            "{} is damaged: start over with --fresh, which renames the old directory",
+            path.display()
+        )
+    })?;
+    if state.format != FORMAT {
+        bail!(
+            "{} was written by a newer release: start over with --fresh",
+            path.display()
+        );
+    }
+    Ok(Some(state))
+}
+
+/// Returns a loopback port that is currently free.
+fn free_port() -> anyhow::Result<u16> {
+    let listener =
+        TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot find a free port")?;
+    Ok(listener.local_addr()?.port())
+}
+
+/// Returns whether a loopback port is free.
+pub fn is_free(port: u16) -> bool {
+    TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn open(dir: &Path, fresh: bool) -> Result<(DemoDir, Option<PathBuf>), String> {
+        DemoDir::open(dir, fresh).map_err(|error| error.to_string())
+    }
+
+    #[test]
+    fn setup_state_persists_across_runs() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("demo");
+        let (mut first, _) = open(&dir, false).unwrap();
+        first.mark_imported("items").unwrap();
+        let port = first.hq_port();
+        drop(first);
+        let (again, moved) = open(&dir, false).unwrap();
+        assert_eq!((again.hq_port(), moved), (port, None));
+        assert!(again.is_imported("items") && !again.is_imported("taxes"));
+        assert!(!again.has_custom_catalog());
+    }
+
+    #[test]
+    fn only_one_demo_can_use_a_directory() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("demo");
+        let first = open(&dir, false).unwrap();
+        for fresh in [false, true] {
+            let error = open(&dir, fresh).err().unwrap();
+            assert!(error.contains("is running on"), "{error}");
+        }
+        drop(first);
+        assert!(open(&dir, false).is_ok());
+    }
+
+    #[test]
+    fn a_fresh_demo_renames_the_old_directory() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("demo");
+        for number in 0..3 {
+            let (mut folder, moved) = open(&dir, true).unwrap();
+            let expected = (number > 0).then(|| root.path().join(format!("demo.old-{number}")));
+            assert_eq!(moved, expected);
+            assert!(!folder.is_imported("items"));
+            folder.mark_imported("items").unwrap();
+        }
+        assert!(root.path().join("demo.old-2").join(STATE_FILE).exists());
+    }
+
+    #[test]
+    fn rejects_a_directory_with_unrelated_files() {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join("thesis.txt"), "years of work").unwrap();
+        for fresh in [false, true] {
+            let error = open(root.path(), fresh).err().unwrap();
+            assert!(error.contains("thesis.txt"), "{error}");
+        }
+        assert!(root.path().join("thesis.txt").exists());
+    }
+
+    #[test]
+    fn reports_a_damaged_state_file() {
+        let root = tempfile::tempdir().unwrap();
+        let dir = root.path().join("demo");
+        drop(open(&dir, false).unwrap());
+        std::fs::write(dir.join(STATE_FILE), "{").unwrap();
+        let error = open(&dir, false).err().unwrap();
+        assert!(error.contains("--fresh"), "{error}");
+    }
+}

@@ -1,0 +1,285 @@
+//! Polls the lanes and head office once a second and keeps the data that the board needs.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
+
+use api::LaneStatus;
+use lane_http::LaneClient;
+use money::{Currency, Money};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use super::board::{Board, HqRow, LaneRow, LaneState, grouped_amount};
+use super::demo_dir::DemoDir;
+use super::fleet::{Fleet, FleetMember, ProcessState};
+
+/// How long to wait for a status response.
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(800);
+/// The window over which sales per minute are measured.
+const RATE_WINDOW: Duration = Duration::from_secs(60);
+
+/// A client for head office's API.
+#[derive(Clone)]
+pub struct HqClient {
+    http: reqwest::Client,
+    url: String,
+    token: String,
+}
+
+/// Sales totals reported by head office or a lane.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DemoTotals {
+    pub receipts: u64,
+    pub lines: u64,
+    pub gross_minor: i64,
+    pub currency: Option<Currency>,
+}
+
+impl DemoTotals {
+    /// Formats the gross total with its currency's decimal places.
+    pub fn gross(&self) -> String {
+        let currency = self.currency.unwrap_or(Currency::USD);
+        Money::from_minor(self.gross_minor, currency).to_string()
+    }
+
+    /// Formats the gross total with thousands separators.
+    pub fn gross_grouped(&self) -> String {
+        grouped_amount(&self.gross())
+    }
+
+    pub fn add(&mut self, total: &ledger::DayTotal) {
+        self.receipts += total.receipts;
+        self.lines += total.lines;
+        self.gross_minor += total.gross;
+        self.currency = Some(total.currency);
+    }
+
+    pub fn merge(&mut self, other: &DemoTotals) {
+        self.receipts += other.receipts;
+        self.lines += other.lines;
+        self.gross_minor += other.gross_minor;
+        self.currency = self.currency.or(other.currency);
+    }
+}
+
+impl HqClient {
+    /// Creates a client for the demo's head office, which must have been started at least once.
+    pub fn for_dir(folder: &DemoDir) -> anyhow::Result<HqClient> {
+        let token = std::fs::read_to_string(folder.hq().join(hq::TOKEN_FILE))?;
+        Ok(HqClient {
+            http: reqwest::Client::builder().no_proxy().build()?,
+            url: hq_url(folder),
+            token: token.trim().to_owned(),
+        })
+    }
+
+    async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
+        let request = self.http.get(format!("{}{path}", self.url));
+        let answer = request.bearer_auth(&self.token).send().await?;
+        Ok(answer.error_for_status()?.json().await?)
+    }
+
+    pub async fn totals(&self) -> anyhow::Result<DemoTotals> {
+        #[derive(Deserialize)]
+        struct Totals {
+            totals: Vec<hq::TotalRow>,
+        }
+        let totals: Totals = self.get("/v1/totals").await?;
+        let mut counted = DemoTotals::default();
+        totals.totals.iter().for_each(|row| counted.add(&row.total));
+        Ok(counted)
+    }
+}
+
+/// Returns the URL of the demo's head office.
+pub fn hq_url(folder: &DemoDir) -> String {
+    format!("http://127.0.0.1:{}", folder.hq_port())
+}
+
+/// The latest information about one lane.
+#[derive(Default)]
+struct LaneMonitor {
+    client: Option<(u32, LaneClient)>,
+    /// The last status that was read, kept while the lane is down.
+    status: Option<LaneStatus>,
+    is_responding: bool,
+    /// Samples of the receipt count over the last minute, oldest first.
+    receipts: VecDeque<(Instant, u64)>,
+}
+
+/// Monitors the status of a fleet.
+pub struct FleetMonitor {
+    store: String,
+    lanes: Vec<LaneMonitor>,
+    hq: HqClient,
+    totals: Option<DemoTotals>,
+    hq_is_responding: bool,
+}
+
+impl FleetMonitor {
+    pub fn new(store: String, lanes: usize, hq: HqClient) -> FleetMonitor {
+        FleetMonitor {
+            store,
+            lanes: (0..lanes).map(|_| LaneMonitor::default()).collect(),
+            hq,
+            totals: None,
+            hq_is_responding: false,
+        }
+    }
+
+    /// Polls every lane and head office once.
+    pub async fn poll(&mut self, fleet: &Fleet) {
+        let looks = self.lanes.iter_mut().zip(&fleet.lanes);
+        let lanes = futures::future::join_all(looks.map(|(seen, lane)| seen.poll(lane)));
+        let totals = tokio::time::timeout(RESPONSE_TIMEOUT, self.hq.totals());
+        let (_, totals) = tokio::join!(lanes, totals);
+        self.hq_is_responding = matches!(&totals, Ok(Ok(_)));
+        if let Ok(Ok(totals)) = totals {
+            self.totals = Some(totals);
+        }
+    }
+
+    /// Returns the status of the lane at this index, if it responded to the last poll.
+    pub fn status(&self, index: usize) -> Option<&LaneStatus> {
+        let seen = self.lanes.get(index)?;
+        seen.status.as_ref().filter(|_| seen.is_responding)
+    }
+
+    fn statuses(&self) -> impl Iterator<Item = &LaneStatus> {
+        (0..self.lanes.len()).filter_map(|index| self.status(index))
+    }
+
+    /// Returns the distinct warnings that the lanes report.
+    pub fn warnings(&self) -> BTreeSet<&str> {
+        let all = self.statuses().flat_map(|status| &status.warnings);
+        all.map(String::as_str).collect()
+    }
+
+    /// Returns the number of entries that head office lacks, according to the most up-to-date lane.
+    fn lag(&self) -> Option<u64> {
+        let ahead = self.statuses().max_by_key(|status| status.applied_index)?;
+        ahead.hq.configured.then_some(ahead.hq.lag_entries)
+    }
+
+    /// Returns whether every lane is responding and has replicated all of its entries, and head office has
+    /// received them.
+    pub fn is_settled(&self) -> bool {
+        let mut all = (0..self.lanes.len()).map(|index| self.status(index));
+        self.hq_is_responding
+            && all.all(|status| status.is_some_and(|status| status.unreplicated_entries == 0))
+            && self.lag() == Some(0)
+    }
+
+    pub fn hq(&self) -> &HqClient {
+        &self.hq
+    }
+
+    fn hq_totals(&self) -> DemoTotals {
+        self.totals.unwrap_or_default()
+    }
+
+    /// Builds the board. `robots` lists the numbers of the lanes that have a robot.
+    pub fn board(&self, fleet: &Fleet, robots: &[u32], work: Option<String>) -> Board {
+        let lanes = self.lanes.iter().zip(&fleet.lanes);
+        Board {
+            store: self.store.clone(),
+            elapsed: fleet.elapsed(),
+            lanes: lanes
+                .map(|(seen, lane)| seen.row(lane, robots.contains(&lane.number)))
+                .collect(),
+            hq: self.hq_row(&fleet.hq),
+            work,
+            notes: fleet
+                .notes()
+                .map(|(at, text)| (at, text.to_owned()))
+                .collect(),
+        }
+    }
+
+    fn hq_row(&self, hq: &FleetMember) -> HqRow {
+        let totals = self.hq_totals();
+        HqRow {
+            pid: hq.process.pid(),
+            up: self.hq_is_responding,
+            lag: self.lag(),
+            receipts: totals.receipts,
+            gross: totals
+                .currency
+                .map(|currency| format!("{} {currency}", totals.gross_grouped())),
+        }
+    }
+}
+
+impl LaneMonitor {
+    async fn poll(&mut self, lane: &FleetMember) {
+        self.is_responding = false;
+        let ProcessState::Running { pid } = lane.state() else {
+            self.client = None;
+            return;
+        };
+        if self.client.as_ref().is_none_or(|(of, _)| *of != pid) {
+            self.client = client_of(lane, pid).map(|client| (pid, client));
+        }
+        let Some((_, client)) = &self.client else {
+            return;
+        };
+        if let Ok(Ok(status)) = tokio::time::timeout(RESPONSE_TIMEOUT, client.status()).await {
+            self.record(status);
+        }
+    }
+
+    fn record(&mut self, status: LaneStatus) {
+        let now = Instant::now();
+        self.receipts.push_back((now, status.receipts));
+        while self.receipts.len() > 2 && now - self.receipts[1].0 >= RATE_WINDOW {
+            self.receipts.pop_front();
+        }
+        self.status = Some(status);
+        self.is_responding = true;
+    }
+
+    fn sales_per_minute(&self) -> u64 {
+        let (Some((from, before)), Some((to, now))) = (self.receipts.front(), self.receipts.back())
+        else {
+            return 0;
+        };
+        let over_ms = u64::try_from((*to - *from).as_millis()).unwrap_or(u64::MAX);
+        let sold = now.saturating_sub(*before);
+        (sold * 60_000 + over_ms / 2)
+            .checked_div(over_ms)
+            .unwrap_or(0)
+    }
+
+    fn row(&self, lane: &FleetMember, robot: bool) -> LaneRow {
+        let status = self.status.as_ref();
+        let up = status.filter(|_| self.is_responding);
+        LaneRow {
+            name: lane.process.title.clone(),
+            pid: lane.process.pid(),
+            state: match (lane.state(), up) {
+                (ProcessState::Running { .. }, Some(status)) => LaneState::Up(status.mode.clone()),
+                (ProcessState::Running { .. }, None) => LaneState::Starting,
+                (ProcessState::Down { back_in }, _) => LaneState::Down { back_in },
+                (ProcessState::GivenUp, _) => LaneState::GivenUp,
+            },
+            leader: up.is_some_and(|status| status.is_leader),
+            robot,
+            applied: up.map(|status| status.applied_index),
+            unreplicated: status.map_or(0, |status| status.unreplicated_sales),
+            receipts: status.map_or(0, |status| status.receipts),
+            sales_per_minute: if up.is_some() {
+                self.sales_per_minute()
+            } else {
+                0
+            },
+        }
+    }
+}
+
+/// Returns a client for the lane's current process, ignoring a stale address left by a killed one.
+pub fn client_of(lane: &FleetMember, pid: u32) -> Option<LaneClient> {
+    let text = std::fs::read(lane.dir.join(api::API_FILE)).ok()?;
+    let address: api::ApiAddress = serde_json::from_slice(&text).ok()?;
+    (address.pid == pid).then(|| LaneClient::from_dir(&lane.dir).ok())?
+}

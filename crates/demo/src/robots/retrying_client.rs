@@ -1,0 +1,135 @@
+//! A lane API client that retries indefinitely, because a lane may be killed at any moment and restarted on
+//! another port.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use api::{CommandOutput, CommandRequest, LaneProblem, LaneView};
+use lane_http::{ClientError, LaneClient};
+use reqwest::StatusCode;
+use sale::{Command, Refusal};
+
+/// How long to wait for a response before retrying.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
+const BACKOFF_MIN: Duration = Duration::from_millis(20);
+const BACKOFF_MAX: Duration = Duration::from_millis(500);
+
+/// An error from a lane that retrying cannot fix.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum RobotError {
+    #[error("{message} {hint}")]
+    Refused {
+        refusal: Refusal,
+        message: String,
+        hint: String,
+    },
+    /// The lane and this client do not understand each other.
+    #[error("{0}")]
+    Protocol(String),
+}
+
+/// A client that retries each request until the lane responds. There is no retry limit, so callers cancel by
+/// dropping the future.
+pub struct RetryingClient {
+    dir: PathBuf,
+    client: Option<LaneClient>,
+    retries: AtomicU64,
+}
+
+impl RetryingClient {
+    pub fn new(dir: &Path) -> RetryingClient {
+        RetryingClient {
+            dir: dir.to_owned(),
+            client: None,
+            retries: AtomicU64::new(0),
+        }
+    }
+
+    /// Returns the number of retries so far.
+    pub fn retries(&self) -> u64 {
+        self.retries.load(Ordering::Relaxed)
+    }
+
+    /// Executes a command, retrying as needed. With an `id`, the command runs at most once.
+    pub async fn command(
+        &mut self,
+        id: Option<String>,
+        command: Command,
+    ) -> Result<CommandOutput, RobotError> {
+        let request = CommandRequest { id, command };
+        let mut wait = BACKOFF_MIN;
+        loop {
+            let sent = match self.client() {
+                Ok(client) => {
+                    tokio::time::timeout(RESPONSE_TIMEOUT, client.command(&request)).await
+                }
+                Err(error) => Ok(Err(error)),
+            };
+            match sent {
+                Ok(Ok(Ok(done))) => return Ok(done),
+                Ok(Ok(Err(LaneProblem::Refused {
+                    refusal,
+                    message,
+                    hint,
+                }))) => {
+                    return Err(RobotError::Refused {
+                        refusal,
+                        message,
+                        hint,
+                    });
+                }
+                Ok(Ok(Err(LaneProblem::Stopped { .. } | LaneProblem::Unavailable { .. }))) => {}
+                Ok(Err(error)) => self.handle_error(error)?,
+                Err(_) => self.client = None,
+            }
+            self.back_off(&mut wait).await;
+        }
+    }
+
+    /// Returns the state that the lane's window shows.
+    pub async fn view(&mut self) -> Result<LaneView, RobotError> {
+        let mut wait = BACKOFF_MIN;
+        loop {
+            let response = match self.client() {
+                Ok(client) => tokio::time::timeout(RESPONSE_TIMEOUT, client.view()).await,
+                Err(error) => Ok(Err(error)),
+            };
+            match response {
+                Ok(Ok(view)) => return Ok(view),
+                Ok(Err(error)) => self.handle_error(error)?,
+                Err(_) => self.client = None,
+            }
+            self.back_off(&mut wait).await;
+        }
+    }
+
+    fn client(&mut self) -> Result<&LaneClient, ClientError> {
+        let client = match self.client.take() {
+            Some(client) => client,
+            None => LaneClient::from_dir(&self.dir)?,
+        };
+        Ok(self.client.insert(client))
+    }
+
+    /// Discards the lane's address so that it is read again, and returns an error if retrying cannot help. A
+    /// 401 is retried, because another lane may have taken over a killed lane's port.
+    fn handle_error(&mut self, error: ClientError) -> Result<(), RobotError> {
+        self.client = None;
+        match &error {
+            ClientError::Failed { status, .. }
+                if status.is_client_error() && *status != StatusCode::UNAUTHORIZED =>
+            {
+                Err(RobotError::Protocol(error.to_string()))
+            }
+            ClientError::BadResponse(_) => Err(RobotError::Protocol(error.to_string())),
+            _ => Ok(()),
+        }
+    }
+
+    async fn back_off(&self, wait: &mut Duration) {
+        self.retries.fetch_add(1, Ordering::Relaxed);
+        tokio::time::sleep(*wait).await;
+        *wait = (*wait * 2).min(BACKOFF_MAX);
+    }
+}

@@ -1,0 +1,187 @@
+//! Documents that accompany a receipt: gift receipts, card slips and store credit vouchers.
+
+use money::Money;
+use sale::{CardPayment, Line, Receipt, Tender};
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use crate::localizer::Localizer;
+use crate::receipt::{
+    approval_text, card_digits, write_signature_line, write_store_header, write_terminal_text,
+};
+use crate::{Align, Block, Document, Emphasis, ReceiptStyle};
+use i18n::{Text, paper};
+
+/// A document that accompanies a receipt.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ReceiptAttachment {
+    /// A receipt without prices, used to return a gift. It exists only if something was sold.
+    GiftReceipt,
+    /// The store's copy of the card payments and refunds. It exists only if a card was used.
+    CardSlip,
+    /// A voucher for the store credit that the receipt issued, with the number needed to redeem it. It exists
+    /// only if store credit was issued.
+    StoreCredit,
+}
+
+impl ReceiptAttachment {
+    /// Returns whether a receipt has this attachment. Training receipts have none, because nothing on them
+    /// can be returned or redeemed.
+    pub fn applies_to(self, receipt: &Receipt) -> bool {
+        let exists = match self {
+            ReceiptAttachment::GiftReceipt => sold_lines(receipt).next().is_some(),
+            ReceiptAttachment::CardSlip => card_payments(receipt).next().is_some(),
+            ReceiptAttachment::StoreCredit => issued_credits(receipt).next().is_some(),
+        };
+        exists && !receipt.detail.training
+    }
+
+    /// Lays out the attachment, or returns `None` if the receipt does not have it.
+    pub fn document(self, receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
+        if !self.applies_to(receipt) {
+            return None;
+        }
+        match self {
+            ReceiptAttachment::GiftReceipt => Some(gift_receipt(receipt, style)),
+            ReceiptAttachment::CardSlip => Some(card_slip(receipt, style)),
+            ReceiptAttachment::StoreCredit => store_credit_voucher(receipt, style),
+        }
+    }
+}
+
+fn sold_lines(receipt: &Receipt) -> impl Iterator<Item = &Line> {
+    let lines = receipt.lines.iter();
+    lines.filter(|line| line.detail.returned.is_none())
+}
+
+fn card_payments(receipt: &Receipt) -> impl Iterator<Item = (Money, &CardPayment)> {
+    receipt.tenders.iter().filter_map(|tender| match tender {
+        Tender::Card { amount, card } => Some((*amount, card.as_ref())),
+        _ => None,
+    })
+}
+
+/// Returns the number and value of each store credit that the receipt issued. Issued credit is recorded as a
+/// negative tender.
+fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&String, Money)> {
+    receipt.tenders.iter().filter_map(|tender| match tender {
+        Tender::StoreCredit { number, amount } if amount.is_negative() => Some((number, -*amount)),
+        _ => None,
+    })
+}
+
+fn gift_receipt(receipt: &Receipt, style: &ReceiptStyle) -> Document {
+    let mut doc = start_document(receipt, style, paper::GIFT_RECEIPT);
+    let localizer = Localizer(style.language);
+    doc.push(Block::Rule);
+    for line in sold_lines(receipt) {
+        let quantity = localizer.quantity(line.quantity);
+        doc.columns(Emphasis::Plain, &line.description, &quantity);
+        if let Some(serial) = &line.detail.marks.serial {
+            let serial = paper::Serial { number: serial }.localize(localizer.0);
+            doc.columns(Emphasis::Plain, &format!("  {serial}"), "");
+        }
+    }
+    doc.push(Block::Rule);
+    doc.push(Block::Blank);
+    doc.push(Block::Barcode(receipt.gift_code()));
+    doc
+}
+
+fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
+    let mut doc = start_document(receipt, style, paper::CARD_SLIP);
+    let localizer = Localizer(style.language);
+    for (amount, card) in card_payments(receipt) {
+        let approval = &card.approval;
+        doc.push(Block::Rule);
+        let number = card.number.to_string();
+        let label = paper::CardPayment { number }.localize(localizer.0);
+        doc.columns(Emphasis::Plain, &label, &card.terminal);
+        let transaction = &approval.transaction;
+        let label = paper::CardTransaction {
+            id: &transaction.id,
+        }
+        .localize(localizer.0);
+        doc.columns(Emphasis::Plain, &label, "");
+        doc.columns(Emphasis::Plain, &transaction.time, "");
+        let details = [card_digits(approval), approval_text(approval, localizer)];
+        for text in details.into_iter().flatten() {
+            doc.columns(Emphasis::Plain, &text, "");
+        }
+        if let Some(tip) = card.tip() {
+            let label = localizer.text(paper::TIP);
+            doc.columns(Emphasis::Plain, label, &localizer.money(tip));
+        }
+        write_terminal_text(&mut doc, &approval.slip);
+        let label = match amount.is_negative() {
+            true => paper::CARD_REFUNDED,
+            false => paper::CHARGED,
+        };
+        let charged = localizer.money(approval.amount);
+        doc.columns(Emphasis::Bold, localizer.text(label), &charged);
+        if approval.signature {
+            write_signature_line(&mut doc);
+        }
+    }
+    doc
+}
+
+/// Returns whether the card terminal requires a signature on the store's copy.
+pub fn requires_signature(receipt: &Receipt) -> bool {
+    card_payments(receipt).any(|(_, card)| card.approval.signature)
+}
+
+/// The longest barcode that fits on an 80 mm roll. A longer code is printed without its store suffix, and
+/// also in full as a QR code.
+const BARCODE_CHARS_MAX: usize = 20;
+
+/// Renders an employee badge as a printable PDF file.
+pub fn badge_pdf(holder: &str, code: &str) -> Vec<u8> {
+    let mut doc = Document::new(catalog::Language::default());
+    doc.text(crate::Align::Center, Emphasis::Bold, holder);
+    doc.push(Block::Barcode(code.to_owned()));
+    doc.push(Block::Qr(code.to_owned()));
+    crate::pdf::render(&doc, holder)
+}
+
+fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Document> {
+    let (number, worth) =
+        issued_credits(receipt).reduce(|(number, sum), (_, more)| (number, sum + more))?;
+    let mut doc = start_document(receipt, style, paper::STORE_CREDIT_TITLE);
+    let localizer = Localizer(style.language);
+    doc.push(Block::Rule);
+    // Another store may have issued store credit with the same number.
+    let code = receipt.with_mark(number);
+    let label = paper::StoreCredit { number: &code }.localize(localizer.0);
+    doc.columns(Emphasis::Plain, &label, "");
+    let label = paper::Total {
+        currency: worth.currency().code(),
+    }
+    .localize(localizer.0);
+    doc.columns(Emphasis::Tall, &label, &localizer.money(worth));
+    doc.push(Block::Rule);
+    doc.push(Block::Blank);
+    if code.len() > BARCODE_CHARS_MAX {
+        doc.push(Block::Barcode(number.clone()));
+        doc.push(Block::Qr(code));
+    } else {
+        doc.push(Block::Barcode(code));
+    }
+    Some(doc)
+}
+
+/// Starts an attachment with its header: the store, the title and the receipt number.
+fn start_document(receipt: &Receipt, style: &ReceiptStyle, title: Text) -> Document {
+    let localizer = Localizer(style.language);
+    let mut doc = Document::new(style.language);
+    write_store_header(&mut doc, receipt, style);
+    doc.text(Align::Center, Emphasis::Bold, localizer.text(title));
+    doc.push(Block::Blank);
+    let label = paper::Receipt {
+        number: &receipt.id,
+    }
+    .localize(localizer.0);
+    doc.columns(Emphasis::Plain, &label, &localizer.time(receipt.priced_at));
+    doc
+}

@@ -1,0 +1,47 @@
+//! Barcode encoding for the formats that draw the bars themselves.
+
+use barcoders::sym::code128::Code128;
+
+/// The character that selects Code 128 set B in the barcode library.
+const SET_B: char = '\u{181}';
+
+/// Encodes text as Code 128. Returns the widths, in modules, of the alternating bars and spaces, starting
+/// with a bar, or `None` if the text cannot be encoded.
+pub(crate) fn code_128(text: &str) -> Option<Vec<u8>> {
+    let is_encodable = !text.is_empty() && text.bytes().all(|b| matches!(b, 0x20..=0x7E));
+    let code = is_encodable
+        .then(|| Code128::new(format!("{SET_B}{text}")))?
+        .ok()?;
+    let mut runs: Vec<u8> = Vec::new();
+    let mut is_bar = None;
+    for module in code.encode() {
+        match runs.last_mut().filter(|_| is_bar == Some(module)) {
+            Some(run) => *run += 1,
+            None => runs.push(1),
+        }
+        is_bar = Some(module);
+    }
+    Some(runs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn code_128_matches_the_standard() {
+        // ISO/IEC 15417: start B, the data characters, the check character and stop. Each character has 11
+        // modules in three bars and three spaces. The stop character has 13 modules in four bars and three
+        // spaces.
+        let runs = code_128("1-000042").unwrap();
+        assert_eq!(runs.len(), (1 + 8 + 1) * 6 + 7);
+        let modules: u32 = runs.iter().map(|run| u32::from(*run)).sum();
+        assert_eq!(modules, (1 + 8 + 1) * 11 + 13);
+        assert_eq!(runs[..6], [2, 1, 1, 2, 1, 4], "start B");
+        assert_eq!(runs[6..12], [1, 2, 3, 2, 2, 1], "1");
+        assert_eq!(runs[runs.len() - 7..], [2, 3, 3, 1, 1, 1, 2], "stop");
+        assert_eq!(code_128(""), None);
+        assert_eq!(code_128("é"), None);
+        assert_eq!(code_128("a\nb"), None);
+    }
+}

@@ -1,0 +1,130 @@
+//! Document titles, output formats and paper roll sizes.
+
+use std::ops::RangeInclusive;
+
+use catalog::Language;
+use i18n::{Text, paper};
+use sale::BusinessDay;
+
+use crate::{COLUMNS, Document, ReceiptAttachment, escpos, html, pdf, text};
+
+/// The title of a document, used in the print queue and for an HTML page or PDF file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DocumentTitle<'a> {
+    /// A receipt, with its number.
+    Receipt(&'a str),
+    /// An attachment, with the number of its receipt.
+    Attachment(ReceiptAttachment, &'a str),
+    /// A suspend ticket, with its number.
+    SuspendTicket(&'a str),
+    ReportX,
+    /// A Z report, with its number.
+    ReportZ(u64),
+    /// The store-wide report for an open business day.
+    StoreReportX(&'a BusinessDay),
+    /// The store-wide report for a closed business day.
+    StoreReportZ(&'a BusinessDay),
+}
+
+impl DocumentTitle<'_> {
+    pub fn localize(self, language: Language) -> String {
+        let of_day = |title: Text, day: &BusinessDay| {
+            format!(
+                "{} {}",
+                title.localize(language),
+                language.format_date(&day.0)
+            )
+        };
+        match self {
+            DocumentTitle::Receipt(number) => paper::Receipt { number }.localize(language),
+            DocumentTitle::Attachment(ReceiptAttachment::GiftReceipt, receipt) => {
+                paper::GiftReceiptOf { receipt }.localize(language)
+            }
+            DocumentTitle::Attachment(ReceiptAttachment::CardSlip, receipt) => {
+                paper::CardSlipOf { receipt }.localize(language)
+            }
+            DocumentTitle::Attachment(ReceiptAttachment::StoreCredit, receipt) => {
+                paper::StoreCreditOf { receipt }.localize(language)
+            }
+            DocumentTitle::SuspendTicket(number) => paper::Ticket { number }.localize(language),
+            DocumentTitle::ReportX => paper::REPORT_X.localize(language).to_owned(),
+            DocumentTitle::ReportZ(number) => paper::ReportZ { number }.localize(language),
+            DocumentTitle::StoreReportX(day) => of_day(paper::STORE_REPORT_X, day),
+            DocumentTitle::StoreReportZ(day) => of_day(paper::STORE_REPORT_Z, day),
+        }
+    }
+}
+
+/// The supported row widths, in columns.
+pub(crate) const ROW_COLUMNS: RangeInclusive<usize> = 32..=64;
+
+/// The paper roll in a printer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Roll {
+    /// The row width in font A characters, which are 12 dots wide.
+    pub columns: usize,
+    /// Whether the printer has a cutter. Otherwise the paper is torn off.
+    pub has_cutter: bool,
+}
+
+impl Roll {
+    pub const MM_80: Roll = Roll {
+        columns: COLUMNS,
+        has_cutter: true,
+    };
+    pub const MM_58: Roll = Roll {
+        columns: 32,
+        has_cutter: true,
+    };
+}
+
+/// An output format for documents.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DocumentFormat {
+    /// Plain text, [`crate::COLUMNS`] wide.
+    Text,
+    /// Bytes for an ESC/POS printer with an 80 mm roll, cut at the end.
+    Escpos,
+    /// A self-contained HTML page.
+    Html,
+    /// A PDF file as wide as the paper roll.
+    Pdf,
+}
+
+impl DocumentFormat {
+    pub const ALL: [DocumentFormat; 4] = [
+        DocumentFormat::Text,
+        DocumentFormat::Escpos,
+        DocumentFormat::Html,
+        DocumentFormat::Pdf,
+    ];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            DocumentFormat::Text => "text",
+            DocumentFormat::Escpos => "escpos",
+            DocumentFormat::Html => "html",
+            DocumentFormat::Pdf => "pdf",
+        }
+    }
+
+    /// Returns the format's MIME type.
+    pub fn media_type(self) -> &'static str {
+        match self {
+            DocumentFormat::Text => "text/plain; charset=utf-8",
+            DocumentFormat::Escpos => "application/octet-stream",
+            DocumentFormat::Html => "text/html; charset=utf-8",
+            DocumentFormat::Pdf => "application/pdf",
+        }
+    }
+
+    /// Renders a document in this format. `title` is used by HTML and PDF.
+    pub fn render(self, document: &Document, title: &str) -> Vec<u8> {
+        match self {
+            DocumentFormat::Text => text::render(document, COLUMNS).into_bytes(),
+            DocumentFormat::Escpos => escpos::render(document, Roll::MM_80),
+            DocumentFormat::Html => html::render(document, title).into_bytes(),
+            DocumentFormat::Pdf => pdf::render(document, title),
+        }
+    }
+}

@@ -1,0 +1,178 @@
+//! Parses the user-facing syntax for a printer's address and paper options.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::str::FromStr;
+
+use crate::formats::{ROW_COLUMNS, Roll};
+
+/// The conventional port for raw printing.
+const RAW_PORT: u16 = 9100;
+/// The default speed of a serial port, in bits per second.
+const BAUD: u32 = 9600;
+/// The prefix of a serial port address.
+const SERIAL: &str = "serial:";
+
+/// The suffixes that describe the printer's paper.
+const MM_58: &str = "58mm";
+const COLUMNS: &str = "columns";
+const NO_CUTTER: &str = "no-cutter";
+
+/// A receipt printer's address and paper options, such as `192.168.1.50` or `192.168.1.50,58mm,no-cutter`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PrinterAddress {
+    pub(super) endpoint: Endpoint,
+    pub(super) roll: Roll,
+}
+
+/// Where a receipt printer is attached.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Endpoint {
+    /// `192.168.1.50`, `printer.local:9100`
+    Network { host: String, port: u16 },
+    /// `serial:/dev/ttyUSB0:19200`, `serial:COM3`; 8 data bits, no parity, 1 stop bit.
+    Serial { path: String, baud: u32 },
+    /// A device such as `/dev/usb/lp0`, or a file that each job is appended to. A `.txt` file receives plain
+    /// text, and any other file receives ESC/POS bytes.
+    File(PathBuf),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "'{0}' is not a valid printer address: use 192.168.1.50 or 192.168.1.50:9100 for a \
+     network printer, /dev/usb/lp0 for USB, serial:/dev/ttyS0:9600 for a serial port, or \
+     ./receipts.txt for a file. Append ,58mm for narrow paper or ,48columns for another row \
+     width (32 to 64), and ,no-cutter if the paper is torn off"
+)]
+pub struct PrinterAddressError(String);
+
+impl FromStr for PrinterAddress {
+    type Err = PrinterAddressError;
+
+    fn from_str(text: &str) -> Result<PrinterAddress, PrinterAddressError> {
+        let (mut address, mut roll) = (text, Roll::MM_80);
+        while let Some((rest, suffix)) = address.rsplit_once(',') {
+            match suffix.strip_suffix(COLUMNS).map(str::parse) {
+                Some(Ok(columns)) if ROW_COLUMNS.contains(&columns) => roll.columns = columns,
+                None if suffix == MM_58 => roll.columns = Roll::MM_58.columns,
+                None if suffix == NO_CUTTER => roll.has_cutter = false,
+                _ => return Err(PrinterAddressError(text.to_owned())),
+            }
+            address = rest;
+        }
+        let endpoint = place(address).ok_or_else(|| PrinterAddressError(text.to_owned()))?;
+        Ok(PrinterAddress { endpoint, roll })
+    }
+}
+
+fn place(text: &str) -> Option<Endpoint> {
+    if let Some(rest) = text.strip_prefix(SERIAL) {
+        let (path, baud) = match rest.rsplit_once(':') {
+            Some((path, baud)) => (path, baud.parse().ok()?),
+            None => (rest, BAUD),
+        };
+        return (!path.is_empty() && baud > 0).then(|| Endpoint::Serial {
+            path: path.to_owned(),
+            baud,
+        });
+    }
+    if text.contains(['/', '\\']) || is_text(Path::new(text)) {
+        return Some(Endpoint::File(PathBuf::from(text)));
+    }
+    let (host, port) = match text.rsplit_once(':') {
+        Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
+            (host, port.parse().ok()?)
+        }
+        _ => (text, RAW_PORT),
+    };
+    let host = host.trim_start_matches('[').trim_end_matches(']');
+    let is_host = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | ':');
+    (!host.is_empty() && port > 0 && host.chars().all(is_host)).then(|| Endpoint::Network {
+        host: host.to_owned(),
+        port,
+    })
+}
+
+impl fmt::Display for PrinterAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.endpoint {
+            Endpoint::Network { host, port } if host.contains(':') => write!(f, "[{host}]:{port}")?,
+            Endpoint::Network { host, port } => write!(f, "{host}:{port}")?,
+            Endpoint::Serial { path, baud } => write!(f, "{SERIAL}{path}:{baud}")?,
+            Endpoint::File(path) => write!(f, "{}", path.display())?,
+        }
+        match self.roll.columns {
+            columns if columns == Roll::MM_80.columns => {}
+            columns if columns == Roll::MM_58.columns => write!(f, ",{MM_58}")?,
+            columns => write!(f, ",{columns}{COLUMNS}")?,
+        }
+        match self.roll.has_cutter {
+            true => Ok(()),
+            false => write!(f, ",{NO_CUTTER}"),
+        }
+    }
+}
+
+impl PrinterAddress {
+    /// Returns whether jobs are written to a text file.
+    pub(super) fn is_text(&self) -> bool {
+        matches!(&self.endpoint, Endpoint::File(path) if is_text(path))
+    }
+
+    /// Returns whether jobs are written to a regular file instead of a device.
+    pub(super) fn is_regular_file(&self) -> bool {
+        match &self.endpoint {
+            Endpoint::File(path) => match std::fs::metadata(path) {
+                Ok(found) => found.is_file(),
+                Err(_) => !path.starts_with("/dev"),
+            },
+            _ => false,
+        }
+    }
+}
+
+fn is_text(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "txt")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn printer_addresses_parse_and_round_trip() {
+        let check = |text: &str, expected: Option<&str>| {
+            let read = text.parse::<PrinterAddress>();
+            let shown = read.as_ref().map(ToString::to_string).ok();
+            assert_eq!(shown.as_deref(), expected, "{text}");
+            if let Ok(address) = read {
+                assert_eq!(address.to_string().parse(), Ok(address), "{text}");
+            }
+        };
+        check("192.168.1.50", Some("192.168.1.50:9100"));
+        check("192.168.1.50:9101", Some("192.168.1.50:9101"));
+        check("printer.local", Some("printer.local:9100"));
+        check("[fe80::1]:9100", Some("[fe80::1]:9100"));
+        check("fe80::1", Some("[fe80::1]:9100"));
+        check("/dev/usb/lp0", Some("/dev/usb/lp0"));
+        check("papers.txt", Some("papers.txt"));
+        check("./papers.bin", Some("./papers.bin"));
+        check("serial:/dev/ttyUSB0", Some("serial:/dev/ttyUSB0:9600"));
+        check("serial:COM3:19200", Some("serial:COM3:19200"));
+        check("10.0.0.9,58mm", Some("10.0.0.9:9100,58mm"));
+        check("10.0.0.9,32columns", Some("10.0.0.9:9100,58mm"));
+        check(
+            "/dev/usb/lp0,no-cutter,48columns",
+            Some("/dev/usb/lp0,48columns,no-cutter"),
+        );
+        check("10.0.0.9,57mm", None);
+        check("10.0.0.9,8columns", None);
+        check("", None);
+        check("serial:", None);
+        check("serial:COM3:fast", None);
+        check("serial:COM3:0", None);
+        check("printer:port", None);
+        check("printer:0", None);
+        check("two words", None);
+    }
+}

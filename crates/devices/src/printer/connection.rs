@@ -1,0 +1,195 @@
+//! Reads from and writes to a printer, with timeouts.
+
+use std::fs::{File, OpenOptions};
+use std::io::{self, ErrorKind, Read, Write};
+use std::net::{Shutdown, TcpStream};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use serialport::{DataBits, FlowControl, Parity, SerialPort, StopBits};
+
+use super::PrinterAddress;
+use super::address::Endpoint;
+use crate::escpos::{AutomaticStatus, StatusByte};
+use crate::wire::{IO_TIMEOUT, dial, none_if_retryable};
+
+/// An open connection to a printer.
+pub(super) struct PrinterConnection {
+    transport: Transport,
+    /// Whether the printer has reported that the job is complete.
+    finished: bool,
+    /// The bytes received so far of an automatic status message.
+    partial_status: Vec<u8>,
+    /// The most recent complete automatic status message.
+    automatic_status: Option<AutomaticStatus>,
+}
+
+enum Transport {
+    Tcp(TcpStream),
+    Serial(Box<dyn SerialPort>),
+    /// A device file, opened in non-blocking mode.
+    Device(File),
+    /// A regular file that stands in for a printer.
+    RegularFile(File),
+}
+
+impl PrinterConnection {
+    pub(super) fn open(
+        address: &PrinterAddress,
+        timeout: Duration,
+    ) -> io::Result<PrinterConnection> {
+        let transport = match &address.endpoint {
+            Endpoint::Network { host, port } => Transport::Tcp(dial(host, *port, timeout)?),
+            Endpoint::Serial { path, baud } => Transport::Serial(
+                serialport::new(path.as_str(), *baud)
+                    .data_bits(DataBits::Eight)
+                    .parity(Parity::None)
+                    .stop_bits(StopBits::One)
+                    .flow_control(FlowControl::None)
+                    .timeout(IO_TIMEOUT)
+                    .open()?,
+            ),
+            Endpoint::File(path) if address.is_regular_file() => {
+                Transport::RegularFile(OpenOptions::new().create(true).append(true).open(path)?)
+            }
+            Endpoint::File(path) => Transport::Device(open_device(path)?),
+        };
+        Ok(PrinterConnection {
+            transport,
+            finished: false,
+            partial_status: Vec::new(),
+            automatic_status: None,
+        })
+    }
+
+    pub(super) fn can_respond(&self) -> bool {
+        !matches!(self.transport, Transport::RegularFile(_))
+    }
+
+    /// Sends bytes until all are sent or the printer has accepted none for `timeout`. Returns the number of
+    /// bytes sent.
+    pub(super) fn send_some(&mut self, bytes: &[u8], timeout: Duration) -> io::Result<usize> {
+        let transport: &mut dyn Write = match &mut self.transport {
+            Transport::Tcp(stream) => stream,
+            Transport::Serial(port) => port,
+            Transport::Device(file) | Transport::RegularFile(file) => file,
+        };
+        let mut sent = 0;
+        let mut deadline = Instant::now() + timeout;
+        while let Some(rest) = bytes.get(sent..).filter(|rest| !rest.is_empty()) {
+            match none_if_retryable(transport.write(rest))? {
+                Some(0) => return Err(ErrorKind::WriteZero.into()),
+                Some(written) => {
+                    sent += written;
+                    deadline = Instant::now() + timeout;
+                }
+                None if Instant::now() >= deadline => break,
+                None => {}
+            }
+        }
+        Ok(sent)
+    }
+
+    /// Waits up to `timeout` for the response to a real-time status request.
+    pub(super) fn read_status(&mut self, timeout: Duration) -> io::Result<Option<u8>> {
+        let deadline = Instant::now() + timeout;
+        while Instant::now() < deadline {
+            let received = self.next_byte()?;
+            if let Some(byte) =
+                received.filter(|byte| StatusByte::classify(*byte) == StatusByte::RealTime)
+            {
+                return Ok(Some(byte));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Waits up to `timeout` for the printer to report that the job is complete, and returns whether it did.
+    pub(super) fn wait_until_finished(&mut self, timeout: Duration) -> io::Result<bool> {
+        let deadline = Instant::now() + timeout;
+        while !self.finished && Instant::now() < deadline {
+            self.next_byte()?;
+        }
+        Ok(self.finished)
+    }
+
+    /// Returns the most recent automatic status message.
+    pub(super) fn automatic_status(&self) -> Option<AutomaticStatus> {
+        self.automatic_status
+    }
+
+    /// Processes a status byte, distinguishing the completion response from automatic status messages.
+    fn handle_status_byte(&mut self, byte: u8) {
+        match StatusByte::classify(byte) {
+            StatusByte::Automatic => self.partial_status = vec![byte],
+            StatusByte::Queued if self.partial_status.is_empty() => self.finished = true,
+            StatusByte::Queued => {
+                self.partial_status.push(byte);
+                if let Ok(automatic_status) = self.partial_status.as_slice().try_into() {
+                    self.automatic_status = Some(automatic_status);
+                    self.partial_status.clear();
+                }
+            }
+            StatusByte::RealTime | StatusByte::Other => {}
+        }
+    }
+
+    /// Waits briefly for one byte.
+    fn next_byte(&mut self) -> io::Result<Option<u8>> {
+        let transport: &mut dyn Read = match &mut self.transport {
+            Transport::Tcp(stream) => stream,
+            Transport::Serial(port) => port,
+            Transport::Device(file) | Transport::RegularFile(file) => file,
+        };
+        let mut byte = [0];
+        let received = none_if_retryable(transport.read(&mut byte))?;
+        if received == Some(0) {
+            if matches!(self.transport, Transport::Tcp(_)) {
+                return Err(io::Error::new(
+                    ErrorKind::ConnectionReset,
+                    "the printer closed the connection",
+                ));
+            }
+            // The device is not readable.
+            std::thread::sleep(IO_TIMEOUT);
+            return Ok(None);
+        }
+        let [byte] = byte;
+        if received.is_some() {
+            self.handle_status_byte(byte);
+        }
+        Ok(received.map(|_| byte))
+    }
+
+    /// Closes the connection gracefully, so that all sent data is delivered.
+    pub(super) fn close(mut self, timeout: Duration) {
+        // Anything else that the printer sends is ignored.
+        drop(match &mut self.transport {
+            Transport::Tcp(stream) => stream.shutdown(Shutdown::Write),
+            Transport::Serial(port) => port.flush(),
+            Transport::Device(file) | Transport::RegularFile(file) => file.flush(),
+        });
+        let deadline = Instant::now() + timeout;
+        while matches!(self.transport, Transport::Tcp(_)) && Instant::now() < deadline {
+            if self.next_byte().is_err() {
+                return;
+            }
+        }
+    }
+}
+
+/// Opens a device in non-blocking mode, because a printer that is out of paper accepts no data.
+fn open_device(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::OpenOptionsExt as _;
+        options.custom_flags(libc::O_NONBLOCK | libc::O_NOCTTY);
+    }
+    match options.read(true).write(true).open(path) {
+        Ok(file) => Ok(file),
+        // Some devices are write-only.
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => options.read(false).open(path),
+        Err(error) => Err(error),
+    }
+}

@@ -1,0 +1,155 @@
+//! A test fixture that generates a store's journal entries.
+
+use catalog::{BookVersion, EmployeeId};
+use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, StoreId};
+use money::{Currency, Money};
+use sale::{BusinessDay, CartId, Event, LocalTime, Receipt, Tender, Totals};
+use wire::{HqBatch, HqEntry, HqLane};
+
+pub const DAY: &str = "2026-11-27";
+
+/// A store's lanes and its committed entries in global order.
+pub struct TestStore {
+    pub store: StoreId,
+    lanes: Vec<(HqLane, Head)>,
+    pub committed: Vec<Entry>,
+}
+
+fn usd(minor: i64) -> Money {
+    Money::from_minor(minor, Currency::USD)
+}
+
+pub fn receipt(lane: LaneId, number: u64, day: &str, minor: i64) -> Receipt {
+    let at = LocalTime {
+        unix_ms: 1_795_773_600_000,
+        offset_minutes: 0,
+    };
+    let zero = usd(0);
+    Receipt {
+        id: format!("1-{number:06}"),
+        cart: CartId { lane, number },
+        lane_name: "Lane".to_owned(),
+        store_name: "Shop".to_owned(),
+        cashier: EmployeeId::from("101"),
+        cashier_name: "Ada".to_owned(),
+        customer: None,
+        day: BusinessDay(day.to_owned()),
+        opened_at: at,
+        priced_at: at,
+        book: BookVersion(1),
+        reference: None,
+        lines: Vec::new(),
+        totals: Totals {
+            lines: Vec::new(),
+            promotions: Vec::new(),
+            taxes: Vec::new(),
+            gross: usd(minor),
+            discount: zero,
+            deposits: zero,
+            tax_added: zero,
+            tax_included: zero,
+            total: usd(minor),
+            points: Vec::new(),
+            next_coupons: Vec::new(),
+            gifts: Default::default(),
+        },
+        tenders: vec![Tender::Cash {
+            amount: usd(minor + 5),
+        }],
+        change: usd(5),
+        detail: Default::default(),
+    }
+}
+
+impl TestStore {
+    /// Creates a store with `lanes` lanes. Unlike in production, all stores use the same lane ids.
+    pub fn new(id: u8, lanes: u8) -> TestStore {
+        let lane = |number: u8| HqLane {
+            lane: LaneId([number; 16]),
+            number: u32::from(number),
+            name: format!("Lane {number}"),
+        };
+        TestStore {
+            store: StoreId([id; 16]),
+            lanes: (1..=lanes).map(|n| (lane(n), Head::default())).collect(),
+            committed: Vec::new(),
+        }
+    }
+
+    pub fn lane(&self, lane: usize) -> LaneId {
+        self.lanes[lane].0.lane
+    }
+
+    /// Writes a fact on a lane and commits it.
+    pub fn commit(&mut self, lane: usize, fact: Fact) {
+        self.commit_with_version(lane, 1, fact);
+    }
+
+    /// Like [`TestStore::commit`], but with the cluster version `v`.
+    pub fn commit_with_version(&mut self, lane: usize, v: u16, fact: Fact) {
+        let (lane, head) = &mut self.lanes[lane];
+        let entry = Entry::seal(&EntryBody {
+            v,
+            store: self.store,
+            lane: lane.lane,
+            seq: head.next_seq,
+            prev: head.hash,
+            hlc: Hlc::default(),
+            fact,
+        });
+        *head = entry.check_follows(self.store, head).unwrap();
+        self.committed.push(entry);
+    }
+
+    /// Commits a sale of `minor` cents on a lane.
+    pub fn sell(&mut self, lane: usize, day: &str, minor: i64) {
+        let number = self.committed.len() as u64;
+        let receipt = receipt(self.lane(lane), number, day, minor);
+        self.commit(
+            lane,
+            Fact::Register {
+                event: Event::Completed {
+                    cart: receipt.cart,
+                    receipt: Box::new(receipt),
+                },
+                request: None,
+            },
+        );
+    }
+
+    /// Commits `count` sales of 1.00, 1.01 and so on, rotating through the lanes.
+    pub fn sell_some(&mut self, count: usize) {
+        for n in 0..count {
+            self.sell(n % self.lanes.len(), DAY, 100 + n as i64);
+        }
+    }
+
+    /// Returns a batch of the committed entries with the global sequence numbers `from..=to`.
+    pub fn batch(&self, from: u64, to: u64) -> HqBatch {
+        let numbered = (1..).zip(&self.committed);
+        HqBatch {
+            store: self.store,
+            store_name: format!("Shop {}", self.store.short()),
+            epoch: Epoch::FIRST,
+            lanes: self.lanes.iter().map(|(lane, _)| lane.clone()).collect(),
+            entries: numbered
+                .filter(|(global, _)| (from..=to).contains(global))
+                .map(|(global, entry)| HqEntry {
+                    global,
+                    entry: entry.clone(),
+                })
+                .collect(),
+        }
+    }
+
+    pub fn everything(&self) -> HqBatch {
+        self.batch(1, u64::MAX)
+    }
+
+    /// Returns the sequence numbers and bytes that head office should hold for a lane.
+    pub fn journal(&self, lane: usize) -> Vec<(u64, Vec<u8>)> {
+        let lane = self.lane(lane);
+        let own = self.committed.iter().filter(|e| e.lane == lane);
+        own.map(|e| (e.seq, e.bytes.clone())).collect()
+    }
+}

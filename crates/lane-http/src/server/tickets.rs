@@ -1,0 +1,134 @@
+//! The local API's endpoints for suspended sales, quotes and orders.
+
+use std::collections::BTreeMap;
+
+use api::SuspendedSaleSummary;
+use axum::Json;
+use axum::extract::{Path, Query, State};
+use catalog::ResourceKind;
+use devices::{Document, DocumentTitle};
+use i18n::missing;
+use ledger::{ReservationTotals, StoreView};
+use sale::{Cart, StoreQueries as _};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::render::{FormatQuery, Rendered, render};
+use super::{ApiError, Route, ServerState, Shared, not_found, unavailable};
+
+/// The maximum number of rows in one response.
+const ROWS_MAX: usize = 1000;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::get(
+            "/v1/tickets",
+            "Returns a page of the suspended sales, quotes and orders that have not been \
+             resumed, ordered by ticket. The last page has fewer rows than `limit`.",
+            tickets,
+        ),
+        Route::get(
+            "/v1/tickets/{ticket}",
+            "Returns a suspended sale, quote or order that has not been resumed.",
+            ticket,
+        ),
+        Route::get(
+            "/v1/open-sales",
+            "Returns the other lanes' open sales, which can be continued here with the \
+             `take-over` command.",
+            open_sales,
+        ),
+        Route::get(
+            "/v1/reservations",
+            "Returns, for each kind of limited resource, how much the store granted to its \
+             lanes and how that was used.",
+            reservations,
+        ),
+    ]
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct TicketsQuery {
+    /// The ticket after which the page begins.
+    after: Option<String>,
+    /// The page size. The default and maximum is 1000.
+    limit: Option<usize>,
+}
+
+async fn tickets(
+    State(local): Shared,
+    Query(query): Query<TicketsQuery>,
+) -> Result<Json<Vec<SuspendedSaleSummary>>, ApiError> {
+    let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
+    let page = local
+        .lane
+        .query(|queries| queries.store.suspended_after(query.after.as_deref(), limit));
+    let page = page.map_err(unavailable)?.into_iter();
+    let rows = page.map(|(ticket, cart)| SuspendedSaleSummary::of(ticket, &cart));
+    Ok(Json(rows.collect()))
+}
+
+async fn ticket(
+    State(local): Shared,
+    Path(number): Path<String>,
+    Query(query): Query<FormatQuery>,
+) -> Result<Rendered<Cart>, ApiError> {
+    let open = find_suspended(&local, &number)?;
+    render(
+        &local,
+        &query,
+        &title_of(&local, &number),
+        || open.clone(),
+        || render_ticket(&local, &number, &open),
+    )
+}
+
+/// Returns a suspend ticket as a document, with its title.
+pub(super) fn ticket_document(
+    local: &ServerState,
+    number: &str,
+) -> Result<(String, Document), ApiError> {
+    let open = find_suspended(local, number)?;
+    Ok((title_of(local, number), render_ticket(local, number, &open)))
+}
+
+fn title_of(local: &ServerState, number: &str) -> String {
+    DocumentTitle::SuspendTicket(number).localize(local.lane.view().borrow().language)
+}
+
+fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
+    let found = local.lane.query(|queries| Ok(queries.suspended(number)));
+    let missing = || not_found(local, missing::TICKET);
+    found.map_err(unavailable)?.ok_or_else(missing)
+}
+
+fn render_ticket(local: &ServerState, number: &str, open: &Cart) -> Document {
+    let view = local.lane.view().borrow().clone();
+    devices::suspend_ticket(number, open, &view.store_name, view.now, view.language)
+}
+
+async fn open_sales(State(local): Shared) -> Result<Json<Vec<SuspendedSaleSummary>>, ApiError> {
+    local.lane.open_sales().map(Json).map_err(unavailable)
+}
+
+/// A report on the store's limited resources.
+#[derive(Serialize, JsonSchema)]
+struct ReservationsReport {
+    kinds: BTreeMap<ResourceKind, ReservationTotals>,
+    /// The number of times a command at this lane has had to ask the store since the lane started.
+    round_trips: u64,
+    /// The total time that commands spent waiting for those round trips, in microseconds.
+    waited_us: u64,
+}
+
+async fn reservations(State(local): Shared) -> Result<Json<ReservationsReport>, ApiError> {
+    let kinds = local
+        .lane
+        .read(|tables| StoreView::new(tables).reservation_totals());
+    let (round_trips, waited) = local.lane.round_trips();
+    Ok(Json(ReservationsReport {
+        kinds: kinds.map_err(unavailable)?,
+        round_trips,
+        waited_us: u64::try_from(waited.as_micros()).unwrap_or(u64::MAX),
+    }))
+}

@@ -1,0 +1,780 @@
+//! Tracks which incarnation (process instance) of each lane this lane accepts messages from. At most one
+//! incarnation per lane is accepted at a time.
+//!
+//! Cloning a disk creates a second process with the same key, lane id and Raft node id. If both were
+//! accepted, both would vote, and the store could commit conflicting entries. Every stream between members
+//! therefore starts with both ends identifying their incarnations, and nothing else is sent until each end
+//! considers the other *active*.
+//!
+//! An incarnation becomes active when it introduces itself and no other incarnation of its lane is alive.
+//! That requires two things. First, this lane has not heard from another one within [`EXPIRE_AFTER`], or all
+//! of the other one's streams have ended, as happens when a process dies. Second, no reachable voter accepts
+//! another incarnation. If two incarnations appear at different lanes simultaneously, the one with the lower
+//! id wins. If both appear at this lane, the one that started earlier in the journal wins, because a clone
+//! always starts after the process whose disk was cloned.
+//!
+//! A second incarnation is a contender and is ignored while the first is alive. Tickets prove that both are
+//! alive, so this does not depend on message order. The contender presents a ticket that was issued after the
+//! first became active, which shows that its hello is not a delayed message from a dead process. The first
+//! then presents an even later ticket. An entry in the Raft log then fences one of them permanently.
+//!
+//! Limitation: if the original and the clone are on opposite sides of a network partition, no lane hears
+//! both, and each side accepts the one it can reach. If each side has a majority only with the cloned lane's
+//! vote (two of three, or three of five), both can commit, and their states diverge at the same index.
+//! Nothing here repairs that. In any other partition at most one side can commit, and the second incarnation
+//! is detected as described above once the network heals. Each process keeps its own sales on its own disk.
+//!
+//! A disk image that is started after its lane has stopped is not a concurrent incarnation. However, if
+//! another machine continued the lane in the meantime, the store's entries differ from the image's. Each
+//! incarnation therefore reports its journal head at startup, and is rejected if the store has a different
+//! entry at that position ([`crate::replication::fork_rescue`]). A lane that has not yet applied that entry
+//! cannot detect the fork.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use ledger::{Head, Incarnation, LaneId, Seq};
+use providers::{SharedClock, timeout};
+use tokio::sync::{mpsc, watch};
+use wire::{Hello, SeenIncarnation};
+
+/// An incarnation that has been silent for this long is considered dead, and the next one may replace it.
+const EXPIRE_AFTER: Duration = Duration::from_secs(5);
+/// The time allowed for deciding whether to accept an incarnation.
+pub const DECISION_TIMEOUT: Duration = Duration::from_millis(300);
+/// Two incarnations that both send a hello within this window are both alive. An incarnation that has not
+/// been accepted sends hellos more often than this.
+const CONCURRENCY_WINDOW: Duration = Duration::from_secs(1);
+/// The maximum number of waiting incarnations tracked per lane.
+const WAITING_MAX: usize = 8;
+/// The maximum number of queued fencing checks. A check that does not fit is retried on the next hello.
+const FENCING_CHECKS_MAX: usize = 1024;
+
+/// A request to ask the voters whether they accept an incarnation of this lane other than the one that just
+/// appeared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct FencingCheck {
+    pub lane: LaneId,
+    pub incarnation: Incarnation,
+}
+
+/// Two incarnations of the same lane that are alive at the same time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct IncarnationConflict {
+    pub keep: Incarnation,
+    pub fence: Incarnation,
+}
+
+/// The result of processing a hello.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct IntroductionResult {
+    /// The ticket to include in the response.
+    pub ticket: u64,
+    pub conflict: Option<IncarnationConflict>,
+    /// Whether this lane currently accepts the incarnation.
+    pub accepted: bool,
+}
+
+struct ActiveIncarnation {
+    incarnation: Incarnation,
+    last_heard: Duration,
+    /// Whether the incarnation has opened streams to this lane. If so, it is considered dead once they have
+    /// all ended.
+    had_streams: bool,
+    /// The last ticket issued before the incarnation became active.
+    after_ticket: u64,
+}
+
+/// An incarnation that appeared while another one was active.
+struct Contender {
+    incarnation: Incarnation,
+    /// The ticket issued to the contender when it first proved that it is alive, by presenting a ticket
+    /// issued after the other incarnation became active.
+    alive_ticket: Option<u64>,
+}
+
+/// The known incarnations of one lane.
+#[derive(Default)]
+struct LaneIncarnations {
+    active: Option<ActiveIncarnation>,
+    /// The incarnation that becomes active unless a voter objects, and the time its fencing check started.
+    candidate: Option<(Incarnation, Duration)>,
+    contender: Option<Contender>,
+    fenced: BTreeSet<Incarnation>,
+    /// Incarnations that have been heard from but are not active, each with its starting journal position and
+    /// the time it was last heard from.
+    waiting: BTreeMap<Incarnation, (Seq, Duration)>,
+    /// The incarnation whose journal has forked from the store's.
+    forked: Option<Incarnation>,
+    /// The number of open streams from each incarnation to this lane.
+    streams: BTreeMap<Incarnation, u32>,
+}
+
+impl LaneIncarnations {
+    fn has_live_active(&self, now: Duration) -> bool {
+        self.active.as_ref().is_some_and(|active| {
+            let silent = now.saturating_sub(active.last_heard) >= EXPIRE_AFTER;
+            let gone = active.had_streams && !self.streams.contains_key(&active.incarnation);
+            !silent && !gone
+        })
+    }
+
+    fn is_pending(&self, incarnation: Incarnation, now: Duration) -> bool {
+        self.candidate.is_some_and(|(candidate, since)| {
+            candidate == incarnation && now.saturating_sub(since) < DECISION_TIMEOUT
+        })
+    }
+
+    /// Records a contender that presented the ticket `presented`.
+    fn record_contender(&mut self, incarnation: Incarnation, presented: u64, answered_with: u64) {
+        let after = self.active.as_ref().map_or(0, |active| active.after_ticket);
+        if self
+            .contender
+            .as_ref()
+            .is_none_or(|other| other.incarnation != incarnation)
+        {
+            self.contender = Some(Contender {
+                incarnation,
+                alive_ticket: None,
+            });
+        }
+        if let Some(contender) = self.contender.as_mut().filter(|_| presented > after) {
+            contender.alive_ticket.get_or_insert(answered_with);
+        }
+    }
+
+    fn is_active(&self, incarnation: Incarnation) -> bool {
+        self.active
+            .as_ref()
+            .is_some_and(|active| active.incarnation == incarnation)
+    }
+
+    fn activate(&mut self, incarnation: Incarnation, now: Duration, after_ticket: u64) {
+        self.active = Some(ActiveIncarnation {
+            incarnation,
+            last_heard: now,
+            had_streams: self.streams.contains_key(&incarnation),
+            after_ticket,
+        });
+        self.candidate = None;
+        self.contender = None;
+        self.waiting.clear();
+    }
+
+    fn wait(&mut self, incarnation: Incarnation, started: Head, now: Duration) {
+        self.waiting
+            .retain(|_, (_, heard)| now.saturating_sub(*heard) < CONCURRENCY_WINDOW);
+        if self.waiting.len() < WAITING_MAX || self.waiting.contains_key(&incarnation) {
+            self.waiting.insert(incarnation, (started.next_seq, now));
+        }
+    }
+
+    /// Whether a live, waiting incarnation started earlier in the journal than `incarnation`.
+    fn has_earlier_starter(&self, incarnation: Incarnation, now: Duration) -> bool {
+        let start = self.waiting.get(&incarnation).map(|(start, _)| *start);
+        self.waiting.iter().any(|(other, (seq, heard))| {
+            let lives = now.saturating_sub(*heard) < CONCURRENCY_WINDOW;
+            lives && !self.fenced.contains(other) && start.is_some_and(|start| *seq < start)
+        })
+    }
+}
+
+/// Returns whether an incarnation's starting journal head conflicts with the store's entry at that position.
+pub type ForkCheck = Box<dyn Fn(LaneId, Head) -> bool + Send + Sync>;
+
+/// Tracks the incarnations of this lane's peers.
+pub struct IncarnationRegistry {
+    clock: SharedClock,
+    fork_check: ForkCheck,
+    lanes: Mutex<BTreeMap<LaneId, LaneIncarnations>>,
+    /// The last ticket issued. Each process starts counting at a different value, so that it never mistakes
+    /// an earlier process's ticket for its own.
+    tickets: Mutex<u64>,
+    first_ticket: u64,
+    fencing_checks: mpsc::Sender<FencingCheck>,
+    /// Incremented after every decision.
+    decisions: watch::Sender<u64>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl IncarnationRegistry {
+    /// Creates an empty registry for the process `me`, and returns it with the receiver for its fencing
+    /// checks.
+    pub fn new(
+        clock: SharedClock,
+        me: Incarnation,
+        fork_check: ForkCheck,
+    ) -> (Arc<IncarnationRegistry>, mpsc::Receiver<FencingCheck>) {
+        let (fencing_checks, receiver) = mpsc::channel(FENCING_CHECKS_MAX);
+        // Halving leaves room to count up without overflow.
+        let first_ticket = me.0 / 2;
+        let registry = IncarnationRegistry {
+            clock,
+            fork_check,
+            lanes: Mutex::default(),
+            tickets: Mutex::new(first_ticket),
+            first_ticket,
+            fencing_checks,
+            decisions: watch::Sender::new(0),
+        };
+        (Arc::new(registry), receiver)
+    }
+
+    fn issue_ticket(&self) -> u64 {
+        let mut tickets = lock(&self.tickets);
+        *tickets += 1;
+        *tickets
+    }
+
+    /// Records a hello from a peer.
+    pub fn record_hello(&self, hello: &Hello) -> IntroductionResult {
+        self.check_for_fork(hello.lane, hello.incarnation, hello.started);
+        self.observe(hello.lane, hello.incarnation, hello.nonce)
+    }
+
+    /// Records which incarnation sent a response. A response presents no ticket, so it does not prove that
+    /// the sender is still alive.
+    pub fn record_response(&self, lane: LaneId, incarnation: Incarnation, started: Head) {
+        self.check_for_fork(lane, incarnation, Some(started));
+        self.observe(lane, incarnation, 0);
+    }
+
+    /// Checks whether an incarnation's journal has forked from the store's. An active incarnation has already
+    /// been checked.
+    fn check_for_fork(&self, lane: LaneId, incarnation: Incarnation, started: Option<Head>) {
+        let is_known = self.accepts(lane, incarnation) || self.is_forked(lane, incarnation);
+        let Some(started) = started.filter(|_| !is_known) else {
+            return;
+        };
+        let has_forked = (self.fork_check)(lane, started);
+        let now = self.clock.monotonic();
+        let mut lanes = lock(&self.lanes);
+        let known = lanes.entry(lane).or_default();
+        match has_forked {
+            true => known.forked = Some(incarnation),
+            false => known.wait(incarnation, started, now),
+        }
+    }
+
+    /// Whether the incarnation's journal was found to have forked from the store's.
+    pub fn is_forked(&self, lane: LaneId, incarnation: Incarnation) -> bool {
+        let lanes = lock(&self.lanes);
+        lanes
+            .get(&lane)
+            .is_some_and(|known| known.forked == Some(incarnation))
+    }
+
+    fn observe(
+        &self,
+        lane: LaneId,
+        incarnation: Incarnation,
+        presented: u64,
+    ) -> IntroductionResult {
+        let (now, ticket) = (self.clock.monotonic(), self.issue_ticket());
+        // Ignore tickets issued by an earlier process of this lane.
+        let is_ours = (self.first_ticket + 1..ticket).contains(&presented);
+        let presented = if is_ours { presented } else { 0 };
+        let heard = |conflict, accepted| IntroductionResult {
+            ticket,
+            conflict,
+            accepted,
+        };
+        let mut lanes = lock(&self.lanes);
+        let known = lanes.entry(lane).or_default();
+        if failpoints::is("clone-not-fenced") {
+            known.activate(incarnation, now, ticket);
+            return heard(None, true);
+        }
+        if known.fenced.contains(&incarnation) || known.forked == Some(incarnation) {
+            return heard(None, false);
+        }
+        if let Some(active) = known
+            .active
+            .as_mut()
+            .filter(|active| active.incarnation == incarnation)
+        {
+            active.last_heard = now;
+            let proved = known.contender.as_ref().filter(|contender| {
+                contender
+                    .alive_ticket
+                    .is_some_and(|lives| presented >= lives)
+            });
+            let conflict = proved.map(|contender| IncarnationConflict {
+                keep: incarnation,
+                fence: contender.incarnation,
+            });
+            return heard(conflict, true);
+        }
+        if known.has_live_active(now) {
+            known.record_contender(incarnation, presented, ticket);
+            return heard(None, false);
+        }
+        let is_free = known
+            .candidate
+            .is_none_or(|(_, since)| now.saturating_sub(since) >= DECISION_TIMEOUT);
+        // If the queue is full, the check is retried on the next hello.
+        if is_free
+            && self
+                .fencing_checks
+                .try_send(FencingCheck { lane, incarnation })
+                .is_ok()
+        {
+            known.candidate = Some((incarnation, now));
+        }
+        heard(None, false)
+    }
+
+    /// Activates the candidate unless a voter accepts another incarnation. `seen` holds the voters'
+    /// responses.
+    pub fn decide(&self, fencing_check: FencingCheck, seen: &[SeenIncarnation]) {
+        let FencingCheck { lane, incarnation } = fencing_check;
+        let (now, given) = (self.clock.monotonic(), *lock(&self.tickets));
+        {
+            let mut lanes = lock(&self.lanes);
+            let known = lanes.entry(lane).or_default();
+            if known
+                .candidate
+                .is_none_or(|(candidate, _)| candidate != incarnation)
+            {
+                return;
+            }
+            let others = seen.iter().filter(|seen| seen.incarnation != incarnation);
+            let others = others.filter(|seen| !known.fenced.contains(&seen.incarnation));
+            let objects = |seen: &SeenIncarnation| seen.active || seen.incarnation < incarnation;
+            let is_taken =
+                known.has_live_active(now) || known.has_earlier_starter(incarnation, now);
+            if others.clone().any(objects) || is_taken {
+                known.candidate = None;
+            } else {
+                known.activate(incarnation, now, given);
+            }
+        }
+        self.decisions.send_modify(|decisions| *decisions += 1);
+    }
+
+    /// Returns the live incarnation of `lane`, based only on this lane's own observations.
+    pub fn seen(&self, lane: LaneId) -> Option<SeenIncarnation> {
+        let now = self.clock.monotonic();
+        let lanes = lock(&self.lanes);
+        let known = lanes.get(&lane)?;
+        if let Some(active) = known.active.as_ref().filter(|_| known.has_live_active(now)) {
+            return Some(SeenIncarnation {
+                incarnation: active.incarnation,
+                active: true,
+            });
+        }
+        let candidate = known.candidate.map(|(incarnation, _)| incarnation);
+        let pending = candidate.filter(|incarnation| known.is_pending(*incarnation, now));
+        pending.map(|incarnation| SeenIncarnation {
+            incarnation,
+            active: false,
+        })
+    }
+
+    /// Updates the set of a lane's incarnations that the store has fenced.
+    pub fn set_fenced(&self, lane: LaneId, fenced: &[Incarnation]) {
+        let mut lanes = lock(&self.lanes);
+        if fenced.is_empty() && !lanes.contains_key(&lane) {
+            return;
+        }
+        let known = lanes.entry(lane).or_default();
+        known.fenced = fenced.iter().copied().collect();
+        known
+            .active
+            .take_if(|active| fenced.contains(&active.incarnation));
+        known
+            .candidate
+            .take_if(|(incarnation, _)| fenced.contains(incarnation));
+        known
+            .contender
+            .take_if(|contender| fenced.contains(&contender.incarnation));
+    }
+
+    /// Whether this lane accepts the given incarnation of `lane`.
+    pub fn accepts(&self, lane: LaneId, incarnation: Incarnation) -> bool {
+        let lanes = lock(&self.lanes);
+        lanes
+            .get(&lane)
+            .is_some_and(|known| known.is_active(incarnation))
+            || failpoints::is("clone-not-fenced")
+    }
+
+    /// Whether a fencing check for the incarnation is in progress.
+    pub fn is_pending(&self, lane: LaneId, incarnation: Incarnation) -> bool {
+        let now = self.clock.monotonic();
+        let lanes = lock(&self.lanes);
+        lanes
+            .get(&lane)
+            .is_some_and(|known| known.is_pending(incarnation, now))
+    }
+
+    /// Like [`IncarnationRegistry::accepts`], but first waits for any fencing check in progress.
+    pub async fn wait_until_accepted(&self, lane: LaneId, incarnation: Incarnation) -> bool {
+        let mut decisions = self.decisions();
+        if !self.accepts(lane, incarnation) && self.is_pending(lane, incarnation) {
+            let decided = decisions.wait_for(|_| !self.is_pending(lane, incarnation));
+            drop(timeout(self.clock.as_ref(), DECISION_TIMEOUT, decided).await);
+        }
+        self.accepts(lane, incarnation)
+    }
+
+    /// Returns a channel that changes after every decision.
+    pub fn decisions(&self) -> watch::Receiver<u64> {
+        self.decisions.subscribe()
+    }
+}
+
+/// Counts as one open stream from an incarnation to this lane until it is dropped.
+pub struct StreamGuard {
+    registry: Arc<IncarnationRegistry>,
+    pub lane: LaneId,
+    pub incarnation: Incarnation,
+}
+
+impl StreamGuard {
+    pub fn new(
+        registry: &Arc<IncarnationRegistry>,
+        lane: LaneId,
+        incarnation: Incarnation,
+    ) -> StreamGuard {
+        let mut lanes = lock(&registry.lanes);
+        let known = lanes.entry(lane).or_default();
+        *known.streams.entry(incarnation).or_default() += 1;
+        if let Some(active) = known
+            .active
+            .as_mut()
+            .filter(|active| active.incarnation == incarnation)
+        {
+            active.had_streams = true;
+        }
+        StreamGuard {
+            registry: registry.clone(),
+            lane,
+            incarnation,
+        }
+    }
+}
+
+impl Drop for StreamGuard {
+    fn drop(&mut self) {
+        let mut lanes = lock(&self.registry.lanes);
+        let Some(known) = lanes.get_mut(&self.lane) else {
+            return;
+        };
+        if let Some(streams) = known.streams.get_mut(&self.incarnation) {
+            *streams -= 1;
+            if *streams == 0 {
+                known.streams.remove(&self.incarnation);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU64, Ordering};
+
+    use futures::future::BoxFuture;
+    use ledger::{Epoch, Hlc};
+    use providers::Clock;
+
+    use super::*;
+
+    const LANE: LaneId = LaneId([7; 16]);
+
+    /// A manually set clock, in seconds.
+    #[derive(Default)]
+    struct ManualClock(AtomicU64);
+
+    impl Clock for ManualClock {
+        fn wall_ms(&self) -> u64 {
+            0
+        }
+
+        fn monotonic(&self) -> Duration {
+            Duration::from_secs(self.0.load(Ordering::Relaxed))
+        }
+
+        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
+            Box::pin(std::future::pending())
+        }
+    }
+
+    /// Returns an incarnation's starting head. Incarnation 9 has a forked journal.
+    fn start(incarnation: u64) -> Head {
+        Head {
+            next_seq: incarnation,
+            ..Head::default()
+        }
+    }
+
+    fn is_other_start(_: LaneId, started: Head) -> bool {
+        started == start(9)
+    }
+
+    /// A registry whose fencing checks are answered by the test.
+    struct Fixture {
+        clock: Arc<ManualClock>,
+        registry: Arc<IncarnationRegistry>,
+        fencing_checks: mpsc::Receiver<FencingCheck>,
+    }
+
+    impl Fixture {
+        fn new() -> Fixture {
+            let clock = Arc::new(ManualClock::default());
+            let (registry, fencing_checks) =
+                IncarnationRegistry::new(clock.clone(), Incarnation(70), Box::new(is_other_start));
+            Fixture {
+                clock,
+                registry,
+                fencing_checks,
+            }
+        }
+
+        fn hello(
+            &mut self,
+            at_s: u64,
+            incarnation: u64,
+            nonce: u64,
+            seen: &[SeenIncarnation],
+        ) -> IntroductionResult {
+            self.clock.0.store(at_s, Ordering::Relaxed);
+            let heard = self.registry.record_hello(&Hello {
+                lane: LANE,
+                epoch: Epoch::FIRST,
+                incarnation: Incarnation(incarnation),
+                nonce,
+                timestamp: Hlc::default(),
+                started: Some(start(incarnation)),
+            });
+            if let Ok(fencing_check) = self.fencing_checks.try_recv() {
+                self.registry.decide(fencing_check, seen);
+            }
+            heard
+        }
+
+        fn active(&self) -> Option<u64> {
+            let active =
+                (1..10).find(|incarnation| self.registry.accepts(LANE, Incarnation(*incarnation)));
+            let lanes = lock(&self.registry.lanes);
+            let held = lanes.get(&LANE).and_then(|known| known.active.as_ref());
+            assert_eq!(active, held.map(|active| active.incarnation.0));
+            active
+        }
+    }
+
+    /// Fields: time in seconds, incarnation, index of the response whose ticket is presented, expected
+    /// conflict, and expected active incarnation.
+    type HelloCase = (u64, u64, Option<usize>, Option<(u64, u64)>, Option<u64>);
+
+    /// Delivers the hellos in order and checks the result of each.
+    fn check(hellos: &[HelloCase]) {
+        let mut fixture = Fixture::new();
+        let mut tickets = Vec::new();
+        for (at, incarnation, shows, expected, seated) in hellos {
+            let presented = shows.map_or(0, |answer| tickets[answer]);
+            let heard = fixture.hello(*at, *incarnation, presented, &[]);
+            tickets.push(heard.ticket);
+            let expected = expected.map(|(keeps, bars)| IncarnationConflict {
+                keep: Incarnation(keeps),
+                fence: Incarnation(bars),
+            });
+            assert_eq!(heard.conflict, expected, "{hellos:?} at {at}");
+            assert_eq!(fixture.active(), *seated, "{hellos:?} at {at}");
+        }
+    }
+
+    #[test]
+    fn rejects_an_incarnation_with_a_forked_journal() {
+        check(&[
+            (0, 9, None, None, None),
+            (1, 9, Some(0), None, None),
+            (2, 1, None, None, Some(1)),
+            // A forked incarnation never counts as a live contender either.
+            (3, 9, Some(2), None, Some(1)),
+            (3, 1, Some(3), None, Some(1)),
+            (4, 9, Some(4), None, Some(1)),
+            (5, 1, Some(5), None, Some(1)),
+        ]);
+    }
+
+    #[test]
+    fn detects_two_live_incarnations_and_keeps_the_first() {
+        check(&[
+            (0, 1, None, None, Some(1)),
+            (1, 2, None, None, Some(1)),
+            // This ticket predates the second incarnation, so the hello may also have been sent before it
+            // appeared.
+            (1, 1, Some(0), None, Some(1)),
+            // The second incarnation's hello may have been sent before the first one started.
+            (2, 1, Some(2), None, Some(1)),
+            (3, 2, Some(1), None, Some(1)),
+            (3, 1, Some(3), None, Some(1)),
+            (4, 1, Some(5), Some((1, 2)), Some(1)),
+            (5, 2, Some(4), None, Some(1)),
+            (5, 1, Some(6), Some((1, 2)), Some(1)),
+        ]);
+    }
+
+    #[test]
+    fn a_delayed_hello_from_a_dead_process_is_not_a_clone() {
+        check(&[
+            (0, 2, None, None, Some(2)),
+            (1, 1, None, None, Some(2)),
+            (2, 2, Some(0), None, Some(2)),
+            (3, 2, Some(2), None, Some(2)),
+            (4, 2, Some(3), None, Some(2)),
+        ]);
+        let mut fixture = Fixture::new();
+        fixture.hello(0, 2, 0, &[]);
+        for presented in [1, u64::MAX] {
+            // The ticket was issued by an earlier process of the receiving lane.
+            fixture.hello(1, 1, presented, &[]);
+            let ticket = fixture.hello(1, 2, 0, &[]).ticket;
+            assert_eq!(fixture.hello(1, 2, ticket, &[]).conflict, None);
+        }
+    }
+
+    #[test]
+    fn a_restart_is_not_a_clone() {
+        check(&[
+            (0, 1, None, None, Some(1)),
+            (1, 2, None, None, Some(1)),
+            (2, 2, Some(1), None, Some(1)),
+            // A delayed hello from the first incarnation arrives after it has exited.
+            (2, 1, Some(0), None, Some(1)),
+            (6, 2, Some(2), None, Some(1)),
+            (8, 2, Some(4), None, Some(2)),
+            (9, 2, Some(5), None, Some(2)),
+        ]);
+        // Several quick restarts in a row.
+        check(&[
+            (0, 1, None, None, Some(1)),
+            (1, 2, None, None, Some(1)),
+            (2, 3, None, None, Some(1)),
+            (3, 4, None, None, Some(1)),
+            (9, 4, Some(3), None, Some(4)),
+            (10, 4, Some(4), None, Some(4)),
+        ]);
+    }
+
+    #[test]
+    fn an_incarnation_is_replaced_as_soon_as_its_streams_end() {
+        let mut fixture = Fixture::new();
+        fixture.hello(0, 1, 0, &[]);
+        let streams = [(); 2].map(|()| StreamGuard::new(&fixture.registry, LANE, Incarnation(1)));
+        fixture.hello(1, 2, 0, &[]);
+        assert_eq!(fixture.active(), Some(1));
+        let [first, second] = streams;
+        drop(first);
+        fixture.hello(1, 2, 0, &[]);
+        assert_eq!(
+            fixture.active(),
+            Some(1),
+            "one of its streams is still open"
+        );
+        drop(second);
+        assert_eq!(fixture.registry.seen(LANE), None);
+        fixture.hello(1, 2, 0, &[]);
+        assert_eq!(fixture.active(), Some(2));
+    }
+
+    #[test]
+    fn rejects_an_incarnation_while_a_voter_accepts_another() {
+        let check = |incarnation: u64, active: bool, expected: Option<u64>| {
+            let mut fixture = Fixture::new();
+            let incarnation = Incarnation(incarnation);
+            let heard = fixture.hello(
+                0,
+                5,
+                0,
+                &[SeenIncarnation {
+                    incarnation,
+                    active,
+                }],
+            );
+            assert!(
+                !heard.accepted,
+                "no incarnation is accepted before the voters are asked"
+            );
+            assert_eq!(fixture.active(), expected);
+        };
+        check(5, true, Some(5));
+        check(5, false, Some(5));
+        check(7, true, None);
+        check(3, true, None);
+        // Two incarnations appear simultaneously.
+        check(3, false, None);
+        check(7, false, Some(5));
+    }
+
+    #[test]
+    fn activates_the_waiting_incarnation_that_started_first() {
+        let check = |hellos: &[(u64, u64)], expected: Option<u64>| {
+            let mut fixture = Fixture::new();
+            for (at, incarnation) in hellos {
+                fixture.clock.0.store(*at, Ordering::Relaxed);
+                fixture.registry.record_response(
+                    LANE,
+                    Incarnation(*incarnation),
+                    start(*incarnation),
+                );
+            }
+            let fencing_check = fixture
+                .fencing_checks
+                .try_recv()
+                .expect("a fencing check is queued");
+            fixture.registry.decide(fencing_check, &[]);
+            assert_eq!(fixture.active(), expected, "{hellos:?}");
+        };
+        check(&[(0, 2)], Some(2));
+        check(&[(0, 2), (0, 5)], Some(2));
+        // The clone is heard first. The original will send another hello soon.
+        check(&[(0, 5), (0, 2)], None);
+        // An incarnation that has been silent for this long is dead.
+        let mut fixture = Fixture::new();
+        fixture
+            .registry
+            .record_response(LANE, Incarnation(2), start(2));
+        let first = fixture
+            .fencing_checks
+            .try_recv()
+            .expect("a fencing check is queued");
+        fixture.clock.0.store(5, Ordering::Relaxed);
+        fixture
+            .registry
+            .record_response(LANE, Incarnation(5), start(5));
+        let second = fixture
+            .fencing_checks
+            .try_recv()
+            .expect("a fencing check is queued");
+        fixture.registry.decide(first, &[]);
+        assert_eq!(
+            fixture.active(),
+            None,
+            "another incarnation is the candidate by now"
+        );
+        fixture.registry.decide(second, &[]);
+        assert_eq!(fixture.active(), Some(5));
+    }
+
+    #[test]
+    fn a_fenced_incarnation_is_never_accepted_again() {
+        let mut fixture = Fixture::new();
+        fixture.hello(0, 1, 0, &[]);
+        fixture.registry.set_fenced(LANE, &[Incarnation(1)]);
+        assert_eq!(fixture.active(), None);
+        assert!(!fixture.hello(1, 1, 0, &[]).accepted);
+        assert_eq!(fixture.active(), None);
+        let fenced = SeenIncarnation {
+            incarnation: Incarnation(1),
+            active: true,
+        };
+        fixture.hello(1, 2, 0, &[fenced]);
+        assert_eq!(fixture.active(), Some(2));
+    }
+}

@@ -1,0 +1,298 @@
+//! Validates imported and published records before they take effect, so that a bad record cannot leave every
+//! lane without promotions or unable to read barcodes.
+//!
+//! This module checks only what the ledger's own rules cannot, because the ledger's results must not depend
+//! on the release.
+
+use std::collections::BTreeMap;
+
+use catalog::{OfflineCards, Record, Reference, Settings, TenderRule, UnreceiptedReturns};
+use devices::{Bitmap, QR_BYTES_MAX};
+use money::Currency;
+use promotions::{CompiledBook, PromotionFile};
+
+/// Returns a human-readable reason if this release cannot use the record.
+pub fn record_error(record: &Record, currency: Currency) -> Option<String> {
+    if let Some(reason) = card_data_error(record) {
+        return Some(reason);
+    }
+    match record {
+        Record::Promotions(text) => {
+            let checked =
+                PromotionFile::parse(text).and_then(|file| CompiledBook::compile(&file, currency));
+            let problems = checked.err()?;
+            let first = problems.first().map(|problem| {
+                format!(
+                    ": line {}: {} {}",
+                    problem.line, problem.message, problem.hint
+                )
+            });
+            let first = first.unwrap_or_default();
+            Some(format!("The promotions cannot be used{first}"))
+        }
+        Record::Settings(settings) => {
+            let wrong = settings_error(settings)?;
+            Some(format!("The settings cannot be used: {wrong}."))
+        }
+        _ => None,
+    }
+}
+
+/// Returns an error message if the record contains payment card data. The message does not repeat that data.
+pub fn card_data_error(record: &Record) -> Option<String> {
+    if !catalog::any_card_data(record) {
+        return None;
+    }
+    let place = match record {
+        Record::Item(item) => format!("item {}", item.id),
+        Record::Customer(customer) => format!("customer {}", customer.id),
+        Record::Employee(employee) => format!("employee {}", employee.id),
+        _ => "the file".to_owned(),
+    };
+    let place = if catalog::contains_card_data(&place) {
+        "the file"
+    } else {
+        &place
+    };
+    Some(format!(
+        "Something in {place} looks like a payment card number, which is never stored. Remove it and try again."
+    ))
+}
+
+/// The maximum length of the encoded logo in the settings. Any image that fits on receipt paper is shorter.
+const LOGO_CHARS_MAX: usize = 24_000;
+
+/// Merges the settings in a file into the store's current settings.
+pub fn merged_settings(
+    old: &Settings,
+    text: &str,
+) -> Result<(Settings, catalog::ImportSummary), String> {
+    // Parse the text as `Settings` first, so that errors include a line number.
+    let named = toml::from_str::<Settings>(text).and_then(|_| toml::from_str(text));
+    let mut named: serde_json::Map<_, _> = named.map_err(|error| error.to_string())?;
+    // An imported logo can have any size and colors. Store it in the form in which it is printed.
+    if let Some(serde_json::Value::String(logo)) = named.get_mut("receipt_logo")
+        && let Ok(picture) = Bitmap::from_base64(logo)
+    {
+        *logo = picture.to_base64();
+    }
+    catalog::merge_settings(old, named).map_err(|error| error.to_string())
+}
+
+/// Summarizes the changes that a promotion file makes. The file replaces all of the store's promotions.
+pub fn summarize_promotion_changes(
+    store: &ledger::StoreView<'_>,
+    text: &str,
+) -> Result<catalog::ImportSummary, ledger::TableError> {
+    const NAMED_MAX: usize = 20;
+    let by_id = |text: &str| {
+        let file = toml::from_str(text).or_else(|_| serde_json::from_str(text));
+        let file: serde_json::Value = file.unwrap_or_default();
+        let all = file["promotion"].as_array().into_iter().flatten();
+        BTreeMap::from_iter(all.map(|one| {
+            (
+                one["id"].as_str().unwrap_or_default().to_owned(),
+                one.clone(),
+            )
+        }))
+    };
+    let mut old = by_id(&store.promotions_at(store.version())?.unwrap_or_default());
+    let mut summary = catalog::ImportSummary::default();
+    for (id, new) in by_id(text) {
+        match old.remove(&id) {
+            None => summary.new += 1,
+            Some(old) if old == new => summary.unchanged += 1,
+            Some(_) => summary.changed += 1,
+        }
+    }
+    if !old.is_empty() {
+        summary
+            .cleared
+            .insert("promotions".to_owned(), old.len() as u64);
+        let ids = Vec::from_iter(old.keys().take(NAMED_MAX).map(String::as_str)).join(", ");
+        let more = if old.len() > NAMED_MAX {
+            " and more"
+        } else {
+            ""
+        };
+        summary.notes.push(format!(
+            "A file of promotions replaces all earlier ones, and this one lacks {ids}{more}."
+        ));
+    }
+    Ok(summary)
+}
+
+/// Returns an error message if the settings are invalid.
+pub fn settings_error(settings: &Settings) -> Option<String> {
+    if jiff::tz::TimeZone::get(&settings.time_zone).is_err() {
+        return Some(format!(
+            "'{}' is not a time zone: write one such as Europe/Berlin",
+            settings.time_zone
+        ));
+    }
+    if let Some(fault) = settings.mail.validation_error() {
+        return Some(fault.to_owned());
+    }
+    if !settings.unreceipted_returns.is_valid() {
+        return Some(format!(
+            "unreceipted_returns has a negative limit or a tender that cannot be refunded \
+             to: write limits in minor units, and choose tenders from {}",
+            UnreceiptedReturns::TENDERS.join(", ")
+        ));
+    }
+    if !settings.offline_cards.is_valid() {
+        return Some(format!(
+            "offline_cards has a limit below zero, a brand twice, or more than {} payments: write limits in \
+             minor units, such as brands = {{ visa = 2000 }}",
+            OfflineCards::PAYMENTS_MAX
+        ));
+    }
+    if let Some(place) = settings.not_sold.iter().position(|ban| !ban.is_valid()) {
+        return Some(format!(
+            "not_sold number {} names no items, or a day or time that does not exist: write \
+             days like \"sun\", \"12-25\" or \"2027-05-09\", and times like \"06:00\"",
+            place + 1
+        ));
+    }
+    if !settings.points.is_valid() {
+        return Some(
+            "points have a negative value or an invalid step: write a step of 1 to 1000000, \
+             and its value in minor units"
+                .to_owned(),
+        );
+    }
+    if let Some(wrong) = receipt_image_error(settings) {
+        return Some(wrong);
+    }
+    let rules = settings.tenders.iter();
+    let mut settings_error = rules.filter(|(kind, rule)| !rule.is_valid(kind));
+    if let Some((kind, _)) = settings_error.next() {
+        return Some(format!(
+            "the rule for the tender '{kind}' is invalid: it has a negative limit, sets \
+             overpay_max_minor although it is not one of {}, or is not one of {}",
+            TenderRule::OVERPAYABLE_KINDS.join(", "),
+            TenderRule::KINDS.join(", ")
+        ));
+    }
+    // An invalid layout would make every code with its prefix unknown at the lanes.
+    let mut codes = settings.embedded_codes.iter();
+    let layout = codes.find(|code| !code.is_valid())?;
+    Some(format!(
+        "the embedded code with prefix '{}' is invalid: the prefix, item digits, value \
+         digits and value_check digit (if any) must add up to 12 digits; the item has 1 to 9 \
+         digits, and a value with its own check digit has 4 or 5",
+        layout.prefix
+    ))
+}
+
+fn receipt_image_error(settings: &Settings) -> Option<String> {
+    let logo = &settings.receipt_logo;
+    if logo.len() > LOGO_CHARS_MAX {
+        return Some("receipt_logo is too large for a receipt: import it as a file".to_owned());
+    }
+    if let Some(error) = Bitmap::from_base64(logo).err().filter(|_| !logo.is_empty()) {
+        return Some(format!("receipt_logo is not a valid image: {error}"));
+    }
+    // Leave room for the receipt number, which is at most a few characters longer than its placeholder.
+    let qr_max = QR_BYTES_MAX - 20;
+    let qr = &settings.receipt_qr;
+    (qr.len() > qr_max || qr.chars().any(char::is_control)).then(|| {
+        format!("receipt_qr is longer than {qr_max} bytes, or has control characters: write a shorter link")
+    })
+}
+
+/// Merges a publication with the data of a store that has applied all publications up to `after`. Returns the
+/// proposal and a summary of its changes.
+pub fn publication_proposal(
+    publication: wire::HqPublication,
+    after: u64,
+    store: &ledger::StoreView<'_>,
+) -> Result<(ledger::Proposal, catalog::ImportSummary), ledger::TableError> {
+    let mut summary = catalog::ImportSummary::default();
+    let (settings, mut merger) = (store.settings(), catalog::Merger::new(store.taxes()?));
+    let (mut records, mut skipped) = (Vec::new(), Vec::new());
+    for (sent, place) in publication.records.iter().zip(1..) {
+        let merged = match sent.record() {
+            Ok(Record::Row(row)) => merger.records(*row, Some(store)).map_err(|problems| {
+                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+            }),
+            Ok(Record::SettingsPatch(text)) => {
+                merged_settings(&settings, &text).map(|(merged, changes)| {
+                    summary.add(changes);
+                    vec![Record::Settings(merged)]
+                })
+            }
+            Ok(Record::Promotions(text)) => {
+                summary.add(summarize_promotion_changes(store, &text)?);
+                Ok(vec![Record::Promotions(text)])
+            }
+            Ok(record) => Ok(vec![record]),
+            Err(error) => Err(format!(
+                "Record {place} cannot be read ({error}): it is from a newer release, or \
+                 damaged."
+            )),
+        };
+        match merged {
+            Ok(merged) => match merged
+                .iter()
+                .find_map(|record| record_error(record, settings.currency))
+            {
+                None => records.extend(merged),
+                Some(reason) => skipped.push(reason),
+            },
+            Err(reason) => skipped.push(reason),
+        }
+    }
+    store.check()?;
+    summary.add(merger.summary());
+    let wire::HqPublication {
+        number,
+        author,
+        at_ms,
+        ..
+    } = publication;
+    Ok((
+        ledger::Proposal::Publish {
+            number,
+            after,
+            author,
+            at_ms,
+            records,
+            skipped,
+        },
+        summary,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn validates_the_receipt_logo_and_qr_code() {
+        let check = |logo: &str, qr: &str, expected: Option<&str>| {
+            let settings = Settings {
+                receipt_logo: logo.to_owned(),
+                receipt_qr: qr.to_owned(),
+                ..Settings::default()
+            };
+            let error = settings_error(&settings);
+            match expected {
+                None => assert_eq!(error, None),
+                Some(expected) => assert!(error.as_ref().unwrap().contains(expected), "{error:?}"),
+            }
+        };
+        let logo = "iVBORw0KGgoAAAANSUhEUgAAABAAAAAQAQAAAAA3iMLMAAAAF0lEQVR42mNgYGCo/4dAFXLoCFmWgQEAcXEPbTZYubMAAAAASUVORK5CYII=";
+        check("", "", None);
+        check(logo, "https://example.com/{receipt}", None);
+        check(&logo[..40], "", Some("receipt_logo"));
+        check("logo.png", "", Some("Base64"));
+        check(
+            &"A".repeat(LOGO_CHARS_MAX + 1),
+            "",
+            Some("import it as a file"),
+        );
+        check("", &"x".repeat(281), Some("receipt_qr"));
+        check("", "a\nb", Some("receipt_qr"));
+    }
+}

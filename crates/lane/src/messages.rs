@@ -1,0 +1,59 @@
+//! Localized messages for printing errors.
+//!
+//! `sale` localizes command refusals, and `devices` localizes printed text.
+
+use std::fmt;
+
+use catalog::Language;
+use i18n::{unprinted, unsent};
+
+use crate::{PrintRequestError, RedirectError};
+
+impl PrintRequestError {
+    /// Returns the localized message. Errors that only a technician can fix are always in English.
+    pub fn localize(&self, language: Language) -> String {
+        let text = match self {
+            PrintRequestError::UnknownReceipt => unprinted::UNKNOWN,
+            PrintRequestError::OtherStore(receipt) => {
+                return unprinted::OtherStore { receipt }.localize(language);
+            }
+            PrintRequestError::NoHeadOffice(receipt) => {
+                return unprinted::NoHeadOffice { receipt }.localize(language);
+            }
+            PrintRequestError::NoSuchDocument => unprinted::NOT_APPLICABLE,
+            PrintRequestError::NoPrinter => unprinted::NO_PRINTER,
+            PrintRequestError::QueueFull => unprinted::QUEUE_FULL,
+            PrintRequestError::Closing => unprinted::SHUTTING_DOWN,
+            PrintRequestError::Unreadable(error) => return error.to_string(),
+        };
+        text.localize(language).to_owned()
+    }
+}
+
+impl fmt::Display for PrintRequestError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.localize(Language::English))
+    }
+}
+
+impl RedirectError {
+    /// Returns the localized message. Errors that only a technician can fix are always in English.
+    pub fn localize(&self, language: Language) -> String {
+        let text = match self {
+            RedirectError::NoJobs => unsent::QUEUE_EMPTY,
+            RedirectError::InProgress => unsent::IN_PROGRESS,
+            RedirectError::NoLane => unsent::NO_LANE,
+            RedirectError::Refused(why) => return unsent::Refused { why }.localize(language),
+            RedirectError::Unreadable(why) => {
+                return format!("The store's data cannot be read: {why}");
+            }
+        };
+        text.localize(language).to_owned()
+    }
+}
+
+impl fmt::Display for RedirectError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.localize(Language::English))
+    }
+}

@@ -1,0 +1,111 @@
+//! Schedules the submission of card payments that were accepted while the acquirer was unreachable.
+//!
+//! Each lane submits its own. If a lane is offline for long, the other lanes tell its terminal to submit
+//! them, starting with the lowest-numbered lane. They need no coordination, because the terminal charges each
+//! payment only once no matter who asks.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use ledger::{LaneId, LaneRecord, StoreView, TableError};
+use sale::{CardTenderRef, CartPhase, OfflineCardPayment, Register};
+
+use crate::{Core, LaneError};
+
+/// The delay before retrying a payment.
+const RETRY_DELAY: Duration = Duration::from_secs(20);
+/// How often to check for other lanes' pending payments.
+const PEER_POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// How long a lane must be offline before lane 1 submits its payments. Lane 2 waits twice as long, and so on.
+const ADOPT_AFTER: Duration = Duration::from_secs(20);
+
+pub struct OfflinePaymentQueue {
+    core: Core,
+    /// The time of each payment's next attempt.
+    retry_at: BTreeMap<CardTenderRef, Duration>,
+    /// The time at which each offline lane was first seen offline.
+    offline_since: BTreeMap<LaneId, Duration>,
+    /// The pending payments of lanes that have been offline for long.
+    adopted: Vec<OfflineCardPayment>,
+    next_poll: Duration,
+}
+
+impl OfflinePaymentQueue {
+    pub fn new(core: Core) -> OfflinePaymentQueue {
+        OfflinePaymentQueue {
+            core,
+            retry_at: BTreeMap::new(),
+            offline_since: BTreeMap::new(),
+            adopted: Vec::new(),
+            next_poll: Duration::ZERO,
+        }
+    }
+
+    /// Returns the next payment to submit. Returns `None` while a customer is paying, because they may need
+    /// the terminal.
+    pub fn next_due(&mut self, register: &Register) -> Option<OfflineCardPayment> {
+        let cart = register.cart.as_ref();
+        if cart.is_some_and(|cart| matches!(cart.phase, CartPhase::Paying { .. })) {
+            return None;
+        }
+        let now = self.core.clock.monotonic();
+        if now >= self.next_poll {
+            self.next_poll = now + PEER_POLL_INTERVAL;
+            self.adopted = self.orphaned_payments(now).unwrap_or_else(|error| {
+                tracing::warn!(%error, "failed to read the pending card payments of offline lanes");
+                Vec::new()
+            });
+        }
+        let own = register.cards.uncharged.values();
+        let mut waiting = own.chain(&self.adopted);
+        let is_due = |stored: &&OfflineCardPayment| {
+            self.retry_at
+                .get(&stored.source)
+                .is_none_or(|at| *at <= now)
+        };
+        waiting.find(is_due).cloned()
+    }
+
+    /// Records an attempt, and whether its outcome is final.
+    pub fn record_attempt(&mut self, of: &CardTenderRef, is_final: bool) {
+        let now = self.core.clock.monotonic();
+        self.retry_at.retain(|_, at| *at > now);
+        self.retry_at.insert(of.clone(), now + RETRY_DELAY);
+        if is_final {
+            self.adopted.retain(|stored| stored.source != *of);
+        }
+    }
+
+    /// Returns the pending payments of lanes that have been offline for long.
+    fn orphaned_payments(&mut self, now: Duration) -> Result<Vec<OfflineCardPayment>, LaneError> {
+        let core = &self.core;
+        let connected = core.network.connected();
+        let is_away = |record: &LaneRecord| {
+            let is_here = connected.iter().any(|peer| peer.0 == record.peer);
+            record.lane != core.identity.lane && !is_here
+        };
+        let read = core.tentative.read(|tables| {
+            let store = StoreView::new(tables);
+            let mut away = BTreeMap::new();
+            for record in store.lanes()?.iter().filter(|record| is_away(record)) {
+                let since = self.offline_since.get(&record.lane).copied();
+                away.insert(record.lane, since.unwrap_or(now));
+            }
+            let patience = ADOPT_AFTER.saturating_mul(core.identity.number);
+            let long = away
+                .iter()
+                .filter(|(_, since)| now.saturating_sub(**since) >= patience);
+            let long: BTreeSet<LaneId> = long.map(|(lane, _)| *lane).collect();
+            let left = match long.is_empty() {
+                true => Vec::new(),
+                false => store.offline_cards()?,
+            };
+            let left = left.into_iter().filter(|card| long.contains(&card.lane));
+            let left = left.map(|card| card.payment).collect();
+            Ok::<_, TableError>((away, left))
+        });
+        let (away, left) = read??;
+        self.offline_since = away;
+        Ok(left)
+    }
+}

@@ -1,0 +1,314 @@
+//! Manages this lane's shares of limited resources: it requests them from the store, holds them and returns
+//! them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use consensus::RaftStatus;
+use ledger::{
+    Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, TableError, Wallet,
+};
+use providers::timeout;
+use sale::{Event, LimitedResource, Lookups, Reservation, Share};
+
+use crate::register::RegisterHandle;
+use crate::register::inputs::Input;
+use crate::{Core, LaneError};
+
+/// How long a claim continues after its command has stopped waiting, so that a retry finds the share.
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(2);
+/// The maximum number of entries per lane that are sent along with a claim.
+const ENTRIES_MAX: usize = 64;
+const ENTRIES_BYTES_MAX: usize = 128 * 1024;
+/// The minimum interval between reviews of the shares.
+const REVIEW_INTERVAL: Duration = Duration::from_millis(200);
+/// After this long without a journal entry, the last customer can be assumed to have their change and
+/// receipt.
+const IDLE_AFTER: Duration = Duration::from_secs(5);
+
+fn is_only_voter(raft: &RaftStatus) -> bool {
+    raft.voters.iter().eq([&raft.me]) && raft.failed.is_none()
+}
+
+fn is_sole_leader(raft: &RaftStatus) -> bool {
+    raft.is_leader && is_only_voter(raft)
+}
+
+/// Whether this lane cannot reach a quorum, so that asking the store is pointless.
+pub fn is_offline(raft: &RaftStatus) -> bool {
+    !raft.has_quorum && !is_only_voter(raft)
+}
+
+/// Claims and returns reservations for this lane. Clones share the wallet.
+#[derive(Clone)]
+pub struct ReservationClient {
+    core: Core,
+    wallet: Arc<Mutex<Wallet>>,
+    round_trips: Arc<Mutex<(u64, Duration)>>,
+}
+
+impl ReservationClient {
+    pub fn new(core: Core) -> ReservationClient {
+        let wallet = Wallet::new(core.journal.head(core.identity.lane).next_seq);
+        ReservationClient {
+            core,
+            wallet: Arc::new(Mutex::new(wallet)),
+            round_trips: Arc::default(),
+        }
+    }
+
+    pub fn wallet(&self) -> MutexGuard<'_, Wallet> {
+        self.wallet.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns the shares that this lane can spend now.
+    pub fn shares(&self) -> Vec<Share> {
+        self.wallet().shares(self.now_ms())
+    }
+
+    fn now_ms(&self) -> u64 {
+        u64::try_from(self.core.clock.monotonic().as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// Deducts the units that a decision drew. If its events are never journaled, those units are returned
+    /// along with their shares.
+    pub fn spend(&self, events: &[Event]) {
+        for event in events {
+            if let Event::ReservationsHeld { drawn, .. } = event {
+                self.wallet().spend(drawn, self.now_ms());
+            }
+        }
+    }
+
+    /// Requests reservations from the store, waiting at most `limit` for other lanes.
+    pub async fn fetch(
+        &self,
+        reservations: Vec<Reservation>,
+        limit: Duration,
+        lookups: &mut Lookups,
+    ) {
+        if reservations.is_empty() {
+            return;
+        }
+        let began = self.core.clock.monotonic();
+        let wants: Vec<ShareRequest> = reservations
+            .iter()
+            .map(|reservation| {
+                self.wallet()
+                    .start_request(reservation.clone(), self.now_ms())
+            })
+            .collect();
+        let claim = providers::spawn(self.clone().claim(wants));
+        // The only voter depends on nothing but its own disk, so it can wait longer.
+        let limit = if is_sole_leader(&self.core.consensus.status().borrow()) {
+            CLAIM_TIMEOUT
+        } else {
+            limit
+        };
+        let answered = async {
+            let (index, grants) = claim.await.ok()??;
+            let mut is_short = false;
+            for (reservation, grant) in reservations.into_iter().zip(grants) {
+                if let Some(shortage) = grant.shortage {
+                    failpoints::sometimes!("a reservation is denied");
+                    is_short = true;
+                    lookups.denied(reservation.resource, shortage);
+                }
+            }
+            // After a shortage, wait until this lane has applied the claim, so that the register can tell the
+            // cashier what is left.
+            self.core
+                .consensus
+                .applied()
+                .wait_for(|applied| !is_short || *applied >= index)
+                .await
+                .ok()
+                .map(drop)
+        };
+        if timeout(self.core.clock.as_ref(), limit, answered)
+            .await
+            .is_none()
+        {
+            failpoints::sometimes!("a command stops waiting for a reservation");
+        }
+        let (count, waited) = &mut *self
+            .round_trips
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        *count += 1;
+        *waited += self.core.clock.monotonic() - began;
+    }
+
+    async fn claim(self, wants: Vec<ShareRequest>) -> Option<(u64, Vec<Grant>)> {
+        let lane = self.core.identity.lane;
+        let taken_over = wants
+            .iter()
+            .filter_map(|want| match want.share.reservation.resource {
+                LimitedResource::OpenSale { lane, .. } => Some(lane),
+                _ => None,
+            });
+        // Unreadable entries are left to the ingestor, which reports the error.
+        let entries = taken_over
+            .chain([lane])
+            .flat_map(|lane| self.unapplied(lane).unwrap_or_default())
+            .collect();
+        let claim = Proposal::Claim {
+            lane,
+            entries,
+            requests: wants.clone(),
+        };
+        let granted = match self.core.proposer.propose(&claim, CLAIM_TIMEOUT).await {
+            Ok(Outcome::Granted { index, grants }) => Some((index, grants)),
+            _ => None,
+        };
+        for (place, want) in wants.iter().enumerate() {
+            let grant = granted.as_ref().and_then(|(_, grants)| grants.get(place));
+            self.wallet().finish_request(want, grant, self.now_ms());
+        }
+        granted
+    }
+
+    fn unapplied(&self, lane: LaneId) -> Result<Vec<Entry>, LaneError> {
+        let record = self
+            .core
+            .state
+            .read(|tables| StoreView::new(tables).lane(lane))??;
+        let (from, end) = (
+            record.map_or(1, |record| record.head.next_seq),
+            self.core.journal.head(lane).next_seq,
+        );
+        let mut entries = self
+            .core
+            .journal
+            .read(lane, from, ENTRIES_MAX, ENTRIES_BYTES_MAX)?;
+        entries.retain(|entry| entry.seq < end);
+        Ok(entries)
+    }
+
+    /// Waits up to `limit` for this lane to apply everything the store has committed so far.
+    pub async fn catch_up(&self, limit: Duration) {
+        let current = async {
+            loop {
+                if let Some((index, _)) = self.clone().claim(Vec::new()).await {
+                    return drop(
+                        self.core
+                            .consensus
+                            .applied()
+                            .wait_for(|applied| *applied >= index)
+                            .await,
+                    );
+                }
+                self.core.clock.sleep(REVIEW_INTERVAL).await;
+            }
+        };
+        timeout(self.core.clock.as_ref(), limit, current).await;
+    }
+
+    /// Runs the background review. It returns idle shares, tops up low ones, surrenders a sale that was taken
+    /// over, and reverses any charge made for that sale after the takeover.
+    pub async fn run(self, register: RegisterHandle) {
+        let mut raft = self.core.consensus.status();
+        loop {
+            // An offline lane keeps its shares.
+            if raft.borrow_and_update().has_quorum
+                && let Err(error) = self.review(&register).await
+            {
+                tracing::warn!(%error, "failed to review this lane's shares");
+            }
+            let is_at_rest = self.wallet().is_idle();
+            self.core.clock.sleep(REVIEW_INTERVAL).await;
+            if is_at_rest && raft.changed().await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Voids this lane's duplicate receipts once the register has been idle for a while.
+    pub async fn void_duplicates(self, register: RegisterHandle) {
+        loop {
+            let before = register.state.borrow().seq;
+            self.core.clock.sleep(IDLE_AFTER).await;
+            if register.state.borrow().seq != before
+                || !self.core.consensus.status().borrow().has_quorum
+            {
+                continue;
+            }
+            let found = self
+                .core
+                .state
+                .read(|tables| StoreView::new(tables).duplicates(self.core.identity.lane));
+            for duplicate in found.into_iter().flatten().flat_map(BTreeMap::into_values) {
+                if let Err(problem) = register.submit(Input::Duplicate(duplicate)).await {
+                    tracing::debug!(?problem, "a duplicate receipt was not voided yet");
+                }
+            }
+        }
+    }
+
+    async fn review(&self, register: &RegisterHandle) -> Result<(), LaneError> {
+        let (lane, state) = (self.core.identity.lane, register.state.borrow().clone());
+        if state.stopped.is_some() {
+            return Ok(());
+        }
+        let (is_taken, stray, shares, wants) = self.core.state.read(|tables| {
+            let store = StoreView::new(tables);
+            let taken_over_by = state
+                .register
+                .cart
+                .as_ref()
+                .map(|cart| store.takeover_lane(&cart.takeover_id()))
+                .transpose()?;
+            let mut wallet = self.wallet();
+            // Only when the whole journal is applied does the store know about everything this lane has done.
+            let is_applied = store
+                .lane(lane)?
+                .is_some_and(|record| record.head == self.core.journal.head(lane));
+            if is_applied {
+                wallet.forget_returned();
+            }
+            Ok::<_, TableError>((
+                taken_over_by.flatten().is_some(),
+                store.stray_charge(lane)?.filter(|_| is_applied),
+                wallet.shares_to_return(&store, lane, self.now_ms())?,
+                wallet.top_ups(&store, self.now_ms())?,
+            ))
+        })??;
+        if !wants.is_empty() {
+            failpoints::sometimes!("a share is topped up");
+            providers::spawn(self.clone().claim(wants));
+        }
+        if is_taken {
+            failpoints::sometimes!("a lane learns that its sale was taken over");
+            // If this fails, the next review retries it.
+            drop(register.submit(Input::Surrender).await);
+        }
+        if let Some(stray) = stray.filter(|_| !failpoints::is("stray-charge-kept")) {
+            failpoints::sometimes!("a stray charge is reversed");
+            drop(register.submit(Input::StrayCharge(Box::new(stray))).await);
+        }
+        // The register journals this after any decision that has seen these shares.
+        if !shares.is_empty()
+            && !failpoints::is("shares-never-returned")
+            && let Some(written) = register
+                .write(vec![Fact::SharesReturned {
+                    shares: shares.clone(),
+                }])
+                .await
+        {
+            failpoints::sometimes!("a share is returned");
+            written?;
+            self.wallet().set_returned(&shares);
+        }
+        Ok(())
+    }
+}
+
+impl crate::Lane {
+    /// Returns how many times commands have requested a reservation from the store since this process
+    /// started, and the total time they waited.
+    pub fn round_trips(&self) -> (u64, Duration) {
+        let counted = &self.shared.register.sources.reservations.round_trips;
+        *counted.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,333 @@
+//! Test fixtures: an in-memory store, and journals for its lanes.
+
+use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
+use ledger::{
+    CLUSTER_VERSION, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
+    Outcome, Proposal, StoreId, StoreView, apply, computed_hash, stored_hash,
+};
+use money::{Currency, Money, Quantity, Rate, Unit};
+use sale::{
+    BusinessDay, CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, Tender,
+    Totals,
+};
+
+pub const STORE: StoreId = StoreId([0x5a; 16]);
+pub const DAY: &str = "2026-11-27";
+
+/// Returns the lane id for a letter such as `a` or `b`.
+pub fn lane(letter: char) -> LaneId {
+    LaneId([letter as u8; 16])
+}
+
+pub fn usd(minor: i64) -> Money {
+    Money::from_minor(minor, Currency::USD)
+}
+
+/// The replicated state of a store. Tests apply commands to it directly.
+#[derive(Clone, Default)]
+pub struct TestStore {
+    pub tables: MemoryTables,
+    pub index: u64,
+}
+
+impl TestStore {
+    /// Creates a store with one lane per letter. The first letter is the founding lane.
+    pub fn with_lanes(letters: &str) -> TestStore {
+        let mut store = TestStore::default();
+        for command in creation(letters) {
+            store.apply(&command);
+        }
+        store
+    }
+
+    /// Creates a store with only lane `a`, which supports `version`.
+    pub fn supporting(version: u16) -> TestStore {
+        let mut commands = creation("a");
+        let Proposal::CreateStore { supports, .. } = &mut commands[0] else {
+            panic!("the first command creates the store");
+        };
+        *supports = version;
+        let mut store = TestStore::default();
+        store.apply(&commands[0]);
+        store
+    }
+
+    pub fn apply(&mut self, command: &Proposal) -> Outcome {
+        self.index += 1;
+        // Commands reach every replica as bytes.
+        let command = Proposal::decode(&command.encode()).unwrap();
+        let outcome = apply(&mut self.tables, self.index, &command).unwrap();
+        assert_eq!(
+            stored_hash(&self.tables).unwrap(),
+            computed_hash(&self.tables).unwrap(),
+            "the running hash matches the computed hash"
+        );
+        Outcome::decode(&outcome.encode()).unwrap()
+    }
+
+    pub fn view(&self) -> StoreView<'_> {
+        StoreView::new(&self.tables)
+    }
+
+    /// Changes reference data and returns the new price book version.
+    pub fn change(&mut self, records: Vec<Record>) -> BookVersion {
+        let author = "test".to_owned();
+        match self.apply(&Proposal::Reference {
+            at_ms: 0,
+            author,
+            records,
+        }) {
+            Outcome::Changed { version } => version,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    /// Returns the kind of each exception, with the lane and sequence number of its entry.
+    pub fn exceptions(&self) -> Vec<(ExceptionKind, Option<(LaneId, u64)>)> {
+        let list = self.view().exception_list().unwrap();
+        assert_eq!(list.len() as u64, self.view().exception_count().unwrap());
+        list.iter().map(|e| (e.kind, e.lane.zip(e.seq))).collect()
+    }
+}
+
+/// Returns the commands that create a store with one lane per letter.
+pub fn creation(letters: &str) -> Vec<Proposal> {
+    let mut commands = Vec::new();
+    for (number, letter) in (1..).zip(letters.chars()) {
+        let (lane, lane_name) = (lane(letter), format!("Lane {number}"));
+        let peer = format!("peer-{letter}");
+        if number == 1 {
+            commands.push(Proposal::CreateStore {
+                store: STORE,
+                name: "Corner shop".to_owned(),
+                lane,
+                lane_name,
+                peer,
+                supports: CLUSTER_VERSION,
+            });
+        } else {
+            commands.push(invite(number, 1_000));
+            commands.push(Proposal::Admit {
+                invitation: number,
+                lane,
+                lane_name,
+                peer,
+                now_ms: 0,
+            });
+        }
+    }
+    commands
+}
+
+pub fn invite(invitation: u32, expires_ms: u64) -> Proposal {
+    Proposal::Invite {
+        invitation,
+        code_hash: [1; 32],
+        expires_ms,
+        by: lane('a'),
+    }
+}
+
+/// The journal of one lane.
+#[derive(Clone)]
+pub struct Journal {
+    pub store: StoreId,
+    pub lane: LaneId,
+    pub head: Head,
+    pub entries: Vec<Entry>,
+}
+
+impl Journal {
+    pub fn of(letter: char) -> Journal {
+        Journal {
+            store: STORE,
+            lane: lane(letter),
+            head: Head::default(),
+            entries: Vec::new(),
+        }
+    }
+
+    pub fn write(&mut self, fact: Fact) -> Entry {
+        self.write_in(CLUSTER_VERSION, fact)
+    }
+
+    /// Writes a fact with the cluster version `v`.
+    pub fn write_in(&mut self, v: u16, fact: Fact) -> Entry {
+        let hlc = Hlc {
+            wall_ms: 1_795_773_600_000 + self.head.next_seq,
+            counter: 0,
+        };
+        self.seal(v, hlc, fact)
+    }
+
+    /// Writes a fact with the timestamp `hlc`.
+    pub fn write_at(&mut self, hlc: Hlc, fact: Fact) -> Entry {
+        self.seal(CLUSTER_VERSION, hlc, fact)
+    }
+
+    fn seal(&mut self, v: u16, hlc: Hlc, fact: Fact) -> Entry {
+        let entry = Entry::seal(&EntryBody {
+            v,
+            store: self.store,
+            lane: self.lane,
+            seq: self.head.next_seq,
+            prev: self.head.hash,
+            hlc,
+            fact,
+        });
+        self.head = Head {
+            next_seq: self.head.next_seq + 1,
+            hash: entry.hash(),
+        };
+        self.entries.push(entry.clone());
+        entry
+    }
+
+    /// Writes a sale. Each line is an item id, a quantity in thousandths and an amount in cents.
+    pub fn sell(&mut self, day: &str, lines: &[(&str, i64, i64)]) -> Entry {
+        let number = self.head.next_seq;
+        let receipt = receipt(
+            CartId {
+                lane: self.lane,
+                number,
+            },
+            day,
+            lines,
+        );
+        self.write(completed(receipt))
+    }
+}
+
+pub fn completed(receipt: Receipt) -> Fact {
+    Fact::Register {
+        event: Event::Completed {
+            cart: receipt.cart,
+            receipt: Box::new(receipt),
+        },
+        request: None,
+    }
+}
+
+pub fn at() -> LocalTime {
+    LocalTime {
+        unix_ms: 1_795_773_600_000,
+        offset_minutes: -300,
+    }
+}
+
+pub fn line(number: u32, item: &str, milli: i64, unit_price: Money) -> Line {
+    let whole = milli % 1000 == 0;
+    Line::from(LineData {
+        number,
+        item: ItemId::from(item),
+        code: item.to_owned(),
+        description: format!("Item {item}"),
+        department: "grocery".into(),
+        brand: Some("Hill Farm".to_owned()),
+        quantity: if whole {
+            Quantity::each(milli / 1000)
+        } else {
+            Quantity::grams(milli)
+        },
+        unit_price,
+        deposit: None,
+        tax: LineTax {
+            id: TaxId::from("standard"),
+            name: "Sales tax".to_owned(),
+            rate: Rate::from_percent(8),
+            included: false,
+            parts: Vec::new(),
+        },
+        price_override: None,
+        voided: false,
+        detail: Default::default(),
+    })
+}
+
+/// Returns a line total without discounts, deposits or taxes.
+pub fn line_total(line: u32, extended: Money) -> LineTotal {
+    let zero = usd(0);
+    LineTotal {
+        line,
+        extended,
+        discount: zero,
+        deposit: zero,
+        tax: zero,
+        promotions: Vec::new(),
+        tax_detail: Default::default(),
+        units: Vec::new(),
+    }
+}
+
+pub fn receipt(cart: CartId, day: &str, lines: &[(&str, i64, i64)]) -> Receipt {
+    let total = usd(lines.iter().map(|(_, _, minor)| minor).sum());
+    let zero = usd(0);
+    Receipt {
+        id: format!("1-{:06}", cart.number),
+        cart,
+        lane_name: "Lane 1".to_owned(),
+        store_name: "Corner shop".to_owned(),
+        cashier: EmployeeId::from("101"),
+        cashier_name: "Ada".to_owned(),
+        customer: None,
+        day: BusinessDay(day.to_owned()),
+        opened_at: at(),
+        priced_at: at(),
+        book: BookVersion(1),
+        reference: None,
+        lines: (1..)
+            .zip(lines)
+            .map(|(number, (item, milli, minor))| line(number, item, *milli, usd(*minor)))
+            .collect(),
+        totals: Totals {
+            lines: Vec::new(),
+            promotions: Vec::new(),
+            taxes: Vec::new(),
+            gross: total,
+            discount: zero,
+            deposits: zero,
+            tax_added: zero,
+            tax_included: zero,
+            total,
+            points: Vec::new(),
+            next_coupons: Vec::new(),
+            gifts: Default::default(),
+        },
+        tenders: vec![Tender::Cash {
+            amount: total + usd(100),
+        }],
+        change: usd(100),
+        detail: Default::default(),
+    }
+}
+
+pub fn item(id: &str, minor: i64, codes: &[&str]) -> Item {
+    Item {
+        id: ItemId::from(id),
+        description: format!("Item {id}"),
+        department: "grocery".into(),
+        brand: None,
+        sold_by: Unit::Each,
+        price: usd(minor),
+        earlier_prices: Vec::new(),
+        price_since: BookVersion(0),
+        tax: TaxId::from("standard"),
+        age_min: None,
+        deposit: None,
+        codes: codes
+            .iter()
+            .map(|code| catalog::ItemCode::parse(code).unwrap())
+            .collect(),
+        selling: Default::default(),
+    }
+}
+
+pub fn employee(id: &str) -> Employee {
+    Employee {
+        id: EmployeeId::from(id),
+        name: format!("Employee {id}"),
+        role: Role::Cashier,
+        pin_hash: "$argon2id$…".to_owned(),
+        left: false,
+    }
+}

@@ -1,0 +1,337 @@
+//! Tests for reconciling payments between the two lanes of a takeover.
+
+use ledger::{ExceptionKind, Fact, Proposal, Settlement};
+use sale::{
+    CardOperation, CardPayment, CardRequest, CardResponse, Cart, CartPhase, Event,
+    InheritedCardRequest, TakeoverSource, Tender,
+};
+
+use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
+use crate::offline::approval;
+use crate::samples::full_cart;
+
+/// A sale that starts on lane `a`.
+struct Sale {
+    store: TestStore,
+    journals: [Journal; 3],
+}
+
+/// Returns one tender of 5.00 per character. `$` is cash, `r` is an offline card payment, and any other
+/// letter is a card charge with that id.
+fn tenders(letters: &str) -> Vec<Tender> {
+    let tender = |letter: char| match letter {
+        '$' => Tender::Cash { amount: usd(500) },
+        _ => Tender::Card {
+            amount: usd(500),
+            card: Box::new(CardPayment {
+                number: 7,
+                terminal: "POI-1".to_owned(),
+                route: None,
+                approval: approval(500, &letter.to_string(), (letter == 'r').then_some("POI-1")),
+                refund_of: None,
+            }),
+        },
+    };
+    letters.chars().map(tender).collect()
+}
+
+fn cart(takeovers: u32, paid: &str) -> Box<Cart> {
+    Box::new(Cart {
+        takeovers,
+        tenders: tenders(paid),
+        reservations: Vec::new(),
+        ..full_cart(CartPhase::Selling)
+    })
+}
+
+fn ask(operation: CardOperation, inherited: Option<InheritedCardRequest>) -> Box<CardRequest> {
+    Box::new(CardRequest {
+        number: 8,
+        cart: cart(0, "").id,
+        terminal: "POI-1".to_owned(),
+        route: None,
+        inherited,
+        operation,
+        by: "101".into(),
+        at: at(),
+    })
+}
+
+fn approved(charge: &str) -> CardResponse {
+    CardResponse::Approved {
+        approval: Box::new(approval(500, charge, None)),
+    }
+}
+
+fn declined() -> CardResponse {
+    CardResponse::Declined {
+        reason: "unknown".to_owned(),
+    }
+}
+
+impl Sale {
+    fn after(steps: &str) -> Sale {
+        let mut sale = Sale {
+            store: TestStore::with_lanes("abc"),
+            journals: ['a', 'b', 'c'].map(Journal::of),
+        };
+        steps.split(" / ").for_each(|step| sale.step(step));
+        sale
+    }
+
+    fn write(&mut self, lane: usize, event: Event) {
+        let entries = vec![self.journals[lane].write(Fact::Register {
+            event,
+            request: None,
+        })];
+        self.store.apply(&Proposal::Ingest { entries });
+    }
+
+    /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale.
+    fn step(&mut self, step: &str) {
+        let (what, paid) = step.split_once(':').unwrap_or((step, ""));
+        let takes = |from: u32| Event::Resumed {
+            ticket: cart(from, "").takeover_id(),
+            open: cart(from + 1, &paid.replace('?', "")),
+            from: Some(TakeoverSource {
+                lane: lane(['a', 'b'][from as usize]),
+                number: from + 1,
+                steps: 1,
+                has_card: paid.contains('?'),
+            }),
+            by: "101".into(),
+            at: at(),
+        };
+        let inherited = InheritedCardRequest {
+            number: 7,
+            takeover_id: cart(0, "").takeover_id(),
+        };
+        let request = ask(
+            CardOperation::Pay {
+                amount: usd(500),
+                tip: None,
+            },
+            Some(inherited),
+        );
+        let hears = |response| Event::CardResponded {
+            request: request.clone(),
+            response,
+            late: false,
+            at: at(),
+        };
+        let (unknown_reason, reason) = ("no answer".to_owned(), "a queue".to_owned());
+        let (lane, event) = match what {
+            "a gives up" => (
+                0,
+                Event::Surrendered {
+                    open: cart(0, paid),
+                    to: 2,
+                    at: at(),
+                },
+            ),
+            "b takes" => (1, takes(0)),
+            "b hears of" => (1, hears(approved(paid))),
+            "b hears of none" => (1, hears(declined())),
+            "b leaves it" => (
+                1,
+                Event::CardDeferred {
+                    request,
+                    unknown_reason,
+                    reason,
+                    by: "101".into(),
+                    at: at(),
+                },
+            ),
+            "c takes from a" => (2, takes(0)),
+            "c takes from b" => (2, takes(1)),
+            _ => panic!("there is no step {step:?}"),
+        };
+        self.write(lane, event);
+    }
+
+    /// Makes lane `a` request its next pending reversal and receive this response. Returns the id of the
+    /// charge.
+    fn reverses(&mut self, response: CardResponse) -> Option<String> {
+        let original = self
+            .store
+            .view()
+            .stray_charge(lane('a'))
+            .unwrap()?
+            .card
+            .approval
+            .transaction;
+        let charge = original.id.clone();
+        let request = ask(
+            CardOperation::Reverse {
+                amount: usd(500),
+                original,
+                tender: None,
+                source: None,
+            },
+            None,
+        );
+        self.write(
+            0,
+            Event::CardRequested {
+                request: request.clone(),
+            },
+        );
+        self.write(
+            0,
+            Event::CardResponded {
+                request,
+                response,
+                late: true,
+                at: at(),
+            },
+        );
+        Some(charge)
+    }
+
+    fn open(&self) -> Vec<(ExceptionKind, String)> {
+        let list = self.store.view().exception_list().unwrap().into_iter();
+        list.filter(|one| one.settled.is_none())
+            .map(|one| (one.kind, one.message.to_string()))
+            .collect()
+    }
+}
+
+#[test]
+fn reverses_a_charge_known_only_to_the_old_lane() {
+    // (steps, reversed charges, whether a difference is left for review)
+    let cases = [
+        ("b takes:x$ / a gives up:x$", "", false),
+        ("b takes / a gives up:x", "x", false),
+        ("b takes:x / a gives up:xyz", "yz", false),
+        ("b takes / a gives up:$x", "x", true),
+        ("b takes / a gives up:r", "", false),
+        // The old lane replaced one card by another, so the customer has paid once.
+        ("b takes:x / a gives up:y", "", false),
+        ("b takes:x / a gives up", "", true),
+        ("b takes:? / a gives up:x", "", false),
+        ("b takes:? / a gives up:x / b hears of:x", "", false),
+        ("b takes:? / b hears of:x / a gives up:xy", "y", false),
+        ("b takes:? / a gives up:x / b hears of none", "x", false),
+        ("b takes:? / b hears of none / a gives up:x", "x", false),
+        // Another lane or a person may have accounted for the charge.
+        ("b takes:? / b leaves it / a gives up:x", "", true),
+        ("b takes / c takes from a:x / a gives up:x", "", true),
+        (
+            "b takes:? / c takes from b:? / b hears of none / a gives up:x",
+            "",
+            true,
+        ),
+    ];
+    for (steps, reversed, differs) in cases {
+        let mut sale = Sale::after(steps);
+        let all: String = std::iter::from_fn(|| sale.reverses(approved("back")))
+            .take(5)
+            .collect();
+        let open = sale.open();
+        let has = |kind| open.iter().any(|(open, _)| *open == kind);
+        assert_eq!(
+            (all.as_str(), has(ExceptionKind::PaymentsDiffer)),
+            (reversed, differs),
+            "{steps}: {open:?}"
+        );
+        assert!(
+            !has(ExceptionKind::StrayCharge) && !has(ExceptionKind::CardResolved),
+            "{steps}: {open:?}"
+        );
+    }
+}
+
+#[test]
+fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
+    let told = |sale: &Sale, words: &str| {
+        let open = sale.open();
+        assert!(
+            matches!(&open[..], [(ExceptionKind::StrayCharge, told)] if told.contains(words)),
+            "{open:?}"
+        );
+    };
+    let mut sale = Sale::after("b takes / a gives up:x");
+    told(
+        &sale,
+        "Register 1 charged a card 5.00 for a sale that register 2 had taken over",
+    );
+    sale.reverses(declined());
+    told(&sale, "The terminal could not reverse the charge (unknown)");
+    assert_eq!(sale.reverses(declined()), None);
+
+    let mut sale = Sale::after("b takes / a gives up:x");
+    let settlement = Settlement {
+        by: "101".to_owned(),
+        at: at(),
+        decision: "paid back in cash".to_owned(),
+    };
+    sale.store.apply(&Proposal::Settle {
+        number: 1,
+        settlement,
+        accept_published: false,
+    });
+    assert_eq!(sale.reverses(approved("back")), None);
+}
+
+#[test]
+fn a_sale_finished_twice_is_not_reported_as_overspending() {
+    let (amount, number) = (usd(500), "7".to_owned());
+    let paid = vec![
+        Tender::GiftCard {
+            number: number.clone(),
+            amount,
+            balance: usd(0),
+        },
+        Tender::Voucher {
+            number: number.clone(),
+            face: amount,
+            amount,
+        },
+    ];
+    let mut sale = Sale {
+        store: TestStore::with_lanes("abc"),
+        journals: ['a', 'b', 'c'].map(Journal::of),
+    };
+    let finish = |sale: &mut Sale, lane: usize, receipt| {
+        let entries = vec![sale.journals[lane].write(completed(receipt))];
+        sale.store.apply(&Proposal::Ingest { entries });
+    };
+    let mut loaded = receipt(
+        sale::CartId {
+            lane: lane('c'),
+            number: 99,
+        },
+        DAY,
+        &[("card", 1000, 500)],
+    );
+    loaded.lines[0].detail.gift_card = Some(number);
+    finish(&mut sale, 2, loaded);
+    let (mut open, from) = (
+        cart(1, ""),
+        TakeoverSource {
+            lane: lane('a'),
+            number: 1,
+            steps: 1,
+            has_card: false,
+        },
+    );
+    open.tenders.clone_from(&paid);
+    let ticket = cart(0, "").takeover_id();
+    sale.write(
+        1,
+        Event::Resumed {
+            ticket,
+            open,
+            from: Some(from),
+            by: "101".into(),
+            at: at(),
+        },
+    );
+    for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
+        let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);
+        (one.id, one.tenders) = (id.to_owned(), paid.clone());
+        finish(&mut sale, lane, one);
+    }
+    let kinds = Vec::from_iter(sale.open().into_iter().map(|(kind, _)| kind));
+    assert_eq!(kinds, [ExceptionKind::FinishedTwice]);
+}

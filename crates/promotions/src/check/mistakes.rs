@@ -1,0 +1,105 @@
+//! Finds promotions that are valid but probably not what their author meant.
+
+use catalog::TenderRule;
+use money::{Currency, Money, Rate};
+
+use super::{Finding, FindingKind};
+use crate::file::edit_distance;
+use crate::{BenefitKind, FileReward, MANUFACTURER, PromotionFile};
+
+/// Finds likely mistakes in a promotion file. Does not need a catalog.
+pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for promotion in &file.promotions {
+        let gives = promotion
+            .benefits
+            .iter()
+            .filter_map(|give| suspicious_number(&give.kind, currency));
+        let zone = promotion.when.zone.as_deref().and_then(fixed_offset_zone);
+        let tender = promotion.tender.as_deref().and_then(misspelled_tender);
+        let funder = promotion
+            .funded_by
+            .as_deref()
+            .and_then(misspelled_manufacturer);
+        findings.extend(
+            gives
+                .chain([zone, tender, funder].into_iter().flatten())
+                .map(|message| Finding::of(promotion, FindingKind::Suspicious, message)),
+        );
+    }
+    findings
+}
+
+fn suspicious_number(gives: &BenefitKind, currency: Currency) -> Option<String> {
+    match gives {
+        BenefitKind::NFor { units, price, .. } => {
+            let paid = price.text.parse::<u32>().ok().filter(|paid| paid < units)?;
+            let (price, free) = (Money::parse(&price.text, currency).ok()?, units - paid);
+            Some(format!(
+                "{units} for {price}? If so, write price = \"{price}\"; for {units} at the price of {paid}, \
+                 write cheapest = {{ of = {units}, units = {free} }}"
+            ))
+        }
+        BenefitKind::Unit { steps, .. } => suspicious_steps(steps),
+        BenefitKind::Total { steps, .. } => suspicious_steps(steps),
+        _ => None,
+    }
+}
+
+fn suspicious_steps<T>(steps: &[(T, FileReward)]) -> Option<String> {
+    let falls = steps.windows(2).find_map(|pair| match pair {
+        [
+            (_, FileReward::Percent(before)),
+            (_, FileReward::Percent(after)),
+        ] if after < before => Some(format!(
+            "a larger purchase gets {after} off instead of {before}: are two steps swapped?"
+        )),
+        _ => None,
+    });
+    steps
+        .iter()
+        .find_map(|(_, reward)| fractional_percent(reward))
+        .or(falls)
+}
+
+/// Reports a tender name that looks like a typo. Any name that is not a kind of tender is treated as a card
+/// brand.
+fn misspelled_tender(tender: &str) -> Option<String> {
+    let meant = match tender.trim_end_matches("-card") {
+        _ if TenderRule::KINDS.contains(&tender) => return None,
+        "credit" | "debit" => "card",
+        "cheque" => "check",
+        _ => TenderRule::KINDS
+            .into_iter()
+            .find(|kind| edit_distance(tender, kind) == 1)?,
+    };
+    Some(format!(
+        "the tender '{tender}' is treated as a card brand: did you mean '{meant}'?"
+    ))
+}
+
+/// Reports a misspelling of `manufacturer`. Any other name is treated as a supplier, whose discounts are
+/// taxed differently.
+fn misspelled_manufacturer(funder: &str) -> Option<String> {
+    (1..=2)
+        .contains(&edit_distance(&funder.to_lowercase(), MANUFACTURER))
+        .then(|| {
+            format!("'{funder}' is treated as a supplier name: did you mean '{MANUFACTURER}'?")
+        })
+}
+
+fn fractional_percent(reward: &FileReward) -> Option<String> {
+    let tiny = matches!(reward, FileReward::Percent(rate) if *rate < Rate::from_percent(1));
+    tiny.then(|| "it takes less than 1% off: for 20%, write 20 and not 0.2".to_owned())
+}
+
+fn fixed_offset_zone(zone: &str) -> Option<String> {
+    let name = zone.to_ascii_uppercase();
+    let fixed =
+        ["EST", "MST", "HST", "GMT"].contains(&name.as_str()) || name.starts_with("ETC/GMT");
+    fixed.then(|| {
+        format!(
+            "the zone {zone} has no daylight saving time: name a city, such as America/New_York"
+        )
+    })
+}

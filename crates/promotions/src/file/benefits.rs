@@ -1,0 +1,502 @@
+//! Parses a promotion's benefits.
+
+use std::collections::BTreeMap;
+
+use catalog::ItemId;
+
+use super::promotion::{COUNT_MAX, ID_CHARS_MAX};
+use super::reader::{Keys, Reader};
+use super::selectors::EmptySelector;
+use crate::tree::{Node, Value};
+use crate::{Benefit, BenefitKind, FileReward, PointsBasis, RewardedUnits, Selector, SetPart};
+
+/// The maximum number of units in a set, or in one part of a set.
+const SET_UNITS_MAX: u32 = 1000;
+/// The maximum number of parts in a set, and of tiers or steps in a promotion.
+pub(super) const PARTS_MAX: usize = 12;
+/// The maximum number of benefits in a promotion.
+const BENEFITS_MAX: usize = 16;
+
+/// The keys that define a benefit, either directly in a promotion or in an entry of `gives`.
+const BENEFIT_KEYS: [&str; 17] = [
+    "percent_off",
+    "amount_off",
+    "price",
+    "steps",
+    "n_for",
+    "cheapest",
+    "dearest",
+    "set",
+    "different",
+    "total_percent_off",
+    "total_amount_off",
+    "total_steps",
+    "prices",
+    "points",
+    "points_per",
+    "points_times",
+    "next_coupon",
+];
+
+impl Reader<'_> {
+    /// Finds the table's benefit key. Exactly one must be present.
+    fn kind<'v>(&mut self, keys: &mut Keys<'v>) -> Option<(&'static str, &'v Node)> {
+        let mut given: Vec<(&'static str, &Node)> = Vec::new();
+        for kind in BENEFIT_KEYS {
+            given.extend(keys.take(kind).map(|node| (kind, node)));
+        }
+        match given.as_slice() {
+            [one] => Some(*one),
+            [] if keys.has_typo_for(&BENEFIT_KEYS) => None,
+            [] => {
+                let (last, others) = BENEFIT_KEYS.split_last()?;
+                let hint = format!("write {} or {last}", others.join(", "));
+                self.problem(keys.at, "no discount or reward is specified", hint);
+                None
+            }
+            _ => {
+                let hint = "keep one, or put each in its own [[promotion.gives]] entry";
+                self.problem(keys.at, "more than one benefit is specified", hint);
+                None
+            }
+        }
+    }
+
+    /// Parses a promotion's benefits: either a single one written inline, or a `gives` list.
+    pub(super) fn benefits(&mut self, keys: &mut Keys<'_>) -> Option<Vec<Benefit>> {
+        let Some(node) = keys.take("gives") else {
+            let what = self.benefit_kind(keys);
+            return self.apply_matching(keys, what, &[]);
+        };
+        let hint = "start each entry with a [[promotion.gives]] line";
+        let entries = self.array(node, hint)?;
+        if entries.is_empty() || entries.len() > BENEFITS_MAX {
+            let hint = format!("write 1 to {BENEFITS_MAX} entries");
+            self.problem(node.at, "gives has the wrong number of entries", hint);
+            return None;
+        }
+        let mut gives = Vec::with_capacity(entries.len());
+        for entry in entries {
+            let mut keys = self.table(entry, "each entry of gives must be a table", hint)?;
+            let what = self.benefit_kind(&mut keys);
+            let needs = self.needs(&mut keys);
+            let matched = self.apply_matching(&mut keys, what, &needs);
+            keys.finish(self);
+            gives.extend(matched?);
+        }
+        Some(gives)
+    }
+
+    fn benefit_kind(&mut self, keys: &mut Keys<'_>) -> Option<BenefitKind> {
+        let Some((kind, node)) = self.kind(keys) else {
+            // Consume the selector keys so that they are not reported as unknown.
+            self.selector(keys, EmptySelector::SelectsNothing);
+            return None;
+        };
+        match kind {
+            "percent_off" | "amount_off" | "price" => {
+                let selector = self.required_selector(keys);
+                let steps = vec![(1, self.reward(kind, node)?)];
+                let selector = selector?;
+                Some(BenefitKind::Unit { selector, steps })
+            }
+            "steps" => {
+                let selector = self.required_selector(keys);
+                let steps = self.steps(node);
+                Some(BenefitKind::Unit {
+                    selector: selector?,
+                    steps: steps?,
+                })
+            }
+            "n_for" => {
+                let selector = self.required_selector(keys)?;
+                self.n_for(node, selector)
+            }
+            "cheapest" | "dearest" => {
+                let selector = self.required_selector(keys);
+                self.of_every(node, selector?, kind)
+            }
+            "set" => self.set(node),
+            "different" => {
+                let selector = self.required_selector(keys)?;
+                let tiers = self.different(node)?;
+                Some(BenefitKind::Different { selector, tiers })
+            }
+            "total_percent_off" | "total_amount_off" | "total_steps" => {
+                self.total(keys, kind, node)
+            }
+            "prices" => self.prices(node),
+            "points" => self
+                .integer(node, "number of points", (1, 1_000_000_000))
+                .map(BenefitKind::Points),
+            "points_per" => {
+                let selector = self.selector(keys, EmptySelector::SelectsEverything);
+                self.points_per(node, selector)
+            }
+            "points_times" => Some(BenefitKind::PointsTimes {
+                selector: self.selector(keys, EmptySelector::SelectsNothing),
+                factor: self.count(node, "factor", 1000)?,
+            }),
+            _ => self.next_coupon(keys, node),
+        }
+    }
+
+    fn next_coupon(&mut self, keys: &mut Keys<'_>, node: &Node) -> Option<BenefitKind> {
+        let selector = self.selector(keys, EmptySelector::SelectsEverything);
+        let (mut per, mut valid_days) = (None, None);
+        let code = if let Some(mut keys) = Keys::of(node) {
+            let code = self.required_text(&mut keys, "code", ID_CHARS_MAX);
+            per = keys.take("per_spend").and_then(|node| self.amount(node));
+            valid_days = keys
+                .take("valid_days")
+                .and_then(|node| self.count(node, "number of days", 3660));
+            keys.finish(self);
+            code?
+        } else {
+            self.text(node, "coupon code", ID_CHARS_MAX)?
+        };
+        Some(BenefitKind::NextCoupon {
+            code,
+            selector,
+            per,
+            valid_days,
+        })
+    }
+
+    fn reward(&mut self, kind: &str, node: &Node) -> Option<FileReward> {
+        match kind {
+            "percent_off" => self.percent(node).map(FileReward::Percent),
+            "amount_off" => self.amount(node).map(FileReward::Amount),
+            _ => self.amount(node).map(FileReward::Price),
+        }
+    }
+
+    /// Parses the reward in a table, if there is one.
+    fn reward_in(&mut self, keys: &mut Keys<'_>, at: usize) -> Option<FileReward> {
+        let mut rewards = Vec::new();
+        for kind in ["percent_off", "amount_off", "price"] {
+            if let Some(node) = keys.take(kind) {
+                rewards.extend(self.reward(kind, node));
+            }
+        }
+        if rewards.len() > 1 {
+            let hint = "write one of percent_off, amount_off and price";
+            self.problem(at, "more than one benefit is specified", hint);
+        }
+        rewards.into_iter().next()
+    }
+
+    fn n_for(&mut self, node: &Node, selector: Selector) -> Option<BenefitKind> {
+        let hint = "write n_for = { units = 3, price = \"5.00\" }";
+        let mut keys = self.table(node, "n_for must be a table", hint)?;
+        let units_node = keys.take("units");
+        let units = units_node.map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+        let price = keys.take("price").map(|node| self.amount(node));
+        keys.finish(self);
+        match (units, price) {
+            (Some(units), Some(price)) => Some(BenefitKind::NFor {
+                selector,
+                units: units?,
+                price: price?,
+            }),
+            (Some(None), None) => None,
+            _ => {
+                self.problem(node.at, "units or price is missing", hint);
+                None
+            }
+        }
+    }
+
+    fn of_every(&mut self, node: &Node, selector: Selector, kind: &str) -> Option<BenefitKind> {
+        let hint = "write { of = 3, units = 1, percent_off = 100 }";
+        let mut keys = self.table(node, "cheapest and dearest must be tables", hint)?;
+        let of = keys
+            .take("of")
+            .map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+        let units = keys
+            .take("units")
+            .map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+        let reward = self.reward_in(&mut keys, node.at);
+        let rewarded = match kind {
+            "dearest" => RewardedUnits::MostExpensive,
+            _ => {
+                let words = [
+                    ("set", RewardedUnits::Cheapest),
+                    ("all", RewardedUnits::CheapestOfAll),
+                ];
+                let among = self.keyword(&mut keys, "among", &words);
+                among.unwrap_or(RewardedUnits::Cheapest)
+            }
+        };
+        keys.finish(self);
+        let Some(of) = of else {
+            self.problem(node.at, "the key 'of' is missing", hint);
+            return None;
+        };
+        let (of, units) = (of?, units.unwrap_or(Some(1))?);
+        if units > of {
+            self.problem(node.at, "units must not be greater than 'of'", hint);
+            return None;
+        }
+        Some(BenefitKind::OfEvery {
+            selector,
+            of,
+            units,
+            reward: reward.unwrap_or(FileReward::Percent(money::Rate::from_percent(100))),
+            rewarded,
+        })
+    }
+
+    fn set(&mut self, node: &Node) -> Option<BenefitKind> {
+        let hint = "write set = { price = \"4.50\", parts = [{ units = 1, items = [\"…\"] }, …] }";
+        let mut keys = self.table(node, "this is not a set", hint)?;
+        let reward = self.reward_in(&mut keys, node.at);
+        let parts_node = keys.take("parts");
+        keys.finish(self);
+        let Some(parts_node) = parts_node else {
+            self.problem(node.at, "the parts are missing", hint);
+            return None;
+        };
+        let entries = self.array(parts_node, hint)?;
+        if entries.is_empty() || entries.len() > PARTS_MAX {
+            let hint = format!("write 1 to {PARTS_MAX} parts");
+            self.problem(parts_node.at, "the set has the wrong number of parts", hint);
+            return None;
+        }
+        let mut parts = Vec::with_capacity(entries.len());
+        for entry in entries {
+            let mut keys = self.table(entry, "this is not a part of a set", hint)?;
+            let units = keys
+                .take("units")
+                .map(|node| self.count(node, "number of units", SET_UNITS_MAX));
+            let reward = self.reward_in(&mut keys, entry.at);
+            let selector = self.required_selector(&mut keys);
+            keys.finish(self);
+            parts.push(SetPart {
+                selector: selector?,
+                units: units.unwrap_or(Some(1))?,
+                reward,
+            });
+        }
+        let rewarded = parts.iter().filter(|part| part.reward.is_some()).count();
+        match (reward.is_some(), rewarded > 0) {
+            (true, false) | (false, true) => Some(BenefitKind::Set { parts, reward }),
+            (false, false) => {
+                let hint = "write a price for the set, or percent_off for one of its parts";
+                self.problem(node.at, "no discount or reward is specified", hint);
+                None
+            }
+            (true, true) => {
+                let hint = "reward the set as a whole or its parts, not both";
+                self.problem(node.at, "more than one benefit is specified", hint);
+                None
+            }
+        }
+    }
+
+    fn different(&mut self, node: &Node) -> Option<Vec<(u32, FileReward)>> {
+        let hint =
+            "write different = [{ titles = 2, percent_off = 5 }], or price instead of percent_off";
+        let mut tiers: Vec<(u32, FileReward)> = Vec::new();
+        for (entry, mut keys) in self.tables(node, hint)? {
+            let titles = keys
+                .take("titles")
+                .map(|node| self.count(node, "number of titles", 64));
+            let mut reward = |kind: &'static str| {
+                let node = keys.take(kind)?;
+                Some(self.reward(kind, node))
+            };
+            let rewards = [reward("percent_off"), reward("price")];
+            keys.finish(self);
+            let reward = match rewards {
+                [Some(reward), None] | [None, Some(reward)] => reward,
+                [None, None] => {
+                    self.problem(entry.at, "percent_off or price is missing", hint);
+                    return None;
+                }
+                [Some(_), Some(_)] => {
+                    self.problem(entry.at, "more than one benefit is specified", hint);
+                    return None;
+                }
+            };
+            let Some(titles) = titles else {
+                self.problem(entry.at, "titles is missing", hint);
+                return None;
+            };
+            tiers.push((titles?, reward?));
+        }
+        self.check_ascending(node, tiers.iter().map(|(titles, _)| i64::from(*titles)))?;
+        Some(tiers)
+    }
+
+    fn steps(&mut self, node: &Node) -> Option<Vec<(u32, FileReward)>> {
+        let hint = "write steps = [{ units = 3, percent_off = 10 }]";
+        let mut steps = Vec::new();
+        for (entry, mut keys) in self.tables(node, hint)? {
+            let units = keys
+                .take("units")
+                .map(|node| self.count(node, "number of units", COUNT_MAX));
+            let reward = self.reward_in(&mut keys, entry.at);
+            keys.finish(self);
+            let (Some(units), Some(reward)) = (units, reward) else {
+                self.problem(entry.at, "units or percent_off is missing", hint);
+                return None;
+            };
+            steps.push((units?, reward));
+        }
+        self.check_ascending(node, steps.iter().map(|(units, _)| i64::from(*units)))?;
+        Some(steps)
+    }
+
+    fn total(&mut self, keys: &mut Keys<'_>, kind: &str, node: &Node) -> Option<BenefitKind> {
+        let selector = self.selector(keys, EmptySelector::SelectsEverything);
+        let per = keys.take("per_spend").map(|node| self.amount(node));
+        let tax = self.tax_basis(keys);
+        let steps = match kind {
+            "total_percent_off" => vec![(None, FileReward::Percent(self.percent(node)?))],
+            "total_amount_off" => vec![(None, FileReward::Amount(self.amount(node)?))],
+            _ => self.total_steps(node)?,
+        };
+        if per.is_some() && kind != "total_amount_off" {
+            let hint = "use per_spend together with total_amount_off";
+            self.problem(node.at, "per_spend only works with a fixed amount", hint);
+            return None;
+        }
+        Some(BenefitKind::Total {
+            selector,
+            steps,
+            per: per.map_or(Some(None), |per| per.map(Some))?,
+            tax,
+        })
+    }
+
+    fn total_steps(&mut self, node: &Node) -> Option<Vec<(Option<crate::FileAmount>, FileReward)>> {
+        let hint = "write total_steps = [{ spend = \"50.00\", amount_off = \"5.00\" }]";
+        let mut steps = Vec::new();
+        for (entry, mut keys) in self.tables(node, hint)? {
+            let spend = keys.take("spend").map(|node| self.amount(node));
+            let reward = self.reward_in(&mut keys, entry.at);
+            keys.finish(self);
+            match (spend, reward) {
+                (Some(spend), Some(reward @ (FileReward::Percent(_) | FileReward::Amount(_)))) => {
+                    steps.push((Some(spend?), reward));
+                }
+                _ => {
+                    self.problem(
+                        entry.at,
+                        "spend, percent_off or amount_off is missing",
+                        hint,
+                    );
+                    return None;
+                }
+            }
+        }
+        Some(steps)
+    }
+
+    /// Parses a list of tables.
+    pub(super) fn tables<'v>(
+        &mut self,
+        node: &'v Node,
+        hint: &str,
+    ) -> Option<Vec<(&'v Node, Keys<'v>)>> {
+        let entries = self.array(node, hint)?;
+        if entries.is_empty() || entries.len() > PARTS_MAX {
+            let hint = format!("write 1 to {PARTS_MAX} entries");
+            self.problem(node.at, "the list has the wrong number of entries", hint);
+            return None;
+        }
+        let mut tables = Vec::with_capacity(entries.len());
+        for entry in entries {
+            tables.push((entry, self.table(entry, "this is not a step", hint)?));
+        }
+        Some(tables)
+    }
+
+    fn check_ascending(&mut self, node: &Node, mut steps: impl Iterator<Item = i64>) -> Option<()> {
+        let mut last = steps.next()?;
+        for step in steps {
+            if step <= last {
+                self.problem(
+                    node.at,
+                    "the steps are not in ascending order",
+                    "write the smallest first",
+                );
+                return None;
+            }
+            last = step;
+        }
+        Some(())
+    }
+
+    fn prices(&mut self, node: &Node) -> Option<BenefitKind> {
+        let hint = "write prices = { \"10234\" = \"1.99\", \"10235\" = [{ units = 10, price = \"1.80\" }] }";
+        let mut keys = self.table(node, "this is not a price list", hint)?;
+        let mut prices = BTreeMap::new();
+        for (item, node) in keys.rest() {
+            let breaks = match &node.value {
+                Value::List(_) => self.price_breaks(node, hint)?,
+                _ => vec![(1, self.amount(node)?)],
+            };
+            prices.insert(ItemId(item.to_owned()), breaks);
+        }
+        if prices.is_empty() {
+            self.problem(node.at, "no items are selected", hint);
+            return None;
+        }
+        Some(BenefitKind::Prices(prices))
+    }
+
+    fn price_breaks(&mut self, node: &Node, hint: &str) -> Option<Vec<(u32, crate::FileAmount)>> {
+        let mut breaks = Vec::new();
+        for (entry, mut keys) in self.tables(node, hint)? {
+            let units = keys
+                .take("units")
+                .map(|node| self.count(node, "number of units", COUNT_MAX));
+            let price = keys.take("price").map(|node| self.amount(node));
+            keys.finish(self);
+            let (Some(units), Some(price)) = (units, price) else {
+                self.problem(entry.at, "units or price is missing", hint);
+                return None;
+            };
+            breaks.push((units?, price?));
+        }
+        self.check_ascending(node, breaks.iter().map(|(units, _)| i64::from(*units)))?;
+        Some(breaks)
+    }
+
+    fn points_per(&mut self, node: &Node, selector: Selector) -> Option<BenefitKind> {
+        let hint =
+            "write points_per = { points = 1, spend = \"1.00\" }, or units = 1 in place of spend";
+        let mut keys = self.table(node, "points_per must be a table", hint)?;
+        let points = keys
+            .take("points")
+            .map(|node| self.integer(node, "number of points", (1, 1_000_000)));
+        let spend = keys.take("spend").map(|node| self.amount(node));
+        let units = keys
+            .take("units")
+            .map(|node| self.count(node, "number of units", COUNT_MAX));
+        keys.finish(self);
+        let every = match (spend, units) {
+            (Some(spend), None) => spend.map(PointsBasis::Spend),
+            (None, Some(units)) => units.map(PointsBasis::Units),
+            (None, None) => {
+                self.problem(node.at, "spend or units is missing", hint);
+                return None;
+            }
+            (Some(_), Some(_)) => {
+                self.problem(node.at, "spend and units cannot be combined", hint);
+                return None;
+            }
+        };
+        let Some(points) = points else {
+            self.problem(node.at, "points is missing", hint);
+            return None;
+        };
+        Some(BenefitKind::PointsPer {
+            selector,
+            points: points?,
+            every: every?,
+        })
+    }
+}

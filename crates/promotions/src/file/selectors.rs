@@ -1,0 +1,178 @@
+//! Parses selectors (the items that a promotion applies to) and basket requirements.
+
+use catalog::{DepartmentId, ItemId};
+use money::{Quantity, Unit};
+
+use super::promotion::{COUNT_MAX, NAME_CHARS_MAX};
+use super::reader::{Keys, Reader};
+use crate::tree::Node;
+use crate::{Measure, PriceBasis, Requirement, Selector, TaxBasis};
+
+/// Determines whether an empty selector matches everything.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum EmptySelector {
+    SelectsNothing,
+    SelectsEverything,
+}
+
+impl Reader<'_> {
+    pub(super) fn required_selector(&mut self, keys: &mut Keys<'_>) -> Option<Selector> {
+        let at = keys.at;
+        let selector = self.selector(keys, EmptySelector::SelectsNothing);
+        if selector.is_empty() {
+            let hint = "name items, departments, brands or attributes, or write everything = true";
+            if !keys.has_typo_for(&["items", "departments", "brands", "everything"]) {
+                self.problem(at, "no items are selected", hint);
+            }
+            return None;
+        }
+        Some(selector)
+    }
+
+    pub(super) fn selector(&mut self, keys: &mut Keys<'_>, everything: EmptySelector) -> Selector {
+        let has_empty_list = ["items", "departments", "brands"]
+            .iter()
+            .any(|key| keys.has_empty_list(key));
+        let mut selector = Selector {
+            items: self.names(keys, "items", ItemId),
+            departments: self.names(keys, "departments", DepartmentId),
+            brands: self.names(keys, "brands", |brand| brand),
+            ..Selector::default()
+        };
+        let excluded = self.names(keys, "exclude_items", ItemId);
+        if !excluded.is_empty() {
+            selector.except = Some(Box::new(Selector {
+                items: excluded,
+                ..Selector::default()
+            }));
+        }
+        let words = [("any", false), ("all", true)];
+        selector.all = self.keyword(keys, "match", &words).unwrap_or_default();
+        selector.everything = self.boolean(keys, "everything");
+        selector.fees = self.boolean(keys, "fees");
+        selector.full_price = self.boolean(keys, "full_price");
+        selector.price_from = keys.take("price_from").and_then(|node| self.amount(node));
+        selector.price_to = keys.take("price_to").and_then(|node| self.amount(node));
+        if let Some(node) = keys.take("attributes") {
+            self.attributes(node, &mut selector);
+        }
+        if let Some(node) = keys.take("except") {
+            let hint = "write except = { items = [\"…\"] }";
+            if let Some(mut keys) = self.table(node, "this is not a selection", hint) {
+                let mut except = self.selector(&mut keys, EmptySelector::SelectsNothing);
+                keys.finish(self);
+                if except.full_price {
+                    let hint = "write full_price = true outside of except";
+                    self.problem(node.at, "full_price cannot be used inside except", hint);
+                }
+                let excluded = selector.except.take();
+                except
+                    .items
+                    .extend(excluded.into_iter().flat_map(|excluded| excluded.items));
+                selector.except = Some(Box::new(except));
+            }
+        }
+        if selector.is_empty() && everything == EmptySelector::SelectsEverything {
+            if has_empty_list {
+                let hint = "add at least one name, or omit the list to select everything";
+                self.problem(keys.at, "the selection list is empty", hint);
+            }
+            selector.everything = true;
+        }
+        selector
+    }
+
+    fn attributes(&mut self, node: &Node, selector: &mut Selector) {
+        let hint = "write attributes = { size = [\"1l\"] }";
+        let Some(mut keys) = self.table(node, "these are not attributes", hint) else {
+            return;
+        };
+        for (name, node) in keys.rest() {
+            let mut values = std::collections::BTreeSet::new();
+            for entry in self.array(node, hint).unwrap_or_default() {
+                values.extend(self.text(entry, "value", NAME_CHARS_MAX));
+            }
+            selector.attributes.insert(name.to_owned(), values);
+        }
+    }
+
+    pub(super) fn needs(&mut self, keys: &mut Keys<'_>) -> Vec<Requirement> {
+        let hint = "write needs = [{ units = 3, departments = [\"…\"] }]";
+        self.needs_of(keys, "needs", hint)
+    }
+
+    fn needs_of(&mut self, keys: &mut Keys<'_>, key: &'static str, hint: &str) -> Vec<Requirement> {
+        let tables = keys.take(key).and_then(|node| self.tables(node, hint));
+        let tables = tables.unwrap_or_default().into_iter();
+        tables
+            .filter_map(|(entry, keys)| self.need(entry, keys, hint))
+            .collect()
+    }
+
+    fn need(&mut self, entry: &Node, mut keys: Keys<'_>, hint: &str) -> Option<Requirement> {
+        let measures = [
+            "units",
+            "distinct",
+            "kilograms",
+            "pounds",
+            "spend",
+            "spend_over",
+        ];
+        let mut stated: Vec<(&str, &Node)> = Vec::new();
+        for measure in measures {
+            stated.extend(keys.take(measure).map(|node| (measure, node)));
+        }
+        let or = self.needs_of(
+            &mut keys,
+            "or",
+            "write or = [{ units = 1, items = [\"…\"] }]",
+        );
+        let selector = self.selector(&mut keys, EmptySelector::SelectsEverything);
+        let spends = stated
+            .iter()
+            .any(|(measure, _)| measure.starts_with("spend"));
+        let (mut of, mut tax) = (PriceBasis::List, TaxBasis::AsPriced);
+        if spends {
+            of = self.price_basis(&mut keys).unwrap_or(PriceBasis::List);
+            tax = self.tax_basis(&mut keys);
+        }
+        keys.finish(self);
+        let [(measure, node)] = stated.as_slice() else {
+            self.problem(entry.at, "the required quantity or spend is missing", hint);
+            return None;
+        };
+        let measure = match *measure {
+            "units" => Measure::Units(self.count(node, "number of units", COUNT_MAX)?),
+            "distinct" => Measure::Distinct(self.count(node, "number of items", COUNT_MAX)?),
+            "kilograms" => Measure::Weight(self.weight(node, Unit::Kilogram)?),
+            "pounds" => Measure::Weight(self.weight(node, Unit::Pound)?),
+            measure => Measure::Spend {
+                amount: self.amount(node)?,
+                over: measure == "spend_over",
+                of,
+                tax,
+            },
+        };
+        Some(Requirement {
+            selector,
+            measure,
+            or,
+        })
+    }
+
+    /// Parses whether amounts include tax. By default, they follow the items' prices.
+    pub(super) fn tax_basis(&mut self, keys: &mut Keys<'_>) -> TaxBasis {
+        let words = [("net", TaxBasis::Net), ("gross", TaxBasis::Gross)];
+        self.keyword(keys, "tax", &words).unwrap_or_default()
+    }
+
+    fn weight(&mut self, node: &Node, unit: Unit) -> Option<Quantity> {
+        let hint = "write a number such as 1.5";
+        let text = self.number(node, hint)?;
+        let weight = Quantity::parse(&text, unit).ok();
+        if weight.is_none() {
+            self.problem(node.at, "this is not a weight", hint);
+        }
+        weight
+    }
+}

@@ -1,0 +1,108 @@
+//! Reconstructs the chosen sets from the choices of a label-setting search.
+
+use std::cmp::Reverse;
+
+use super::units::Unit;
+use super::{
+    LAST_TITLE_WORD, OPEN_WORDS, OfferKind, OfferModel, TITLE_MASK_WORD, TITLES_WORD, VALUE_WORD,
+};
+use crate::solver::ChosenSet;
+
+/// The state words of an open distinct-item set, and its units.
+type OpenSet = ([i64; OPEN_WORDS], Vec<(usize, usize)>);
+
+/// Rebuilds the sets of one offer from the choices.
+pub(super) struct SetBuilder<'g> {
+    rules: &'g OfferModel,
+    /// The units of the open set, by part. A part may already hold units for a later set.
+    parts: Vec<Vec<usize>>,
+    /// The open distinct-item sets.
+    open: Vec<OpenSet>,
+    done: Vec<ChosenSet>,
+}
+
+impl<'g> SetBuilder<'g> {
+    pub fn new(rules: &'g OfferModel) -> SetBuilder<'g> {
+        let (parts, open) = match &rules.kind {
+            OfferKind::Parts { parts, .. } => (parts.len(), 0),
+            OfferKind::Cheapest { .. } => (1, 0),
+            OfferKind::Different { open, .. } => (0, *open),
+        };
+        SetBuilder {
+            rules,
+            parts: vec![Vec::new(); parts],
+            open: vec![([0; OPEN_WORDS], Vec::new()); open],
+            done: Vec::new(),
+        }
+    }
+
+    pub fn forget_last_title(&mut self, kind: &Unit) {
+        for (words, _) in &mut self.open {
+            if words[LAST_TITLE_WORD] != kind.title + 1 {
+                words[LAST_TITLE_WORD] = 0;
+            }
+        }
+        self.open.sort_by_key(|(words, _)| Reverse(*words));
+    }
+
+    pub fn add(&mut self, unit: (usize, usize), kind: &Unit, open: Option<usize>) {
+        match (&self.rules.kind, open) {
+            (OfferKind::Different { all, .. }, Some(open)) => {
+                let (words, units) = &mut self.open[open];
+                words[TITLES_WORD] += 1;
+                words[VALUE_WORD] += kind.value;
+                words[LAST_TITLE_WORD] = kind.title + 1;
+                words[TITLE_MASK_WORD] |= kind.bit;
+                units.push(unit);
+                if words[TITLES_WORD] == *all as i64 {
+                    *words = [0; OPEN_WORDS];
+                    self.done.push(ChosenSet {
+                        offer: self.rules.index,
+                        units: std::mem::take(units),
+                    });
+                }
+                self.open.sort_by_key(|(words, _)| Reverse(*words));
+            }
+            (OfferKind::Parts { parts, .. }, _) => {
+                let needed: Vec<usize> = parts.iter().map(|(units, _)| *units as usize).collect();
+                self.add_to_part(unit, &needed);
+            }
+            (OfferKind::Cheapest { of, .. }, _) => self.add_to_part(unit, &[*of as usize]),
+            (OfferKind::Different { .. }, None) => {}
+        }
+    }
+
+    fn add_to_part(&mut self, (member, part): (usize, usize), needed: &[usize]) {
+        self.parts[part].push(member);
+        if self
+            .parts
+            .iter()
+            .zip(needed)
+            .any(|(there, needed)| there.len() < *needed)
+        {
+            return;
+        }
+        let mut units = Vec::new();
+        for (part, needed) in needed.iter().enumerate() {
+            units.extend(
+                self.parts[part]
+                    .drain(..needed)
+                    .map(|member| (member, part)),
+            );
+        }
+        self.done.push(ChosenSet {
+            offer: self.rules.index,
+            units,
+        });
+    }
+
+    pub fn finish(self) -> Vec<ChosenSet> {
+        let mut done = self.done;
+        let open = self.open.into_iter().filter(|(_, units)| !units.is_empty());
+        done.extend(open.map(|(_, units)| ChosenSet {
+            offer: self.rules.index,
+            units,
+        }));
+        done
+    }
+}

@@ -1,0 +1,171 @@
+//! Solves a few offers that share units, provided that `single_offer` can solve each by itself.
+//!
+//! Units get prices, and each offer independently finds its best sets at those prices. The gains of these
+//! sets plus the total price of all units are an upper bound on the total gain (a Lagrangian relaxation of
+//! the unit counts). Prices rise for units in short supply and fall for the others (subgradient method),
+//! which lowers the bound. To get a feasible solution, the offers take turns choosing from the remaining
+//! units at those prices. If that solution reaches the bound, it is optimal.
+
+use super::presolve::OfferBounds;
+use super::single_offer::{self, ScoredSets, Supply};
+use super::{SetOffer, UnitKind, WorkBudget, gain_of};
+
+/// The fixed-point scale of prices and the bound: the number of subdivisions of one minor unit.
+const SCALE: i64 = 1 << 8;
+/// The maximum number of subgradient iterations.
+const ITERATIONS_MAX: u32 = 60;
+/// The number of iterations without a better bound after which the step is halved.
+const PATIENCE: u32 = 4;
+const FULL_STEP: i64 = 64;
+/// Larger unit prices are left to other solvers, so that no product overflows.
+const VALUE_MAX: i64 = 1 << 32;
+
+pub(super) struct SearchResult {
+    /// A solution that beats the incumbent, if one was found.
+    pub better: Option<ScoredSets>,
+    /// Whether the best known solution is proven optimal.
+    pub proven: bool,
+}
+
+/// The solution of the relaxed problem: the sets that each offer takes at the current prices.
+struct Relaxation {
+    /// The upper bound, including the total price of the units, scaled by `SCALE`.
+    bound: i64,
+    sets: Vec<ScoredSets>,
+    /// Supply minus demand for each kind. Negative if the offers want more units than exist.
+    surplus: Vec<i64>,
+}
+
+struct Offers<'o> {
+    kinds: &'o [UnitKind],
+    counts: &'o [u32],
+    offers: &'o [SetOffer],
+    component: &'o [usize],
+    worth: &'o OfferBounds,
+}
+
+/// Tries to beat `incumbent`. Returns `None` if `single_offer` cannot solve one of the offers.
+pub(super) fn best(
+    (kinds, counts, worth): (&[UnitKind], &[u32], &OfferBounds),
+    offers: &[SetOffer],
+    component: &[usize],
+    mut incumbent: i64,
+    work: &mut WorkBudget,
+) -> Option<SearchResult> {
+    if kinds.iter().any(|kind| kind.value > VALUE_MAX) {
+        return None;
+    }
+    let offers = Offers {
+        kinds,
+        counts,
+        offers,
+        component,
+        worth,
+    };
+    let mut found = SearchResult {
+        better: None,
+        proven: false,
+    };
+    let mut prices = vec![0; kinds.len()];
+    let mut bound = i64::MAX;
+    let (mut step, mut waited) = (FULL_STEP, 0);
+    for _ in 0..ITERATIONS_MAX {
+        let relaxation = offers.relaxation(&prices, work)?;
+        if let Some((gain, sets)) = offers.make_feasible(&relaxation, &prices, work)
+            && gain > incumbent
+        {
+            incumbent = gain;
+            found.better = Some((gain, sets));
+        }
+        if relaxation.bound < bound {
+            (bound, waited) = (relaxation.bound, 0);
+        } else if waited == PATIENCE {
+            (step, waited) = (step / 2, 0);
+        } else {
+            waited += 1;
+        }
+        if bound < (incumbent + 1) * SCALE {
+            found.proven = true;
+            break;
+        }
+        let mut surplus = relaxation.surplus;
+        for (surplus, price) in surplus.iter_mut().zip(&prices) {
+            // Prices must not become negative.
+            if *price == 0 {
+                *surplus = (*surplus).min(0);
+            }
+        }
+        let norm: i64 = surplus.iter().map(|surplus| surplus * surplus).sum();
+        if norm == 0 || step == 0 || work.left() == 0 {
+            break;
+        }
+        let step_size = (relaxation.bound - incumbent * SCALE) / FULL_STEP * step / norm;
+        for (price, surplus) in prices.iter_mut().zip(&surplus) {
+            *price = (*price - step_size * surplus).max(0);
+        }
+    }
+    Some(found)
+}
+
+impl Offers<'_> {
+    fn best_of(
+        &self,
+        offer: usize,
+        left: &[u32],
+        prices: &[i64],
+        work: &mut WorkBudget,
+    ) -> Option<ScoredSets> {
+        let supply = Supply {
+            kinds: self.kinds,
+            left,
+            multipliers: Some((prices, SCALE)),
+        };
+        let eligible = &self.worth.eligible[offer];
+        single_offer::best(supply, (offer, &self.offers[offer]), eligible, work)
+    }
+
+    fn relaxation(&self, prices: &[i64], work: &mut WorkBudget) -> Option<Relaxation> {
+        let worth = self.counts.iter().zip(prices);
+        let mut relaxation = Relaxation {
+            bound: worth.map(|(count, price)| i64::from(*count) * price).sum(),
+            sets: Vec::with_capacity(self.component.len()),
+            surplus: self.counts.iter().map(|count| i64::from(*count)).collect(),
+        };
+        for &offer in self.component {
+            let (gain, sets) = self.best_of(offer, self.counts, prices, work)?;
+            relaxation.bound += gain;
+            let units = sets.iter().flat_map(|set| &set.units);
+            units.for_each(|(kind, _)| relaxation.surplus[*kind] -= 1);
+            relaxation.sets.push((gain, sets));
+        }
+        Some(relaxation)
+    }
+
+    /// Builds a feasible solution from the relaxed one. The offer with the largest gain chooses first, and
+    /// each later offer chooses from the remaining units. The returned gain is in minor units.
+    fn make_feasible(
+        &self,
+        relaxation: &Relaxation,
+        prices: &[i64],
+        work: &mut WorkBudget,
+    ) -> Option<ScoredSets> {
+        let mut order: Vec<usize> = (0..self.component.len()).collect();
+        order.sort_by_key(|at| (-relaxation.sets[*at].0, *at));
+        let mut left = self.counts.to_vec();
+        let fits = relaxation.surplus.iter().all(|surplus| *surplus >= 0);
+        let (mut gain, mut chosen) = (0, Vec::new());
+        for at in order {
+            let offer = self.component[at];
+            let sets = match fits || chosen.is_empty() {
+                true => relaxation.sets[at].1.clone(),
+                false => self.best_of(offer, &left, prices, work)?.1,
+            };
+            for set in &sets {
+                gain += gain_of(set, self.kinds, self.offers);
+                set.units.iter().for_each(|(kind, _)| left[*kind] -= 1);
+            }
+            chosen.extend(sets);
+        }
+        Some((gain, chosen))
+    }
+}

@@ -1,0 +1,108 @@
+//! Tests the messages that a merchandiser gets for typical mistakes.
+
+use money::Currency;
+use promotions::{CheckItem, PromotionFile, check};
+
+use crate::common::usd;
+
+#[track_caller]
+fn check_messages(keys: &str, expected: &[&str]) {
+    let lager = CheckItem {
+        item: "lager".into(),
+        department: "beer-wine".into(),
+        brand: None,
+        price: usd(1299),
+        cost: None,
+        floor: None,
+        attributes: Default::default(),
+        fee: false,
+    };
+    let text = format!(
+        "schema = 1\n[[promotion]]\nid = 'a'\nname = 'a'\n{}",
+        keys.replace("; ", "\n")
+    );
+    let messages: Vec<String> = match PromotionFile::parse(&text) {
+        Ok(file) => check(&file, Currency::USD, &[lager])
+            .iter()
+            .map(ToString::to_string)
+            .collect(),
+        Err(problems) => problems.iter().map(ToString::to_string).collect(),
+    };
+    assert_eq!(messages.len(), expected.len(), "{messages:?}");
+    assert!(
+        messages
+            .iter()
+            .zip(expected)
+            .all(|(messages, part)| messages.contains(part)),
+        "{messages:?}"
+    );
+}
+
+#[test]
+fn every_unknown_name_is_reported() {
+    check_messages("percent_off = 5; departments = ['Beer & Wine']", &[]);
+    check_messages(
+        "total_percent_off = 5; except = { items = ['99999'], brands = ['Fizz'] }",
+        &["brand 'Fizz'", "item '99999'"],
+    );
+    check_messages(
+        "points = 5; needs = [{ units = 1, departments = ['Produce'] }]",
+        &["department 'Produce'"],
+    );
+    check_messages(
+        "prices = { ale = 1 }; who.bought.items = ['stout']",
+        &["item 'ale'", "item 'stout'"],
+    );
+}
+
+#[test]
+fn common_mistakes_get_helpful_hints() {
+    check_messages(
+        "total_percent_off = 5; exclude = ['lager']",
+        &["did you mean except?"],
+    );
+    check_messages(
+        "discount = 20; everything = true",
+        &["did you mean percent_off?"],
+    );
+    check_messages(
+        "percent_off = 20; category = ['a']",
+        &["did you mean departments?"],
+    );
+    check_messages(
+        "n_for = { units = 3, price = 2 }; everything = true",
+        &["3 for 2.00?"],
+    );
+    check_messages(
+        "n_for = { units = 3, price = '2.00' }; everything = true",
+        &[],
+    );
+    check_messages("points = 1; coupon = “BIG SALE”", &["typographic quotes"]);
+    check_messages("points = 1; zone = 'EST'", &["no daylight saving time"]);
+    check_messages("total_percent_off = 0.2", &["less than 1%"]);
+}
+
+#[test]
+fn valid_but_misleading_values_are_reported() {
+    check_messages(
+        "total_percent_off = 10; items = []",
+        &["the selection list is empty"],
+    );
+    check_messages(
+        "total_percent_off = 2; tender = 'Credit Card'",
+        &["did you mean 'card'"],
+    );
+    check_messages(
+        "total_percent_off = 2; tender = 'giftcard'",
+        &["did you mean 'gift-card'"],
+    );
+    check_messages("total_percent_off = 2; tender = 'Cash'", &[]);
+    check_messages(
+        "total_percent_off = 2; funded_by = 'manufactuer'",
+        &["did you mean 'manufacturer'"],
+    );
+    check_messages(
+        "items = ['lager']; steps = [{ units = 3, percent_off = 20 }, { units = 5, percent_off = 10 }]",
+        &["gets 10% off instead of 20%"],
+    );
+}

@@ -1,0 +1,820 @@
+//! A test fixture: a small store with one register. The same data is also in `tests/shop`, as files that a
+//! real lane can import. Commands use the syntax of `testkit::syntax`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use catalog::{
+    Attributes, BookVersion, Customer, CustomerDetail, CustomerId, Department, DepartmentId,
+    Employee, EmployeeId, Import, Item, ItemCode, ItemId, KitChoice, KitPart, PriceSince, Recall,
+    Record, Reference, Role, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart,
+    TaxThreshold, Tier,
+};
+use money::{Currency, Money, Quantity, Rate, Unit};
+use promotions::{CompiledBook, PromotionFile};
+use sale::{
+    BusinessDay, Cart, CartId, Command, Context, DecideError, Event, LaneAtClose, LaneId,
+    LocalTime, Lookups, Need, PriceCheck, PromotionUses, PurchaseHistory, Receipt, ReceiptCode,
+    Refusal, Register, Reservations, SoldReceipt, StoreId, StoreQueries, Totals, account_key,
+    decide, evolve, handle_card_response, handle_offline_charge, points_key, price, price_check,
+    refusal_events,
+};
+use testkit::syntax::{command, offline_charge_response, terminal_response};
+
+pub const LANE: LaneId = LaneId([0xa0; 16]);
+/// The store's mark is `K7QF`.
+pub const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
+
+const PROMOTIONS: &str = include_str!("../shop/promotions.toml");
+
+/// The store's reference data as import files.
+const FILES: [&str; 6] = [
+    include_str!("../shop/taxes.csv"),
+    include_str!("../shop/departments.csv"),
+    include_str!("../shop/items.csv"),
+    include_str!("../shop/employees.csv"),
+    include_str!("../shop/customers.csv"),
+    include_str!("../shop/recalls.csv"),
+];
+
+pub fn usd(minor: i64) -> Money {
+    Money::from_minor(minor, Currency::USD)
+}
+
+pub fn at(second: u64) -> LocalTime {
+    LocalTime {
+        // 2026-11-27 05:00 local time.
+        unix_ms: 1_795_773_600_000 + second * 1000,
+        offset_minutes: -300,
+    }
+}
+
+/// The store's reference data.
+pub struct TestCatalog {
+    pub version: BookVersion,
+    pub items: Vec<Item>,
+    pub settings: Settings,
+    /// Employees who no longer work at the store.
+    pub former_employees: BTreeSet<EmployeeId>,
+}
+
+fn item(id: &str, code: &str, unit: Unit, minor: i64, tax: &str) -> Item {
+    Item {
+        id: ItemId::from(id),
+        description: id.to_owned(),
+        department: DepartmentId::from("grocery"),
+        brand: None,
+        sold_by: unit,
+        price: usd(minor),
+        earlier_prices: Vec::new(),
+        price_since: BookVersion(1),
+        tax: TaxId::from(tax),
+        age_min: None,
+        deposit: None,
+        codes: vec![ItemCode::parse(code).unwrap()],
+        selling: Default::default(),
+    }
+}
+
+/// Creates a food item with an internal code and custom selling rules.
+fn special_item(
+    id: &str,
+    unit: Unit,
+    minor: i64,
+    configure: impl FnOnce(&mut SellingOptions),
+) -> Item {
+    let mut item = item(id, &format!("i:{id}"), unit, minor, "food");
+    configure(&mut item.selling);
+    item
+}
+
+fn kit_part(item: &str, milli: i64) -> KitPart {
+    KitPart {
+        item: item.into(),
+        milli,
+    }
+}
+
+impl TestCatalog {
+    fn new() -> TestCatalog {
+        use Unit::{Each, Kilogram, Pound};
+        let mut wine = item("wine", "96385074", Each, 1200, "standard");
+        wine.age_min = Some(21);
+        wine.department = DepartmentId::from("wine");
+        let mut cola = item("cola", "036000291452", Each, 150, "standard");
+        cola.deposit = Some(usd(25));
+        let mut bread = item("bread", "i:bread", Each, 300, "food");
+        bread.price_since = BookVersion(5);
+        bread.earlier_prices = vec![PriceSince {
+            since: BookVersion(1),
+            price: usd(280),
+        }];
+        TestCatalog {
+            version: BookVersion(5),
+            settings: Settings {
+                store_name: "Corner shop".to_owned(),
+                ..Settings::default()
+            },
+            former_employees: BTreeSet::new(),
+            items: vec![
+                item("milk", "4006381333931", Each, 199, "standard"),
+                item("bananas", "4011", Kilogram, 129, "food"),
+                item("ham", "e:12345", Kilogram, 899, "food"),
+                item("yogurt", "i:yogurt", Each, 100, "food"),
+                item("book", "i:book", Each, 1070, "vat"),
+                item("gold", "i:gold", Each, 500_000_000_000, "food"),
+                item("soup", "i:soup", Each, 100, "food"),
+                item("pen", "i:pen", Each, 101, "local"),
+                item("shirt", "i:shirt", Each, 6000, "clothes"),
+                item("coat", "i:coat", Each, 12000, "clothes"),
+                item("ring", "i:ring", Each, 20000, "luxury"),
+                item("laptop", "i:laptop", Each, 80000, "school"),
+                item("maple", "i:maple", Each, 1120, "contained"),
+                special_item("gift", Each, 0, |s| s.open_price = true),
+                special_item("cheese", Kilogram, 0, |s| s.open_price = true),
+                special_item("phone", Each, 29900, |s| s.ask_serial = true),
+                special_item("bottle", Each, 25, |s| {
+                    (s.fee, s.is_deposit) = (true, true);
+                }),
+                special_item("water", Each, 90, |s| s.linked = vec!["bottle".into()]),
+                special_item("crate", Each, 900, |s| {
+                    s.linked = vec!["bottle".into(), "wine".into()];
+                }),
+                special_item("broken", Each, 100, |s| s.linked = vec!["nowhere".into()]),
+                special_item("hamper", Each, 2500, |s| {
+                    s.kit = vec![kit_part("milk", 2000), kit_part("bananas", 500)];
+                }),
+                Item {
+                    selling: SellingOptions {
+                        by_lot: true,
+                        ..SellingOptions::default()
+                    },
+                    ..item("syrup", "4006381333962", Each, 700, "food")
+                },
+                special_item("tea", Each, 400, |s| {
+                    s.attributes = Attributes::parse("organic=yes size=xl").unwrap();
+                }),
+                special_item("delivery", Each, 500, |s| s.fee = true),
+                item("trout", "4006381333955", Kilogram, 2000, "food"),
+                special_item("picnic", Each, 1500, |s| {
+                    let choice = |pieces, of: [&str; 2]| KitChoice {
+                        pieces,
+                        of: of.map(ItemId::from).to_vec(),
+                    };
+                    s.kit = vec![kit_part("bread", 1000)];
+                    s.choices = vec![choice(3, ["yogurt", "milk"]), choice(1, ["wine", "cola"])];
+                }),
+                special_item("bad-kit", Each, 900, |s| {
+                    s.kit = vec![kit_part("soup", 1000), kit_part("milk", 1000)];
+                }),
+                special_item("wine-kit", Each, 3000, |s| {
+                    s.kit = vec![kit_part("wine", 2000)]
+                }),
+                special_item("nuts", Kilogram, 1000, |s| s.tare_grams = 20),
+                special_item("grapes", Pound, 299, |s| s.tare_grams = 9),
+                special_item("gift-card", Each, 0, |s| {
+                    (s.open_price, s.gift_card) = (true, true);
+                }),
+                special_item("card-25", Each, 2500, |s| s.gift_card = true),
+                special_item("lamp", Each, 5000, |s| s.floor = Some(usd(4500))),
+                special_item("razor", Each, 500, |s| s.not_returnable = true),
+                item("orphan", "i:orphan", Each, 100, "lost"),
+                wine,
+                cola,
+                bread,
+            ],
+        }
+    }
+}
+
+/// Returns the tax categories that are split by authority. `local` has three authorities, `clothes` has a
+/// city tax from 110.00 per piece, `luxury` taxes the amount above 175.00 per piece, `school` has a tax
+/// holiday on the test date for items up to 1000.00, and `contained` is included in the price.
+fn multi_part_tax(id: &TaxId) -> Option<TaxCategory> {
+    let part = |name: &str, percent: &str| TaxPart {
+        name: name.to_owned(),
+        rate: Rate::parse_percent(percent).unwrap(),
+        threshold: None,
+        holidays: Vec::new(),
+    };
+    let (rate, included, mut parts) = match id.0.as_str() {
+        "local" => {
+            let parts = [("State", "4"), ("County", "0.375"), ("City", "4.5")];
+            (
+                "8.875",
+                false,
+                parts.map(|(name, rate)| part(name, rate)).to_vec(),
+            )
+        }
+        "clothes" => ("8.5", false, vec![part("State", "4"), part("City", "4.5")]),
+        "luxury" => ("6.25", false, vec![part("State", "6.25")]),
+        "school" => ("8.5", false, vec![part("State", "4"), part("City", "4.5")]),
+        "contained" => ("12", true, vec![part("Union", "5"), part("Province", "7")]),
+        _ => return None,
+    };
+    match id.0.as_str() {
+        "clothes" => parts[1].threshold = Some(TaxThreshold::ExemptBelow(usd(11_000))),
+        "luxury" => parts[0].threshold = Some(TaxThreshold::OnlyAbove(usd(17_500))),
+        "school" => {
+            parts[0].holidays = vec![TaxHoliday {
+                first_day: "2026-11-27".to_owned(),
+                last_day: "2026-11-27".to_owned(),
+                price_max: Some(usd(100_000)),
+            }];
+        }
+        _ => {}
+    }
+    Some(TaxCategory {
+        id: id.clone(),
+        name: id.0.clone(),
+        rate: Rate::parse_percent(rate).unwrap(),
+        included,
+        parts,
+    })
+}
+
+impl Reference for TestCatalog {
+    fn version(&self) -> BookVersion {
+        self.version
+    }
+
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        self.items.iter().find(|item| item.id == *id).cloned()
+    }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        let found = self.items.iter().find(|item| item.codes.contains(code));
+        found.cloned()
+    }
+
+    fn department(&self, _: &DepartmentId) -> Option<Department> {
+        None
+    }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        if let Some(shared) = multi_part_tax(id) {
+            return Some(shared);
+        }
+        let (percent, included) = match id.0.as_str() {
+            "standard" => (8, false),
+            "vat" => (7, true),
+            "food" => (0, false),
+            _ => return None,
+        };
+        Some(TaxCategory {
+            id: id.clone(),
+            name: id.0.clone(),
+            rate: Rate::from_percent(percent),
+            included,
+            parts: Vec::new(),
+        })
+    }
+
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
+        let (name, role) = match id.0.as_str() {
+            "101" => ("Ada", Role::Cashier),
+            "102" => ("Barbara", Role::Supervisor),
+            "103" => ("Chien", Role::Manager),
+            _ => return None,
+        };
+        Some(Employee {
+            id: id.clone(),
+            name: name.to_owned(),
+            role,
+            pin_hash: "1111".to_owned(),
+            left: self.former_employees.contains(id),
+        })
+    }
+
+    fn customer(&self, id: &CustomerId) -> Option<Customer> {
+        let tier = match id.0.as_str() {
+            "700" => Tier::Gold,
+            "701" | "702" => Tier::Basic,
+            _ => return None,
+        };
+        Some(Customer {
+            id: id.clone(),
+            name: "Grace".to_owned(),
+            tier,
+            phone: None,
+            detail: CustomerDetail {
+                on_account: tier == Tier::Gold,
+                exemption: (id.0 == "702").then(|| "EX-17".to_owned()),
+                groups: ["club".to_owned()].into(),
+                ..CustomerDetail::default()
+            },
+        })
+    }
+
+    /// Lot L7 of milk and all of the soup were recalled.
+    fn recall(&self, id: &ItemId) -> Option<Recall> {
+        let (all_lots, lots) = match id.0.as_str() {
+            "milk" => (false, vec!["L7".to_owned()]),
+            "soup" => (true, Vec::new()),
+            _ => return None,
+        };
+        Some(Recall {
+            item: id.clone(),
+            all_lots,
+            lots,
+            reason: "glass was found in it".to_owned(),
+        })
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        Arc::new(self.settings.clone())
+    }
+}
+
+/// An in-memory stand-in for the store-wide state.
+#[derive(Default)]
+pub struct FakeStoreState {
+    pub is_date_uncertain: bool,
+    pub suspended: BTreeMap<String, Cart>,
+    pub unreplicated_receipts: u64,
+    pub receipts: BTreeMap<String, SoldReceipt>,
+    pub credit_minor: BTreeMap<String, i64>,
+    pub coupons: BTreeMap<String, String>,
+    pub histories: BTreeMap<CustomerId, PurchaseHistory>,
+    pub stock_milli: BTreeMap<ItemId, i64>,
+    pub lots_milli: BTreeMap<(ItemId, String), i64>,
+    pub unreceipted_minor: BTreeMap<(BusinessDay, String), i64>,
+    /// Promotion redemptions at other lanes. Negative values represent returns.
+    pub redeemed_elsewhere: BTreeMap<String, i64>,
+    /// Customers that were created or edited. Erased customers are `None`.
+    pub customers: BTreeMap<CustomerId, Option<Customer>>,
+    /// Maps each merged customer to the customer it was merged into.
+    pub merged_into: BTreeMap<CustomerId, CustomerId>,
+    /// Business days of the store that were closed.
+    pub closed: BTreeSet<BusinessDay>,
+    /// The other lanes of the store.
+    pub lanes: Vec<LaneAtClose>,
+    /// Receipts for which head office did not respond.
+    pub unanswered: BTreeSet<String>,
+    /// The quantities that head office has reserved for the open sale, by receipt and line.
+    pub reserved_milli: BTreeMap<(String, u32), i64>,
+    /// Serial numbers that were returned at another lane.
+    pub returned_serials: BTreeSet<String>,
+}
+
+impl FakeStoreState {
+    fn apply(&mut self, event: &Event, catalog_data: &TestCatalog) {
+        for moved in event.stock_moves() {
+            let milli = i64::try_from(moved.milli).unwrap();
+            *self.stock_milli.entry(moved.item.clone()).or_default() += milli;
+            if let Some(lot) = moved.lot {
+                let lot = (moved.item.clone(), lot.to_owned());
+                *self.lots_milli.entry(lot).or_default() += milli;
+            }
+        }
+        match event {
+            Event::Suspended { ticket, open, .. } => {
+                self.suspended.insert(ticket.clone(), open.as_ref().clone());
+            }
+            Event::Resumed { ticket, .. } => {
+                self.suspended.remove(ticket);
+            }
+            Event::Completed { receipt, .. } => self.apply_receipt(receipt),
+            Event::StoreClosed { day, .. } => {
+                self.closed.insert(day.clone());
+            }
+            Event::CustomerSaved {
+                customer, fields, ..
+            } => {
+                let known = self.customer(catalog_data, customer);
+                let mut known = known.unwrap_or_else(|| Customer::new(customer.clone()));
+                for (field, text) in fields {
+                    known.set(*field, text).unwrap();
+                }
+                self.customers.insert(customer.clone(), Some(known));
+            }
+            Event::CustomersMerged { from, into, .. } => {
+                self.merged_into.insert(from.clone(), into.clone());
+            }
+            Event::CustomerErased { customer, .. } => {
+                self.customers.insert(customer.clone(), None);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl FakeStoreState {
+    fn apply_receipt(&mut self, receipt: &Receipt) {
+        self.unreplicated_receipts += 1;
+        for line in &receipt.lines {
+            let of = line.detail.returned.as_ref();
+            if let Some(of) = of.filter(|of| of.unreceipted.is_none()) {
+                let source = self.receipts.get_mut(&of.receipt).unwrap();
+                let before = source.receipt.points_to_deduct(&source.returned_milli);
+                *source.returned_milli.entry(of.line).or_default() += line.quantity.milli();
+                let back = source.receipt.points_to_deduct(&source.returned_milli) - before;
+                if let Some(customer) = &source.receipt.customer {
+                    let points = self.credit_minor.entry(points_key(customer));
+                    *points.or_default() -= back;
+                }
+            }
+        }
+        for (key, minor) in receipt.unreceipted() {
+            let sum = self.unreceipted_minor.entry((receipt.day.clone(), key));
+            *sum.or_default() += minor;
+        }
+        for (key, added) in receipt.credit_changes() {
+            *self.credit_minor.entry(key).or_default() += added;
+        }
+        for (customer, added) in receipt.account_changes() {
+            *self.credit_minor.entry(account_key(customer)).or_default() += added;
+        }
+        for (of, tender, minor) in receipt.refunds() {
+            let source = self.receipts.get_mut(of).unwrap();
+            *source.refunded_minor.entry(tender).or_default() += minor;
+        }
+        for key in receipt.single_use_ids() {
+            self.coupons.insert(key, receipt.id.clone());
+        }
+        if let Some(voids) = &receipt.detail.voids {
+            let voided = self.receipts.get_mut(&voids.receipt).unwrap();
+            voided.receipt.detail.voided_by = Some(receipt.id.clone());
+            self.coupons.retain(|key, _| !voids.released.contains(key));
+        }
+        if let Some(customer) = &receipt.customer {
+            let history = self.histories.entry(customer.clone()).or_default();
+            history.add(receipt);
+            let points = self.credit_minor.entry(points_key(customer));
+            *points.or_default() += receipt.totals.points_total();
+        }
+        for (customer, spent) in receipt.points_spent() {
+            *self.credit_minor.entry(points_key(customer)).or_default() -= spent;
+        }
+        let sold = SoldReceipt::new(receipt.clone());
+        self.receipts.insert(receipt.id.clone(), sold);
+    }
+}
+
+impl StoreQueries for FakeStoreState {
+    fn is_serial_returned(&self, piece: &sale::LimitedResource, _: Option<&str>) -> bool {
+        matches!(piece, sale::LimitedResource::Serial { serial, .. } if self.returned_serials.contains(serial))
+    }
+
+    fn is_date_uncertain(&self) -> bool {
+        self.is_date_uncertain
+    }
+
+    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
+        match (self.merged_into.get(id), self.customers.get(id)) {
+            (Some(other), _) => self.customer(reference, other),
+            (None, Some(known)) => known.clone(),
+            (None, None) => reference.customer(id),
+        }
+    }
+
+    fn receipt(&self, id: &str) -> Option<SoldReceipt> {
+        self.receipts.get(id).cloned()
+    }
+
+    fn is_unanswered(&self, receipt: &str) -> bool {
+        self.unanswered.contains(receipt)
+    }
+
+    fn reserved_return_milli(&self, _cart: CartId, receipt: &str, line: u32) -> Option<i64> {
+        self.reserved_milli
+            .get(&(receipt.to_owned(), line))
+            .copied()
+    }
+
+    fn store_closed(&self, day: &BusinessDay) -> bool {
+        self.closed.contains(day)
+    }
+
+    fn lanes(&self, _day: &BusinessDay) -> Vec<LaneAtClose> {
+        self.lanes.clone()
+    }
+
+    fn credit_minor(&self, number: &str) -> Option<i64> {
+        self.credit_minor.get(number).copied()
+    }
+
+    fn coupon_used(&self, single: &str) -> Option<String> {
+        self.coupons.get(single).cloned()
+    }
+
+    fn bought(&self, customer: &CustomerId, items: &BTreeSet<ItemId>) -> BTreeMap<ItemId, u32> {
+        let mut bought: BTreeMap<ItemId, u32> = BTreeMap::new();
+        let theirs = self
+            .receipts
+            .values()
+            .filter(|sold| sold.receipt.customer.as_ref() == Some(customer));
+        let changes = theirs.flat_map(|sold| {
+            [
+                sold.receipt.bought(),
+                sold.receipt
+                    .bought_change(&BTreeMap::new(), &sold.returned_milli),
+            ]
+        });
+        for (item, pieces) in changes.flatten() {
+            if items.contains(item) {
+                let sum = bought.entry(item.clone()).or_default();
+                *sum = sum.saturating_add_signed(i32::try_from(pieces).unwrap());
+            }
+        }
+        bought.retain(|_, pieces| *pieces > 0);
+        bought
+    }
+
+    fn history(&self, customer: &CustomerId) -> PurchaseHistory {
+        let mut history = self.histories.get(customer).cloned().unwrap_or_default();
+        for sold in self
+            .receipts
+            .values()
+            .filter(|sold| sold.receipt.customer.as_ref() == Some(customer))
+        {
+            history.deduct_returns(&sold.receipt, &BTreeMap::new(), &sold.returned_milli);
+        }
+        history
+    }
+
+    fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64 {
+        let sum = self.unreceipted_minor.get(&(day.clone(), key.to_owned()));
+        sum.copied().unwrap_or(0)
+    }
+
+    fn stock_milli(&self, item: &ItemId) -> Option<i64> {
+        self.stock_milli.get(item).copied()
+    }
+
+    fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
+        let lot = (item.clone(), lot.to_owned());
+        self.lots_milli.get(&lot).copied()
+    }
+
+    fn promotion_uses(
+        &self,
+        promotions: &[&str],
+        day: &BusinessDay,
+        customer: Option<&CustomerId>,
+    ) -> Vec<PromotionUses> {
+        let given = promotions.iter().map(|id| {
+            let mut given = PromotionUses::default();
+            let receipts = self.receipts.values().map(|sold| &sold.receipt);
+            for receipt in receipts {
+                let to_customer = customer.is_some() && receipt.customer.as_ref() == customer;
+                for (_, times) in receipt.totals.redemptions().filter(|(of, _)| of == id) {
+                    given.add(times, receipt.day == *day, to_customer);
+                }
+            }
+            let elsewhere = self.redeemed_elsewhere.get(*id).copied().unwrap_or(0);
+            given.before.store = given.before.store.saturating_add_signed(elsewhere);
+            given.before.day = given.before.day.saturating_add_signed(elsewhere);
+            given
+        });
+        given.collect()
+    }
+
+    fn suspended(&self, slip: &str) -> Option<Cart> {
+        self.suspended.get(slip).cloned()
+    }
+
+    fn unreplicated_receipts(&self) -> u64 {
+        self.unreplicated_receipts
+    }
+}
+
+/// A register together with its journal and environment.
+pub struct Lane {
+    pub shared: FakeStoreState,
+    pub reference: TestCatalog,
+    pub promotions: CompiledBook,
+    /// The latest promotions, if they differ from `promotions`.
+    pub newest: Option<CompiledBook>,
+    /// Whether the lane is disconnected from the store.
+    pub is_offline: bool,
+    /// The shares granted to the lane before it went offline.
+    pub shares: Vec<sale::Share>,
+    pub register: Register,
+    pub journal: Vec<Event>,
+    pub now: LocalTime,
+    pub terminal: Option<&'static str>,
+    /// The weight on the scale. `None` if the scale is empty or missing.
+    pub on_scale: Option<Quantity>,
+    /// `None` if head office is unreachable, in which case the lane keeps the data it already has.
+    pub head_office: Option<HeadOffice>,
+    /// All needs that commands have fetched so far.
+    pub fetched: Vec<Need>,
+}
+
+/// A fake head office.
+#[derive(Clone, Default)]
+pub struct HeadOffice {
+    /// Receipts by their codes.
+    pub receipts: BTreeMap<String, SoldReceipt>,
+    /// The quantity of any line that can still be reserved, in thousandths.
+    pub reservable_milli: i64,
+}
+
+impl Lane {
+    pub fn new() -> Lane {
+        let file = PromotionFile::parse(PROMOTIONS).unwrap();
+        Lane {
+            shared: FakeStoreState::default(),
+            reference: TestCatalog::new(),
+            promotions: CompiledBook::compile(&file, Currency::USD).unwrap(),
+            newest: None,
+            is_offline: false,
+            shares: Vec::new(),
+            register: Register::default(),
+            journal: Vec::new(),
+            now: at(0),
+            terminal: Some("T1"),
+            on_scale: None,
+            head_office: None,
+            fetched: Vec::new(),
+        }
+    }
+
+    /// Creates a lane and runs the `/`-separated commands, panicking if any is refused.
+    pub fn after(commands: &str) -> Lane {
+        let mut lane = Lane::new();
+        lane.run(commands);
+        lane
+    }
+
+    pub fn run(&mut self, commands: &str) {
+        for text in commands.split('/').map(str::trim).filter(|t| !t.is_empty()) {
+            if let Err(refusal) = self.submit(text) {
+                panic!("'{text}' was refused: {refusal}");
+            }
+        }
+    }
+
+    /// Executes a command and journals the resulting events, including those of a refusal.
+    pub fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
+        self.now.unix_ms += 1000;
+        if matches!(text, "cut off" | "together") {
+            self.is_offline = text == "cut off";
+            return Ok(Vec::new());
+        }
+        let context = self.context();
+        if let Some(rest) = text.strip_prefix("terminal ") {
+            let (number, answer) = terminal_response(&self.register, rest);
+            let decision = handle_card_response(&self.register, number, &answer, &context);
+            self.append(decision.clone().unwrap_or_default());
+            return decision;
+        }
+        if let Some(rest) = text.strip_prefix("later ") {
+            let (stored, answer) = offline_charge_response(&self.register, rest);
+            let decision = handle_offline_charge(&self.register, &stored, &answer, &context);
+            self.append(decision.clone().unwrap_or_default());
+            return decision;
+        }
+        let command = command(text);
+        let decision = self.decide_with_lookups(&command);
+        let events = match &decision {
+            Ok(events) => events.clone(),
+            Err(refusal) => refusal_events(&self.register, &command, refusal, &self.context()),
+        };
+        assert!(
+            decision.is_err() || !events.is_empty(),
+            "a successful command must produce events"
+        );
+        self.append(events);
+        decision
+    }
+
+    /// Decides a command as a real lane does, fetching its needs and retrying.
+    fn decide_with_lookups(&mut self, command: &Command) -> Result<Vec<Event>, Refusal> {
+        let mut lookups = Lookups::default();
+        loop {
+            let context = Context {
+                lookups: Some(&lookups),
+                ..self.context()
+            };
+            match decide(&self.register, command, &context) {
+                Ok(events) => return Ok(events),
+                Err(DecideError::Refused(refusal)) => return Err(refusal),
+                Err(DecideError::Needs(needs)) => {
+                    needs.iter().for_each(|need| self.ask_head_office(need));
+                    self.fetched.extend(needs.iter().cloned());
+                    lookups.fetched(needs, self.on_scale);
+                }
+            }
+        }
+    }
+
+    fn ask_head_office(&mut self, need: &Need) {
+        let Some(office) = &self.head_office else {
+            return;
+        };
+        match need {
+            Need::Reservation(_) | Need::Journal(_) | Need::ChainResource { .. } | Need::Weight => {
+            }
+            Need::Receipt(code) => {
+                let name = ReceiptCode::name(code, STORE);
+                let found = office.receipts.get(code).cloned();
+                self.shared.receipts.extend(found.map(|sold| (name, sold)));
+            }
+            Need::ReserveReturn { items, .. } => {
+                let held = items.iter().map(|of| {
+                    let line = (ReceiptCode::name(&of.receipt, STORE), of.line);
+                    (line, of.milli.min(office.reservable_milli))
+                });
+                self.shared.reserved_milli.extend(held);
+            }
+        }
+    }
+
+    pub fn context(&self) -> Context<'_> {
+        Context {
+            reference: &self.reference,
+            book: &self.promotions,
+            latest_book: self.newest.as_ref().unwrap_or(&self.promotions),
+            in_training: false,
+            now: self.now,
+            store: STORE,
+            lane: LANE,
+            lane_number: 3,
+            lane_name: "Lane 3",
+            queries: &self.shared,
+            lookups: None,
+            reservations: match self.is_offline {
+                true => Reservations::of(&self.shares, true),
+                false => Reservations::UNCONTENDED,
+            },
+            terminal: self.terminal,
+            // Scenarios hard-code store credit numbers, so their secrets are zero. Coupon secrets only need
+            // to be distinct.
+            keyed_hash: &|text| {
+                text.strip_prefix("coupon")
+                    .unwrap_or_default()
+                    .bytes()
+                    .map(u64::from)
+                    .sum()
+            },
+            pin_matches: &|employee, pin| employee.pin_hash == pin.0,
+        }
+    }
+
+    /// Returns the price of one unit of the item with this code.
+    pub fn price_check(&self, code: &str) -> Result<PriceCheck, Refusal> {
+        price_check(&self.register, code, &self.context())
+    }
+
+    pub fn append(&mut self, events: Vec<Event>) {
+        for event in &events {
+            evolve(&mut self.register, event);
+            self.shared.apply(event, &self.reference);
+            if let (Event::ReservationsHeld { drawn, .. }, [share]) = (event, &mut self.shares[..])
+            {
+                share.reservation.units -=
+                    drawn.iter().map(|part| part.reservation.units).sum::<i64>();
+            }
+        }
+        self.journal.extend(events);
+    }
+
+    /// Returns the open cart's current totals.
+    pub fn totals(&self) -> Totals {
+        let cart = self.register.cart.as_ref().unwrap();
+        price(cart, &self.promotions, self.now, Currency::USD)
+    }
+}
+
+/// The import files that end-to-end tests use match the in-memory fixture.
+#[test]
+fn import_files_match_the_fixture() {
+    let catalog_data = TestCatalog::new();
+    let mut found = BTreeSet::new();
+    for text in FILES {
+        let pins = Box::new(str::to_owned);
+        for record in Import::new(text.as_bytes(), None, Currency::USD, pins) {
+            match record.unwrap() {
+                Record::Item(mut item) => {
+                    let known = catalog_data.item(&item.id).unwrap();
+                    // Imports contain neither the item's own id as a code nor its earlier prices.
+                    let own = ItemCode::Internal(item.id.0.clone());
+                    if known.codes.contains(&own) {
+                        item.codes.push(own);
+                    }
+                    item.price_since = known.price_since;
+                    item.earlier_prices.clone_from(&known.earlier_prices);
+                    assert_eq!(item, known);
+                    found.insert(item.id);
+                }
+                // The fixture has no departments, because the register only passes their ids through.
+                Record::Department(_) => {}
+                Record::Tax(tax) => assert_eq!(Some(&tax), catalog_data.tax(&tax.id).as_ref()),
+                Record::Employee(who) => {
+                    assert_eq!(Some(&who), catalog_data.employee(&who.id).as_ref())
+                }
+                Record::Customer(who) => {
+                    assert_eq!(Some(&who), catalog_data.customer(&who.id).as_ref())
+                }
+                Record::Recall(recall) => {
+                    assert_eq!(Some(&recall), catalog_data.recall(&recall.item).as_ref());
+                }
+                other => panic!("{other:?}"),
+            }
+        }
+    }
+    let all: BTreeSet<ItemId> = catalog_data.items.into_iter().map(|item| item.id).collect();
+    assert_eq!(found, all);
+}

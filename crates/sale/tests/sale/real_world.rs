@@ -1,0 +1,266 @@
+//! Tests of real-world problems: scanners, currencies, restricted items and wrong clocks.
+
+use catalog::{Gtin, Item, ItemCode};
+use money::{Money, Unit};
+use sale::Receipt;
+use testkit::totals::assert_balances;
+
+use crate::fixture::{Lane, at, usd};
+
+fn lane_with(settings: &str) -> Lane {
+    let mut lane = Lane::after("in 102 1111");
+    lane.reference.settings = toml::from_str(settings).unwrap();
+    lane
+}
+
+fn item<'a>(lane: &'a mut Lane, id: &str) -> &'a mut Item {
+    lane.reference
+        .items
+        .iter_mut()
+        .find(|item| item.id.0 == id)
+        .unwrap()
+}
+
+#[track_caller]
+fn refused(lane: &mut Lane, command: &str, expected: &str) {
+    let refusal = format!("{:?}", lane.submit(command).expect_err(command));
+    assert!(refusal.contains(expected), "{command}: {refusal}");
+}
+
+#[track_caller]
+fn paid(lane: &mut Lane, commands: &str) -> Receipt {
+    lane.run(commands);
+    assert!(lane.register.cart.is_none());
+    let receipt = *lane.register.last_receipt.clone().unwrap();
+    assert_balances(&receipt);
+    receipt
+}
+
+#[test]
+fn finds_items_despite_keyboard_layout_padding_or_truncation() {
+    let mut lane = lane_with("");
+    for code in [
+        "à\"-àààéç&'(é",
+        "à\"§àààéç&'(é",
+        ")#^)))@(!$%@",
+        "éšžéééěí+čřě",
+        "36000291452",
+        "03600029145",
+        "3600029145",
+        "0003600029145",
+        "0000036000291452",
+    ] {
+        let receipt = paid(&mut lane, &format!("scan {code} / cash"));
+        assert_eq!(receipt.lines[0].item.0, "cola", "{code}");
+    }
+    refused(&mut lane, "scan 036000291453", "WrongCheckDigit");
+    refused(&mut lane, "scan à&é\"'(-è_çà(", "ScannerLayout");
+}
+
+#[test]
+fn refuses_recalled_and_expired_lots_with_any_separator() {
+    let mut lane = lane_with("");
+    for gs in [
+        "\u{1d}", "", "<GS>", "Alt029", "029", "^]", "|", "~", "_", "¬",
+    ] {
+        let scan = |lot, rest| format!("scan 010400638133393110{lot}{gs}{rest}");
+        refused(&mut lane, &scan("L7", "17271231"), "Recalled");
+        refused(
+            &mut lane,
+            &scan("l7", "21ABC"),
+            if gs == "¬" { "BadCode" } else { "Recalled" },
+        );
+        refused(&mut lane, &scan("L8", "17200101"), "Expired");
+        let receipt = paid(&mut lane, &scan("L77", "17271231 / cash"));
+        assert_eq!(receipt.lines[0].detail.marks.lot.as_deref(), Some("L77"));
+    }
+    refused(
+        &mut lane,
+        "scan à&à'àà-\"_&\"\"\"ç\"&&àLè&èéè&é\"&",
+        "Recalled",
+    );
+}
+
+#[test]
+fn exact_code_takes_precedence_over_a_label() {
+    let mut lane = lane_with("");
+    let code = format!("211234500199{}", Gtin::check_digit(211_234_500_199));
+    item(&mut lane, "yogurt")
+        .codes
+        .push(ItemCode::Gtin(Gtin::parse(&code).unwrap()));
+    assert_eq!(
+        paid(&mut lane, &format!("scan {code} / cash")).totals.total,
+        usd(100)
+    );
+}
+
+#[test]
+fn limits_scale_with_the_currency() {
+    let mut lane = lane_with("currency = 'IDR'");
+    let rupiah = lane.reference.settings.currency;
+    item(&mut lane, "book").price = Money::parse("75000", rupiah).unwrap();
+    lane.run("scan book / scan book / cash 200000");
+    assert_eq!(
+        lane.register.last_receipt.unwrap().change.minor(),
+        5_000_000
+    );
+    assert_eq!(
+        lane.reference
+            .settings
+            .unreceipted_returns
+            .return_max(rupiah),
+        50_000_000
+    );
+}
+
+const SNAP: &str = "tenders.ebt.only.items = ['yogurt', 'milk']";
+
+#[test]
+fn ebt_pays_for_eligible_items_without_tax() {
+    let mut lane = lane_with(SNAP);
+    lane.run("scan 4006381333931 / scan pen");
+    refused(&mut lane, "with ebt 2.00", "left: 1.99");
+    assert_eq!(paid(&mut lane, "with ebt / cash").totals.total, usd(309));
+    let part = paid(&mut lane, "scan 4006381333931 / with ebt 0.99 / cash");
+    assert_eq!(part.totals.tax_added, usd(8));
+    let undone = paid(
+        &mut lane,
+        "scan 4006381333931 / cash 0.10 / with ebt 1 / untender 2 / cash",
+    );
+    assert_eq!(undone.totals.total, usd(215));
+    lane.run("return 3-000001 2");
+    refused(&mut lane, "with ebt", "NotForRefunds");
+    lane.run("cash / return 3-000001 1");
+    refused(&mut lane, "cash", "RefundFirst");
+    assert_eq!(paid(&mut lane, "with ebt").totals.total, usd(-199));
+}
+
+#[test]
+fn restricted_tenders_do_not_pay_for_the_same_items_twice() {
+    let mut lane = lane_with(&format!("{SNAP}\ntenders.voucher.except.items = ['pen']"));
+    lane.run("scan yogurt / scan pen");
+    refused(&mut lane, "with voucher V-1 1.50", "left: 1.00");
+    lane.run("with voucher V-1");
+    refused(&mut lane, "with ebt", "left: 0.00");
+}
+
+#[test]
+fn exchange_cannot_turn_ebt_or_a_gift_into_cash() {
+    let mut lane = lane_with(SNAP);
+    paid(&mut lane, "scan yogurt / with ebt");
+    paid(&mut lane, "return 3-000001 1 / scan yogurt / cash");
+    lane.run("return 3-000002 2 / scan pen");
+    refused(&mut lane, "cash", "EbtExchange");
+    lane.run("void 2");
+    refused(&mut lane, "cash", "RefundFirst");
+    assert_eq!(paid(&mut lane, "with ebt").totals.total, usd(-100));
+
+    paid(&mut lane, "scan book / cash");
+    paid(&mut lane, "return G3-000004 1 / scan book / cash");
+    lane.run("return 3-000005 2");
+    refused(&mut lane, "cash", "RefundFirst");
+    paid(&mut lane, "with credit -");
+}
+
+#[test]
+fn tender_restrictions_apply_to_kit_components() {
+    let mut lane = lane_with("tenders.voucher.except.departments = ['Wine']");
+    lane.run("age 21 / scan wine-kit / scan yogurt");
+    refused(&mut lane, "with voucher V-1 1.50", "left: 1.00");
+}
+
+#[test]
+fn voucher_card_and_serial_numbers_are_case_insensitive() {
+    let mut lane = lane_with("");
+    paid(&mut lane, "scan yogurt / with voucher ab12 1");
+    paid(&mut lane, "sell card-25 no g-1 / cash");
+    lane.run("scan yogurt");
+    refused(&mut lane, "with voucher AB12 1", "VoucherUsed");
+    paid(&mut lane, "with gift-card G-1");
+    lane.run("sell phone no sn1");
+    refused(&mut lane, "sell phone no SN1", "DuplicateSerial");
+}
+
+#[test]
+fn refuses_items_during_banned_hours() {
+    let mut lane = lane_with(
+        "[[not_sold]]\ngoods.departments = ['wine']\ndays = ['sun']\nuntil = '12:00'\n\
+         [[not_sold]]\ngoods.items = ['pen']\ndays = ['11-29']\nfrom = '22:00'\nuntil = '06:00'",
+    );
+    assert!(
+        lane.reference
+            .settings
+            .not_sold
+            .iter()
+            .all(catalog::SalesBan::is_valid)
+    );
+    let sunday = |hour: u64| at((43 + hour) * 3600);
+    lane.now = sunday(9);
+    refused(&mut lane, "scan 96385074", "NotSoldNow");
+    refused(&mut lane, "scan wine-kit", "NotSoldNow");
+    lane.now = sunday(12);
+    lane.run("age 21 / scan 96385074 / scan pen");
+    lane.now = sunday(25);
+    refused(&mut lane, "cash", "NotSoldNow");
+    lane.now = sunday(30);
+    paid(&mut lane, "cash");
+    // Paying one cent before the ban does not allow paying the rest much later.
+    lane.run("age 21 / scan 96385074 / cash 0.01");
+    lane.now = sunday(7 * 24 + 9);
+    refused(&mut lane, "cash", "NotSoldNow");
+}
+
+#[test]
+fn sells_by_the_meter_liter_or_hour() {
+    for unit in [Unit::Meter, Unit::Liter, Unit::Hour] {
+        let mut lane = lane_with("");
+        let cloth = item(&mut lane, "book");
+        (cloth.sold_by, cloth.price) = (unit, usd(1200));
+        refused(&mut lane, "scan book", "MeasureNeeded");
+        assert_eq!(
+            paid(&mut lane, "scan book x 0.6 / cash").totals.total,
+            usd(720)
+        );
+    }
+}
+
+#[test]
+fn a_surcharge_is_not_a_tip() {
+    let mut lane = lane_with("");
+    paid(
+        &mut lane,
+        "scan yogurt / with card / terminal approves 1.03",
+    );
+    let tally = &lane.register.period;
+    assert_eq!((tally.tips.count, tally.surcharges.count), (0, 1));
+}
+
+#[test]
+fn no_sale_starts_while_the_date_is_uncertain() {
+    let mut lane = Lane::after("in 101 1111");
+    refused(&mut lane, "date 2026-11-28 9:30", "NotAllowed");
+    lane.shared.is_date_uncertain = true;
+    refused(&mut lane, "scan 4006381333931", "DateUncertain");
+    refused(&mut lane, "date 2020-01-01 9:30", "BadDate");
+    refused(&mut lane, "date 2026-11-26 9:30", "NotAllowed");
+    let events = lane.submit("date 2026-11-28 9:30").unwrap();
+    assert_eq!(
+        testkit::syntax::show(&events[0]),
+        "date 2026-11-28 09:30 by 101"
+    );
+}
+
+#[test]
+fn ebt_items_cannot_be_exchanged_for_ineligible_items() {
+    let mut lane = lane_with(SNAP);
+    lane.run("scan 4006381333931 / with ebt / return 3-000001 1 / scan pen x 2");
+    refused(&mut lane, "cash", "EbtExchange");
+}
+
+#[test]
+fn order_is_booked_on_the_day_it_is_picked_up() {
+    let mut lane = lane_with("");
+    lane.run("scan pen / customer 701 / keep order");
+    lane.now = at(3 * 24 * 3600);
+    assert_eq!(paid(&mut lane, "resume S3-1 / cash").day.0, "2026-11-30");
+}

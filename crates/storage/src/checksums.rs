@@ -1,0 +1,84 @@
+//! Row checksums for the state and the Raft log. SQLite does not checksum its pages, so it would return a
+//! flipped bit as valid data.
+//!
+//! Invariant: a corrupted row is never returned.
+//!
+//! A checksum alone cannot detect a row that is not found, because a bit flipped in its key or in a key on
+//! the search path. Three mechanisms handle this case:
+//! - When a writer finds no row, it verifies the rows on both sides of the key, because a misdirected search
+//!   ends
+//!   next to the corrupted key. No durable change is therefore based on a hidden row.
+//! - A reader verifies only the row at which its search ends, so that cashiers do not wait for a second
+//!   search. It
+//!   may miss hidden rows until the next scrub, but it never sees corrupted data.
+//! - A running lane continuously scrubs the whole state, a few rows at a time (`StateReader::scrub`).
+//!
+//! A flipped bit in a page pointer or in a page's cell index can hide rows until SQLite's integrity check
+//! reads the whole file. That check runs on the state after each scrub pass, and on any file at startup after
+//! damage was detected. The first page of a file, which holds the header and the schema, has no checksums
+//! either.
+
+use rusqlite::types::ValueRef;
+use rusqlite::{Error, Row, ffi};
+
+/// Verifies a row against its stored checksum.
+pub(crate) fn check(
+    table: u8,
+    key: &[u8],
+    value: &[u8],
+    checksum: ValueRef<'_>,
+) -> rusqlite::Result<()> {
+    let is_valid = match checksum {
+        ValueRef::Integer(checksum) => {
+            checksum == row_checksum(table, key, value) || failpoints::is("checksums-ignored")
+        }
+        ValueRef::Null | ValueRef::Real(_) | ValueRef::Text(_) | ValueRef::Blob(_) => false,
+    };
+    match is_valid {
+        true => Ok(()),
+        false => Err(damage(format!(
+            "the row at {} fails its checksum",
+            describe_key(table, key)
+        ))),
+    }
+}
+
+/// Computes a row's checksum: the CRC-32 of its table number, key length, key and value.
+pub(crate) fn row_checksum(table: u8, key: &[u8], value: &[u8]) -> i64 {
+    let mut hasher = crc32fast::Hasher::new();
+    let mut header = [table; 9];
+    header[1..].copy_from_slice(&(key.len() as u64).to_be_bytes());
+    hasher.update(&header);
+    hasher.update(key);
+    hasher.update(value);
+    i64::from(hasher.finalize())
+}
+
+/// Builds a `SQLITE_CORRUPT` error for damage that SQLite itself does not detect.
+pub(crate) fn damage(reason: String) -> Error {
+    Error::SqliteFailure(ffi::Error::new(ffi::SQLITE_CORRUPT), Some(reason))
+}
+
+/// Returns the blob in a column. Any other type indicates damage, because only blobs are written.
+pub(crate) fn bytes<'a>(row: &'a Row<'_>, column: usize) -> rusqlite::Result<&'a [u8]> {
+    match row.get_ref(column)? {
+        ValueRef::Blob(bytes) => Ok(bytes),
+        other => Err(damage(format!(
+            "it contains a value of type {} instead of a blob",
+            other.data_type()
+        ))),
+    }
+}
+
+/// Formats a row's table and key for an error message, truncating long keys.
+fn describe_key(table: u8, key: &[u8]) -> String {
+    const BYTES_SHOWN_MAX: usize = 16;
+    let shown = key.iter().take(BYTES_SHOWN_MAX);
+    let shown: String = shown.map(|byte| format!("{byte:02x}")).collect();
+    let rest = if key.len() > BYTES_SHOWN_MAX {
+        "…"
+    } else {
+        ""
+    };
+    format!("key {shown}{rest} of table {table}")
+}

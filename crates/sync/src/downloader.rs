@@ -1,0 +1,295 @@
+//! Downloads head office's publications and applies them to the store while this lane is the leader.
+//!
+//! Invariants:
+//! - Each request asks for the publication after the last one recorded in the store's own state. Earlier
+//!   claims by
+//!   head office or by a previous leader are not trusted.
+//! - Only one operation is in flight at a time: a request, a proposal or a pause.
+//! - Publications never delay the upload of sales, which runs in a separate task.
+//!
+//! This module does not decide how a publication is applied, and keeps no state on disk.
+
+use std::future::Future;
+use std::sync::Arc;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::BoxFuture;
+use ledger::StoreId;
+use providers::{SharedClock, SharedRandom, timeout};
+use tokio::sync::watch;
+use wire::HqPublication;
+
+use crate::uploader::backoff;
+use crate::{CommittedError, HqLink, HqLinkError, UploadStatus};
+
+/// The interval for polling head office. Every batch acknowledgment also reports the latest publication, so
+/// polling matters only while nothing is being sold.
+const POLL_INTERVAL: Duration = Duration::from_secs(20);
+
+/// The timeout for requesting or proposing a publication.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(12);
+
+/// The downloader's access to the store's committed state on this lane.
+#[async_trait]
+pub trait PublicationSink: Send + Sync + 'static {
+    /// Returns the store id and the number of the last applied publication, or `None` if this lane does not
+    /// know its store yet.
+    fn last_applied(&self) -> Result<Option<(StoreId, u64)>, CommittedError>;
+    /// Proposes the publication that follows number `after` and waits until it is applied on this lane.
+    /// Returns an error if the store refuses it.
+    async fn apply_publication(
+        &self,
+        after: u64,
+        publication: HqPublication,
+    ) -> Result<(), CommittedError>;
+}
+
+/// The dependencies of a [`Downloader`].
+pub struct DownloaderDeps {
+    pub sink: Arc<dyn PublicationSink>,
+    pub link: Arc<dyn HqLink>,
+    pub clock: SharedClock,
+    pub random: SharedRandom,
+    /// Whether this lane is the leader. The downloader stops when the sender is dropped.
+    pub is_leader: watch::Receiver<bool>,
+    /// The uploader's status, which includes head office's latest publication number. The downloader stops
+    /// when the sender is dropped.
+    pub upload_status: watch::Receiver<UploadStatus>,
+}
+
+/// The download task. It runs on every lane but is active only on the leader.
+pub struct Downloader {
+    sink: Arc<dyn PublicationSink>,
+    link: Arc<dyn HqLink>,
+    clock: SharedClock,
+    random: SharedRandom,
+    is_leader: watch::Receiver<bool>,
+    upload_status: watch::Receiver<UploadStatus>,
+    /// The operation in flight, or `None` while another lane is the leader.
+    work: Option<BoxFuture<'static, Event>>,
+    leading: bool,
+    /// Whether the current operation is a pause that a new publication may interrupt.
+    is_idle: bool,
+    /// The latest publication number announced by head office for which a request has been sent.
+    announced: u64,
+    /// The number of consecutive failed attempts.
+    failures: u32,
+}
+
+enum Event {
+    Leading(bool),
+    UploadStatusChanged,
+    Responded {
+        after: u64,
+        response: Result<Option<HqPublication>, HqLinkError>,
+    },
+    Applied {
+        number: u64,
+        response: Result<(), CommittedError>,
+    },
+    PauseElapsed,
+    Ended,
+}
+
+impl Downloader {
+    pub fn new(deps: DownloaderDeps) -> Downloader {
+        Downloader {
+            sink: deps.sink,
+            link: deps.link,
+            clock: deps.clock,
+            random: deps.random,
+            is_leader: deps.is_leader,
+            upload_status: deps.upload_status,
+            work: None,
+            leading: false,
+            is_idle: false,
+            announced: 0,
+            failures: 0,
+        }
+    }
+
+    /// Runs until the sender of `is_leader` or `upload_status` is dropped.
+    pub async fn run(mut self) {
+        let leading = *self.is_leader.borrow_and_update();
+        self.apply(Event::Leading(leading));
+        loop {
+            match self.select().await {
+                Event::Ended => return,
+                event => self.apply(event),
+            }
+        }
+    }
+
+    async fn select(&mut self) -> Event {
+        let Downloader {
+            is_leader,
+            upload_status,
+            work,
+            ..
+        } = self;
+        let work = async {
+            match work {
+                Some(work) => work.await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            changed = is_leader.changed() => match changed {
+                Ok(()) => Event::Leading(*is_leader.borrow_and_update()),
+                Err(_) => Event::Ended,
+            },
+            event = work => event,
+            changed = upload_status.changed() => match changed {
+                Ok(()) => Event::UploadStatusChanged,
+                Err(_) => Event::Ended,
+            },
+        }
+    }
+
+    fn apply(&mut self, event: Event) {
+        match event {
+            Event::Leading(leading) => self.set_leading(leading),
+            Event::UploadStatusChanged => self.on_upload_status(),
+            Event::Responded { after, response } => {
+                self.work = None;
+                self.on_response(after, response);
+            }
+            Event::Applied { number, response } => {
+                self.work = None;
+                match response {
+                    Ok(()) => {
+                        tracing::info!("applied head office publication {number}");
+                        self.failures = 0;
+                        self.request_next();
+                    }
+                    Err(error) => self.on_failure(&error.to_string()),
+                }
+            }
+            Event::PauseElapsed => {
+                self.work = None;
+                self.request_next();
+            }
+            Event::Ended => unreachable!("`run` returns on this event"),
+        }
+        assert!(
+            self.leading == self.work.is_some(),
+            "an operation is in flight if and only if this lane is the leader"
+        );
+    }
+
+    fn set_leading(&mut self, leading: bool) {
+        if leading == self.leading {
+            return;
+        }
+        // Drop any operation from an earlier term, because its result is stale.
+        self.work = None;
+        self.leading = leading;
+        self.failures = 0;
+        self.announced = 0;
+        if leading {
+            self.request_next();
+        }
+    }
+
+    /// Handles a change in the upload status. A new publication interrupts an idle pause, but not the backoff
+    /// after a failure.
+    fn on_upload_status(&mut self) {
+        let published = self.upload_status.borrow_and_update().published;
+        if self.leading && self.is_idle && published > self.announced {
+            self.work = None;
+            self.request_next();
+        }
+    }
+
+    /// Requests the publication after the last one that the store applied.
+    fn request_next(&mut self) {
+        self.announced = self.announced.max(self.upload_status.borrow().published);
+        let (store, after) = match self.sink.last_applied() {
+            Ok(Some(taken)) => taken,
+            Ok(None) => return self.pause(POLL_INTERVAL),
+            Err(error) => return self.on_failure(&error.to_string()),
+        };
+        let (link, clock) = (self.link.clone(), self.clock.clone());
+        self.start(async move {
+            let request = link.next_publication(store, after);
+            let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, request).await;
+            let late =
+                || HqLinkError::Unreachable(format!("no response within {ATTEMPT_TIMEOUT:?}"));
+            let response = response.unwrap_or_else(|| Err(late()));
+            Event::Responded { after, response }
+        });
+    }
+
+    fn on_response(&mut self, after: u64, response: Result<Option<HqPublication>, HqLinkError>) {
+        match response {
+            Ok(Some(publication)) if publication.number > after => self.propose(after, publication),
+            Ok(Some(publication)) => {
+                let number = publication.number;
+                self.on_failure(&format!(
+                    "head office sent publication {number} when asked for the one after {after}"
+                ));
+            }
+            Ok(None) => {
+                self.failures = 0;
+                // A publication announced while the request was in flight may be newer than the response.
+                let is_newer = self.upload_status.borrow().published > self.announced;
+                match is_newer {
+                    true => self.request_next(),
+                    false => self.pause(POLL_INTERVAL),
+                }
+            }
+            Err(error) => self.on_failure(&error.to_string()),
+        }
+    }
+
+    fn propose(&mut self, after: u64, publication: HqPublication) {
+        let (sink, clock) = (self.sink.clone(), self.clock.clone());
+        let number = publication.number;
+        self.start(async move {
+            let taken = sink.apply_publication(after, publication);
+            let response = timeout(clock.as_ref(), ATTEMPT_TIMEOUT, taken).await;
+            let late = || {
+                CommittedError(format!(
+                    "no response from the store within {ATTEMPT_TIMEOUT:?}"
+                ))
+            };
+            let response = response.unwrap_or_else(|| Err(late()));
+            Event::Applied { number, response }
+        });
+    }
+
+    /// Logs a failure and retries after a backoff. Reporting an unreachable head office to the cashier is the
+    /// uploader's job.
+    fn on_failure(&mut self, problem: &str) {
+        match self.failures {
+            0 => tracing::warn!("could not download or apply a head office publication: {problem}"),
+            _ => {
+                tracing::debug!("could not download or apply a head office publication: {problem}")
+            }
+        }
+        self.failures = self.failures.saturating_add(1);
+        let pause = backoff(self.failures, self.random.u64()).min(POLL_INTERVAL);
+        self.pause(pause);
+        self.is_idle = false;
+    }
+
+    fn pause(&mut self, pause: Duration) {
+        let sleep = self.clock.sleep(pause);
+        self.start(async move {
+            sleep.await;
+            Event::PauseElapsed
+        });
+        self.is_idle = true;
+    }
+
+    fn start(&mut self, work: impl Future<Output = Event> + Send + 'static) {
+        assert!(
+            self.work.is_none(),
+            "only one operation is in flight at a time"
+        );
+        self.is_idle = false;
+        self.work = Some(Box::pin(work));
+    }
+}

@@ -1,0 +1,98 @@
+//! Tests that every publication reaches the store exactly once and in order. Publications arrive promptly
+//! while the store is selling, and by slow polling while it is idle.
+
+use std::time::Duration;
+
+use crate::world::World;
+
+const SECOND: Duration = Duration::from_secs(1);
+const MINUTE: Duration = Duration::from_secs(60);
+
+fn publish(world: &World, numbers: impl IntoIterator<Item = u64>) {
+    world.hq.lock().unwrap().published.extend(numbers);
+}
+
+fn applied(world: &World) -> Vec<u64> {
+    let store = world.store.lock().unwrap();
+    assert_eq!(store.refused, 0);
+    store.publications.clone()
+}
+
+fn request_count(world: &World) -> usize {
+    world.hq.lock().unwrap().requests.len()
+}
+
+#[test]
+fn a_leader_applies_all_publications_and_then_polls() {
+    let mut world = World::new(2);
+    publish(&world, [1, 2, 5]);
+    world.lead(0, true);
+    world.run(SECOND);
+    assert_eq!(applied(&world), [1, 2, 5]);
+    assert_eq!(world.hq.lock().unwrap().requests, [0, 1, 2, 5]);
+    world.run(10 * MINUTE);
+    assert_eq!(request_count(&world), 4 + 30, "every 20 seconds");
+    publish(&world, [6]);
+    world.run(20 * SECOND);
+    assert_eq!(applied(&world), [1, 2, 5, 6]);
+}
+
+#[test]
+fn a_batch_acknowledgment_triggers_a_download() {
+    let mut world = World::new(1);
+    world.lead(0, true);
+    world.run(SECOND);
+    publish(&world, [1]);
+    world.append(1);
+    world.run(SECOND);
+    assert_eq!(applied(&world), [1]);
+    let before = request_count(&world);
+    for _ in 0..10 {
+        world.append(1);
+        world.run(SECOND);
+    }
+    assert_eq!(
+        request_count(&world),
+        before,
+        "batches alone trigger no requests"
+    );
+}
+
+#[test]
+fn a_follower_sends_no_requests() {
+    let mut world = World::new(2);
+    publish(&world, [1]);
+    world.run(MINUTE);
+    assert_eq!(request_count(&world), 0);
+    world.lead(1, true);
+    world.run(SECOND);
+    world.lead(1, false);
+    let before = request_count(&world);
+    world.run(MINUTE);
+    assert_eq!((applied(&world), request_count(&world)), (vec![1], before));
+}
+
+#[test]
+fn retries_after_lost_responses_and_failed_proposals() {
+    let mut world = World::new(1);
+    publish(&world, 1..=3);
+    world.store.lock().unwrap().apply_failures = 2;
+    world.hq.lock().unwrap().requests_to_lose = 3;
+    world.lead(0, true);
+    world.run(MINUTE);
+    assert_eq!(applied(&world), [1, 2, 3]);
+}
+
+#[test]
+fn a_lane_without_a_store_sends_no_requests() {
+    let mut world = World::new(1);
+    publish(&world, [1]);
+    world.store.lock().unwrap().is_unknown = true;
+    world.lead(0, true);
+    world.append(1);
+    world.run(MINUTE);
+    assert_eq!(request_count(&world), 0);
+    world.store.lock().unwrap().is_unknown = false;
+    world.run(20 * SECOND);
+    assert_eq!(applied(&world), [1]);
+}

@@ -1,0 +1,872 @@
+//! A compact text syntax for commands and events in tests.
+//!
+//! Examples of commands:
+//!
+//! - Signing in: `in 101 1111`, `out`.
+//! - Approval: `102: price 2 0.99` is approved by employee 102, and `102?: z` is approved without a reason.
+//! - Items: `open b-9`, `scan 4011 x 0.455`, `sell gift x 2 at 4.50`, `sell phone no SN-1`, `age 21`,
+//!   `born 1999-12-31`.
+//! - Lines: `line 2 x 3`, `line 2 x 3 why`, `void 2`, `void sale`, `price 2 0.99`, `tax 1 food why`,
+//!   `note 1 gift`, `note gift`.
+//! - Discounts: `off 10% why`, `off 1 0.50 why` (on line 1), `on 1` (removes discount 1), `coupon SPRING`,
+//!   `uncoupon 1`, `quote account`, `quote`.
+//! - Payment: `cash`, `cash 20`, `with voucher V1 5`, `with gift-card G-1`, `with account`, `pay account 5`,
+//!   `untender 1`, `take back` (cancels all tenders), `risk cash`.
+//! - Cards: `with card`, `with card 5 tip 1`, `cancel card`, `leave card why` (defers the request).
+//! - Suspending: `suspend`, `keep quote 2026-12-24`, `keep order`, `resume S3-1`, `take over 2`.
+//! - Returns: `return 3-000001 1 x 2` (two units of line 1), `return 3-000001 1 no SN-1`,
+//!   `void receipt 3-000001 why`, `otherwise why` (overrides the refund method).
+//! - Returns without a receipt: `back yogurt x 2 by ID-7 damaged why sour`, with `at` and `no` as for `sell`.
+//! - Drawer: `drawer 100`, `assign 102`, `no sale why`, `drop 50`, `drop 50 EUR`, `pay in 5 why`,
+//!   `pay out 5 why`, `count 20x3 0.25x4 EUR:10x1`.
+//! - Business day: `open day`, `close day`, `close store 2026-11-26`, `z`.
+//! - Stock: `stock receive yogurt x 10 D-1`, `stock count yogurt x 8`, `stock adjust yogurt x -2 broken`,
+//!   `stock in yogurt x 2 north`, `stock out yogurt x 2 north`.
+//! - Customers: `customer 700`, `no customer`, `new customer name=Ada_King phone=555-0101`,
+//!   `new customer K-9 name=Ada`, `edit customer 700 phone= tier=gold`, `merge 701 into 700 why`,
+//!   `forget 700 why`.
+//! - Training mode: `train`, `train off`.
+//!
+//! The card terminal's responses are `terminal approves`, `terminal approves 3` (3.00 in total), `terminal
+//! tips 1`, `terminal declines`, `terminal doubts` (unknown outcome) and `terminal reads` (the card was read
+//! but the acquirer is unreachable). Append `#2` to respond to request 2 instead of the latest one.
+//!
+//! The later outcome of the offline payment from request 1 is `later 1 approves`, `later 1 approves 3`,
+//! `later 1 declines` or `later 1 doubts`.
+//!
+//! For an in-memory lane, `cut off` disconnects it from the store and `together` reconnects it.
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
+use money::{Currency, Money};
+use sale::{
+    BusinessDay, CardApproval, CardOperation, CardResponse, CardTransaction, Command, CountedCash,
+    DiscountValue, DocumentKind, Event, OfflineCardPayment, PaymentMethod, Pin, Register,
+    SigningEvent, StockOperation,
+};
+
+/// Parses a terminal response to the latest request, or to the request named with `#`.
+pub fn terminal_response(register: &Register, text: &str) -> (u64, CardResponse) {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let named = words.iter().find_map(|word| word.strip_prefix('#'));
+    let number = named.map(|number| number.parse().unwrap());
+    let number = number.unwrap_or(register.cards.last_number);
+    let requested = register.cards.pending(number);
+    let requested = requested.map_or(Money::zero(Currency::USD), |open| {
+        open.request.operation.amount()
+    });
+    let amount = |text: &&str| Money::parse(text, Currency::USD).unwrap();
+    let argument = words.get(1).filter(|word| !word.starts_with('#'));
+    let reason = "the terminal says so".to_owned();
+    let response = match words[0] {
+        "approves" => approves(number, argument.map_or(requested, amount), None),
+        "tips" => {
+            let tip = amount(argument.unwrap());
+            approves(number, requested + tip, Some(tip))
+        }
+        "reads" => CardResponse::Approved {
+            approval: Box::new(CardApproval {
+                approval_code: None,
+                offline: true,
+                charge_at: Some("here".to_owned()),
+                ..approval(number, argument.map_or(requested, amount), None)
+            }),
+        },
+        "declines" => CardResponse::Declined { reason },
+        "doubts" => CardResponse::Unknown { reason },
+        other => panic!("unknown terminal response {other}"),
+    };
+    (number, response)
+}
+
+fn approval(number: u64, amount: Money, tip: Option<Money>) -> CardApproval {
+    CardApproval {
+        amount,
+        tip,
+        transaction: CardTransaction {
+            id: format!("t{number}"),
+            time: "2026-11-27T10:00:00Z".to_owned(),
+        },
+        brand: Some("VISA".to_owned()),
+        last_four: Some("0119".to_owned()),
+        token: Some(format!("tok-{number}")),
+        approval_code: Some("000001".to_owned()),
+        offline: false,
+        charge_at: None,
+        slip: Vec::new(),
+        customer_slip: Vec::new(),
+        signature: false,
+    }
+}
+
+fn approves(number: u64, amount: Money, tip: Option<Money>) -> CardResponse {
+    CardResponse::Approved {
+        approval: Box::new(approval(number, amount, tip)),
+    }
+}
+
+/// Parses the later outcome of an offline card payment.
+pub fn offline_charge_response(
+    register: &Register,
+    text: &str,
+) -> (OfflineCardPayment, CardResponse) {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let number: u64 = words[0].parse().unwrap();
+    let stored = register.cards.uncharged[&number].clone();
+    let reason = "the terminal says so".to_owned();
+    let response = match &words[1..] {
+        ["approves"] => approves(number, stored.card.approval.amount, None),
+        ["approves", value] => approves(number, Money::parse(value, Currency::USD).unwrap(), None),
+        ["declines"] => CardResponse::Declined { reason },
+        ["doubts"] => CardResponse::Unknown { reason },
+        other => panic!("unknown terminal response {other:?}"),
+    };
+    (stored, response)
+}
+
+/// Parses a command. See the module documentation for the syntax.
+pub fn command(text: &str) -> Command {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    match words.as_slice() {
+        ["in", employee, pin] => Command::SignIn {
+            employee: EmployeeId::from(*employee),
+            pin: Pin(owned(pin)),
+        },
+        [by, rest @ ..] if by.ends_with(':') => Command::Approved {
+            employee: EmployeeId::from(by.trim_end_matches(['?', ':'])),
+            pin: Pin(owned("1111")),
+            command: Box::new(command(&rest.join(" "))),
+            reason: owned(if by.ends_with("?:") { "" } else { "asked for" }),
+        },
+        ["tax", number, tax, why @ ..] => Command::OverrideTax {
+            line: line(number),
+            tax: TaxId::from(*tax),
+            reason: why.join(" "),
+        },
+        ["note", number, text @ ..] if number.parse::<u32>().is_ok() => Command::Note {
+            line: Some(line(number)),
+            text: text.join(" "),
+        },
+        ["note", text @ ..] => Command::Note {
+            line: None,
+            text: text.join(" "),
+        },
+        ["suspend"] => Command::Suspend,
+        ["keep", kind, rest @ ..] => Command::SaveDocument {
+            kind: match *kind {
+                "quote" => DocumentKind::Quote,
+                "order" => DocumentKind::Order,
+                other => panic!("unknown document kind {other}"),
+            },
+            until: rest.first().map(|day| BusinessDay(owned(day))),
+        },
+        ["resume", slip] => Command::Resume {
+            ticket: owned(slip),
+        },
+        ["take", "over", lane] => Command::TakeOver {
+            lane: line(lane),
+            cart: None,
+        },
+        ["risk", rest @ ..] => Command::AtRisk {
+            command: Box::new(command(&rest.join(" "))),
+            reason: owned("a regular"),
+        },
+        ["train"] => Command::BeginTraining,
+        ["train", "off"] => Command::EndTraining,
+        ["out"] => Command::SignOut,
+        _ => day_command(&words),
+    }
+}
+
+fn day_command(words: &[&str]) -> Command {
+    match words {
+        ["open", "day"] => Command::OpenDay { day: None },
+        ["open", "day", day] => Command::OpenDay {
+            day: Some(BusinessDay(owned(day))),
+        },
+        ["close", "day"] => Command::CloseDay,
+        ["close", "store", day @ ..] => Command::CloseStore {
+            day: day.first().map(|day| BusinessDay(owned(day))),
+        },
+        ["drawer", float] => Command::OpenDrawer {
+            float: owned(float),
+        },
+        ["assign", employee] => Command::AssignDrawer {
+            employee: EmployeeId::from(*employee),
+        },
+        ["no", "sale", why @ ..] => Command::NoSale {
+            reason: why.join(" "),
+        },
+        ["drop", amount, kind @ ..] => Command::CashDrop {
+            amount: owned(amount),
+            kind: kind.first().map(|kind| owned(kind)),
+        },
+        ["pay", "account", amount @ ..] => Command::PayAccount {
+            amount: amount.first().map(|amount| owned(amount)),
+        },
+        ["pay", "in", amount, why @ ..] => Command::PayIn {
+            amount: owned(amount),
+            reason: why.join(" "),
+        },
+        ["pay", "out", amount, why @ ..] => Command::PayOut {
+            amount: owned(amount),
+            reason: why.join(" "),
+        },
+        ["count", pieces @ ..] => Command::CountDrawer {
+            counted: pieces
+                .iter()
+                .map(|piece| {
+                    let (piece, kind) = match piece.split_once(':') {
+                        Some((kind, piece)) => (piece, Some(owned(kind))),
+                        None => (*piece, None),
+                    };
+                    let (value, pieces) = piece.split_once('x').unwrap();
+                    CountedCash {
+                        value: owned(value),
+                        pieces: pieces.parse().unwrap(),
+                        kind,
+                    }
+                })
+                .collect(),
+        },
+        ["z"] => Command::ReportZ,
+        _ => return_command(words),
+    }
+}
+
+fn return_command(words: &[&str]) -> Command {
+    match words {
+        ["return", receipt, number] => receipted_return(receipt, number, None),
+        ["return", receipt, number, "x", quantity] => {
+            receipted_return(receipt, number, Some(owned(quantity)))
+        }
+        ["return", receipt, number, "no", serial] => {
+            let mut command = receipted_return(receipt, number, None);
+            if let Command::Return { serial: named, .. } = &mut command {
+                *named = Some(owned(serial));
+            }
+            command
+        }
+        ["empties", code] => Command::BottleReturn {
+            code: owned(code),
+            quantity: None,
+        },
+        ["empties", code, "x", quantity] => Command::BottleReturn {
+            code: owned(code),
+            quantity: Some(owned(quantity)),
+        },
+        ["back", code, rest @ ..] => unreceipted_return(code, rest),
+        ["otherwise", why @ ..] => Command::OverrideRefundMethod {
+            reason: why.join(" "),
+        },
+        ["stock", operation, code, "x", quantity, rest @ ..] => {
+            stock(operation, code, quantity, rest)
+        }
+        ["void", "receipt", receipt, why @ ..] => Command::VoidReceipt {
+            receipt: owned(receipt),
+            reason: why.join(" "),
+        },
+        _ => cart_command(words),
+    }
+}
+
+fn cart_command(words: &[&str]) -> Command {
+    match words {
+        ["sell", code, rest @ ..] => sell(code, rest),
+        ["date", day, time] => Command::ConfirmDate {
+            day: BusinessDay(owned(day)),
+            time: owned(time),
+        },
+        ["born", day] => Command::ConfirmBirthDate { born: owned(day) },
+        ["open"] => Command::OpenCart { reference: None },
+        ["open", reference] => Command::OpenCart {
+            reference: Some(owned(reference)),
+        },
+        ["scan", code] => Command::Scan {
+            code: owned(code),
+            quantity: None,
+        },
+        ["scan", code, "x", quantity] => Command::Scan {
+            code: owned(code),
+            quantity: Some(owned(quantity)),
+        },
+        ["line", number, "x", quantity, why @ ..] => Command::SetQuantity {
+            line: line(number),
+            quantity: owned(quantity),
+            reason: (!why.is_empty()).then(|| why.join(" ")),
+        },
+        ["void", "sale"] => Command::VoidCart {
+            reason: owned("left the shop"),
+        },
+        ["void", "sale", "without", "a", "reason"] => Command::VoidCart { reason: owned("") },
+        ["void", number] => Command::VoidLine { line: line(number) },
+        ["price", number, unit_price] => Command::OverridePrice {
+            line: line(number),
+            unit_price: owned(unit_price),
+            reason: owned("dented"),
+        },
+        ["age", years] => Command::ConfirmAge {
+            years: years.parse().unwrap(),
+        },
+        _ => customer_command(words),
+    }
+}
+
+fn customer_command(words: &[&str]) -> Command {
+    match words {
+        ["new", "customer", rest @ ..] => {
+            let number = rest.first().filter(|word| !word.contains('='));
+            Command::CreateCustomer {
+                customer: number.map(|number| CustomerId::from(*number)),
+                fields: fields(
+                    rest.get(usize::from(number.is_some())..)
+                        .unwrap_or_default(),
+                ),
+            }
+        }
+        ["edit", "customer", id, rest @ ..] => Command::EditCustomer {
+            customer: CustomerId::from(*id),
+            fields: fields(rest),
+        },
+        ["merge", from, "into", into, why @ ..] => Command::MergeCustomers {
+            from: CustomerId::from(*from),
+            into: CustomerId::from(*into),
+            reason: why.join(" "),
+        },
+        ["forget", id, why @ ..] => Command::EraseCustomer {
+            customer: CustomerId::from(*id),
+            reason: why.join(" "),
+        },
+        ["no", "customer"] => Command::UnsetCustomer,
+        ["customer", id] => Command::SetCustomer {
+            customer: CustomerId::from(*id),
+        },
+        _ => payment_command(words),
+    }
+}
+
+fn payment_command(words: &[&str]) -> Command {
+    match words {
+        ["with", kind, rest @ ..] => pay(kind, rest),
+        ["untender", number] => Command::VoidTender {
+            number: line(number),
+        },
+        ["cash"] => Command::TenderCash { amount: None },
+        ["cash", amount] => Command::TenderCash {
+            amount: Some(owned(amount)),
+        },
+        ["off", number, value, why @ ..] if number.parse::<u32>().is_ok() => {
+            discount_command(Some(line(number)), value, why)
+        }
+        ["off", value, why @ ..] => discount_command(None, value, why),
+        ["on", number] => Command::VoidDiscount {
+            number: line(number),
+        },
+        ["coupon", code] => Command::Coupon { code: owned(code) },
+        ["uncoupon", number] => Command::VoidCoupon {
+            number: line(number),
+        },
+        ["requote"] => Command::Reprice,
+        ["quote"] => Command::Quote { tender: None },
+        ["quote", tender] => Command::Quote {
+            tender: Some(owned(tender)),
+        },
+        ["take", "back"] => Command::CancelTender,
+        ["cancel", "card"] => Command::CancelCard,
+        ["leave", "card", why @ ..] => Command::DeferCard {
+            reason: why.join(" "),
+        },
+        _ => panic!("'{}' is not a command", words.join(" ")),
+    }
+}
+
+fn owned(text: &str) -> String {
+    text.to_owned()
+}
+
+fn line(text: &str) -> u32 {
+    text.parse().unwrap()
+}
+
+fn discount_command(line: Option<u32>, value: &str, why: &[&str]) -> Command {
+    let percent = value.strip_suffix('%');
+    Command::Discount {
+        line,
+        percent: percent.map(str::to_owned),
+        amount: percent.is_none().then(|| value.to_owned()),
+        reason: why.join(" "),
+    }
+}
+
+/// Parses customer fields such as `name=Ada_King phone=555-0101`, where `_` stands for a space.
+pub fn fields(words: &[&str]) -> BTreeMap<CustomerField, String> {
+    let field = |word: &&str| {
+        let (name, text) = word.split_once('=').unwrap();
+        let field = CustomerField::ALL.into_iter().find(|f| f.name() == name);
+        (field.unwrap(), text.replace('_', " "))
+    };
+    words.iter().map(field).collect()
+}
+
+fn receipted_return(receipt: &str, line: &str, quantity: Option<String>) -> Command {
+    Command::Return {
+        receipt: receipt.to_owned(),
+        line: line.parse().unwrap(),
+        quantity,
+        reason: "does not fit".to_owned(),
+        restock: true,
+        serial: None,
+    }
+}
+
+/// Parses the options `x 2`, `at 4.50`, `no SN-1`, `lot L7` and `of yogurt,wine`, in any order.
+fn sell(code: &str, rest: &[&str]) -> Command {
+    let of = |word: &str| {
+        let place = rest.iter().position(|found| *found == word)?;
+        rest.get(place + 1).map(|text| (*text).to_owned())
+    };
+    Command::Sell {
+        code: code.to_owned(),
+        quantity: of("x"),
+        price: of("at"),
+        serial: of("no"),
+        chosen: of("of").map_or(Vec::new(), |codes| {
+            codes.split(',').map(str::to_owned).collect()
+        }),
+        lot: of("lot"),
+    }
+}
+
+/// Parses the options `x 2`, `at 4.50`, `no SN-1`, `by DOCUMENT`, `damaged` and `why REASON`, in any order.
+fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
+    let of = |word: &str| {
+        let place = rest.iter().position(|found| *found == word)?;
+        rest.get(place + 1).map(|text| (*text).to_owned())
+    };
+    Command::ReturnUnreceipted {
+        code: code.to_owned(),
+        quantity: of("x"),
+        price: of("at"),
+        serial: of("no"),
+        document: of("by"),
+        reason: of("why").unwrap_or_default(),
+        restock: !rest.contains(&"damaged"),
+    }
+}
+
+/// Parses a stock command. `rest` is an optional `lot L7`, followed by a reference, a reason or a store.
+fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command {
+    let (lot, rest) = match rest {
+        ["lot", lot, rest @ ..] => (Some((*lot).to_owned()), rest),
+        _ => (None, rest),
+    };
+    let words = rest.join(" ");
+    let operation = match operation {
+        "receive" => StockOperation::Receive {
+            reference: Some(words),
+        },
+        "count" => StockOperation::Count,
+        "adjust" => StockOperation::Adjust { reason: words },
+        "in" => StockOperation::TransferIn { from: words },
+        "out" => StockOperation::TransferOut { to: words },
+        other => panic!("unknown stock operation {other}"),
+    };
+    Command::Stock {
+        code: code.to_owned(),
+        quantity: quantity.to_owned(),
+        operation,
+        lot,
+    }
+}
+
+/// Parses a tender such as `voucher NUMBER AMOUNT` or `account AMOUNT`. The amount is optional.
+fn pay(kind: &str, rest: &[&str]) -> Command {
+    let number = rest
+        .first()
+        .map_or(String::new(), |text| (*text).to_owned());
+    let tip = rest.iter().position(|word| *word == "tip");
+    let tip = tip.and_then(|place| rest.get(place + 1));
+    let (with, amount) = match kind {
+        "card" => {
+            let tip = tip.map(|text| (*text).to_owned());
+            let amount = rest.first().filter(|text| **text != "tip");
+            (PaymentMethod::Card { tip }, amount)
+        }
+        "ebt" => (PaymentMethod::Ebt, rest.first()),
+        "points" => (PaymentMethod::Points, rest.first()),
+        "account" => (PaymentMethod::Account, rest.first()),
+        "voucher" => (PaymentMethod::Voucher { number }, rest.get(1)),
+        "check" => (PaymentMethod::Check { number }, rest.get(1)),
+        "credit" => (PaymentMethod::StoreCredit { number }, rest.get(1)),
+        "gift-card" => (PaymentMethod::GiftCard { number }, rest.get(1)),
+        currency => {
+            let currency = currency.to_uppercase();
+            (PaymentMethod::ForeignCash { currency }, rest.first())
+        }
+    };
+    Command::Tender {
+        with,
+        amount: amount.map(|text| (*text).to_owned()),
+    }
+}
+
+/// Formats an event as a short string.
+pub fn show(event: &Event) -> String {
+    match event {
+        Event::CartOpened {
+            cart,
+            book,
+            day,
+            reference,
+            voids,
+            ..
+        } => {
+            let reference = reference.as_deref().unwrap_or("-");
+            let voids = voids.as_ref().map_or(String::new(), |of| {
+                let (by, why) = (&of.reason.by, &of.reason.reason);
+                format!(", voids {} by {by}: {why}", of.receipt)
+            });
+            format!(
+                "cart {} opened, book {book}, {day}, {reference}{voids}",
+                cart.number
+            )
+        }
+        Event::LineAdded { line, .. } => {
+            let (number, item) = (line.number, &line.item);
+            let added = format!(
+                "line {number}: {} {item} at {}",
+                line.quantity, line.unit_price
+            );
+            match (line.unreceipted(), &line.detail.returned) {
+                (Some(unreceipted), Some(of)) => {
+                    let from = unreceipted.from.key();
+                    format!(
+                        "{added}, back from {from} by {}: {}",
+                        unreceipted.by, of.reason
+                    )
+                }
+                _ => added,
+            }
+        }
+        Event::QuantityChanged {
+            line,
+            quantity,
+            reason,
+            ..
+        } => {
+            let why = reason.as_ref();
+            let why = why.map_or(String::new(), |why| {
+                format!(" by {}: {}", why.by, why.reason)
+            });
+            format!("line {line} now {quantity}{why}")
+        }
+        Event::PriceOverridden {
+            line,
+            unit_price,
+            reason,
+            ..
+        } => {
+            let (by, why) = (&reason.by, &reason.reason);
+            format!("line {line} now at {unit_price} by {by}: {why}")
+        }
+        Event::LineVoided { line, .. } => format!("line {line} void"),
+        _ => show_cart(event),
+    }
+}
+
+fn show_cart(event: &Event) -> String {
+    match event {
+        Event::AgeConfirmed { years, by, .. } => format!("age {years} seen by {by}"),
+        Event::CustomerSet { name, tier, .. } => format!("customer {name}, {tier:?}"),
+        Event::CustomerUnset { .. } => "no customer".to_owned(),
+        Event::TenderStarted { due, .. } => format!("due {due}"),
+        Event::Tendered { tender, .. } => format!("{} {}", tender.kind(), tender.amount()),
+        Event::TendersCanceled { .. } => "tenders returned".to_owned(),
+        Event::CartVoided { reason, .. } => format!("cart void: {reason}"),
+        Event::TaxOverridden { line, tax, .. } => format!("line {line} now taxed {}", tax.id),
+        Event::NoteAdded { line, text, .. } => match line {
+            Some(line) => format!("line {line} noted: {text}"),
+            None => format!("noted: {text}"),
+        },
+        Event::Suspended { ticket, open, .. } => {
+            let document = open.document.as_ref().map(|document| {
+                let until = document.until.as_ref();
+                let until = until.map_or(String::new(), |day| format!(" until {day}"));
+                format!(" as {:?}{until}, {} due", document.kind, document.due)
+            });
+            let document = document.unwrap_or_default();
+            format!("{ticket} put aside{document}, {} lines", open.lines.len())
+        }
+        Event::Resumed { ticket, open, .. } => {
+            format!("{ticket} goes on, {} lines", open.lines.len())
+        }
+        Event::CouponAdded { coupon, .. } => format!("coupon {coupon}"),
+        Event::CouponRemoved { number, .. } => format!("coupon {number} handed back"),
+        Event::DiscountApplied { discount, .. } => {
+            let value = match discount.value {
+                DiscountValue::Percent(rate) => rate.to_string(),
+                DiscountValue::Amount(amount) => amount.to_string(),
+            };
+            let place = discount
+                .line
+                .map_or("the sale".to_owned(), |l| format!("line {l}"));
+            format!(
+                "{value} off {place} by {}: {}",
+                discount.by, discount.reason
+            )
+        }
+        Event::DiscountVoided { number, .. } => format!("discount {number} taken back"),
+        Event::Completed { receipt, .. } => format!(
+            "receipt {}, total {}, change {}",
+            receipt.id, receipt.totals.total, receipt.change
+        ),
+        _ => show_pricing(event),
+    }
+}
+
+fn show_pricing(event: &Event) -> String {
+    match event {
+        Event::TenderQuoted {
+            tender,
+            before,
+            due,
+            ..
+        } => format!(
+            "{before} with {} is {due}",
+            tender.as_deref().unwrap_or("any")
+        ),
+        Event::LimitsUpdated {
+            remaining_uses,
+            redemptions,
+            ..
+        } => {
+            let words = |counts: &BTreeMap<String, u32>| -> String {
+                let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
+                counts.collect()
+            };
+            format!("left{} given{}", words(remaining_uses), words(redemptions))
+        }
+        Event::Repriced {
+            book,
+            prices,
+            before,
+            due,
+            ..
+        } => {
+            let prices = prices
+                .iter()
+                .map(|(line, price)| format!(" {line}:{price}"));
+            let prices: String = prices.collect();
+            format!("quoted anew by book {}{prices}: {before} is {due}", book.0)
+        }
+        Event::RefundMethodOverridden { reason, .. } => {
+            format!("money back otherwise by {}: {}", reason.by, reason.reason)
+        }
+        _ => show_day(event),
+    }
+}
+
+fn show_day(event: &Event) -> String {
+    match event {
+        Event::DayOpened { day, .. } => format!("day {day} open"),
+        Event::DayClosed {
+            day,
+            unreplicated_receipts,
+            ..
+        } => format!("day {day} closed, {unreplicated_receipts} unshared"),
+        Event::StoreClosed {
+            day,
+            lanes,
+            unreplicated_receipts,
+            by,
+            ..
+        } => {
+            let lanes = lanes.iter();
+            let lanes: String = lanes
+                .map(|lane| format!(", lane {} {:?}", lane.number, lane.status))
+                .collect();
+            format!("store closed {day} by {by}, {unreplicated_receipts} unshared{lanes}")
+        }
+        Event::DrawerOpened { float, by, .. } => format!("drawer of {by} with {float}"),
+        Event::DrawerAssigned { employee, by, .. } => format!("drawer to {employee} by {by}"),
+        Event::NoSale { reason, by, .. } => format!("no sale by {by}: {reason}"),
+        Event::CashMoved {
+            movement, amount, ..
+        } => format!("{movement:?} {amount}"),
+        Event::TenderDropped { kind, amount, .. } => format!("Drop {amount} of {kind}"),
+        Event::DrawerCounted {
+            counted,
+            expected,
+            others,
+            ..
+        } => {
+            let others: String = others
+                .iter()
+                .map(|(kind, pile)| format!(", {kind} {} of {}", pile.counted, pile.expected))
+                .collect();
+            format!("counted {counted} of {expected}{others}")
+        }
+        Event::ReportedZ { number, report, .. } => format!(
+            "Z {number}: {} receipts, {}",
+            report.receipts.count, report.receipts.amount
+        ),
+        _ => show_payment(event),
+    }
+}
+
+fn show_payment(event: &Event) -> String {
+    match event {
+        Event::TenderVoided { number, .. } => format!("tender {number} given back"),
+        Event::CardRequested { request } => {
+            let amount = request.operation.amount();
+            match &request.operation {
+                CardOperation::Pay { tip: None, .. } => {
+                    format!("card {} asked for {amount}", request.number)
+                }
+                CardOperation::Pay { tip: Some(tip), .. } => {
+                    format!("card {} asked for {amount} and {tip}", request.number)
+                }
+                CardOperation::Refund { source, .. } => format!(
+                    "card {} to be given {amount} of {} tender {}",
+                    request.number, source.receipt, source.tender
+                ),
+                CardOperation::Reverse { original, .. } => {
+                    format!(
+                        "card {} to take back {amount} of {}",
+                        request.number, original.id
+                    )
+                }
+            }
+        }
+        Event::CardCanceled { number, .. } => format!("card {number} cancelled"),
+        Event::CardResponded {
+            request,
+            response,
+            late,
+            ..
+        } => {
+            let late = if *late { " late" } else { "" };
+            format!(
+                "card {}{late} {}",
+                request.number,
+                show_card_response(response)
+            )
+        }
+        Event::CardCharged {
+            payment, response, ..
+        } => {
+            let (source, response) = (&payment.source, show_card_response(response));
+            format!(
+                "{} tender {} later {response}",
+                source.receipt, source.tender
+            )
+        }
+        Event::CardDeferred {
+            request,
+            reason,
+            by,
+            ..
+        } => format!("card {} left by {by}: {reason}", request.number),
+        _ => show_records(event),
+    }
+}
+
+fn show_records(event: &Event) -> String {
+    match event {
+        Event::StockMoved {
+            item,
+            operation,
+            milli,
+            by,
+            lot,
+            ..
+        } => {
+            let why = match operation {
+                StockOperation::Receive { reference } => {
+                    format!("received, {}", reference.as_deref().unwrap_or("-"))
+                }
+                StockOperation::Count => "counted".to_owned(),
+                StockOperation::Adjust { reason } => format!("put right: {reason}"),
+                StockOperation::TransferIn { from } => format!("from {from}"),
+                StockOperation::TransferOut { to } => format!("to {to}"),
+            };
+            let lot = lot
+                .as_ref()
+                .map_or(String::new(), |lot| format!(" lot {lot}"));
+            format!("{milli:+} of {item}{lot} by {by}, {why}")
+        }
+        Event::CustomerSaved {
+            customer,
+            created,
+            fields,
+            by,
+            ..
+        } => {
+            let fields = fields
+                .iter()
+                .map(|(field, text)| format!(" {}={text}", field.name()));
+            let fields: String = fields.collect();
+            let made = if *created { "new" } else { "edited" };
+            format!("customer {customer} {made} by {by}:{fields}")
+        }
+        Event::CustomersMerged {
+            from,
+            into,
+            reason,
+            by,
+            ..
+        } => format!("customer {from} is {into}, by {by}: {reason}"),
+        Event::CustomerErased {
+            customer,
+            reason,
+            by,
+            ..
+        } => format!("customer {customer} erased by {by}: {reason}"),
+        _ => show_staff(event),
+    }
+}
+
+fn show_staff(event: &Event) -> String {
+    match event {
+        Event::SignedIn { name, role, .. } => format!("{name} in as {role:?}"),
+        Event::SignInFailed { employee, .. } => format!("wrong PIN for {employee}"),
+        Event::SignedOut { .. } => "out".to_owned(),
+        Event::Approved {
+            by, command, lane, ..
+        } => {
+            let lane = lane.map_or(String::new(), |lane| format!(" at lane {lane}"));
+            format!("{by} approved {command}{lane}")
+        }
+        Event::ApprovedRemotely {
+            by,
+            lane,
+            command,
+            reason,
+            ..
+        } => format!("{by} approved {command} for lane {lane}: {reason}"),
+        Event::Signing { event: what, .. } => match what {
+            SigningEvent::Started { signer, .. } => format!("{signer} signs from now on"),
+            SigningEvent::Ended => "nothing is signed from now on".to_owned(),
+            SigningEvent::Signed { link } => {
+                format!("signature {} of entry {}", link.number, link.entry)
+            }
+        },
+        Event::DateConfirmed { by, at, .. } => format!("date {at} by {by}"),
+        Event::TrainingStarted { by, .. } => format!("training begun by {by}"),
+        Event::TrainingEnded { by, .. } => format!("training ended by {by}"),
+        Event::Training { event } => format!("TRAINING {}", show(event)),
+        other => format!("{other:?}"),
+    }
+}
+
+fn show_card_response(response: &CardResponse) -> String {
+    match response {
+        CardResponse::Approved { approval } if approval.charge_at.is_some() => {
+            format!("read for {}", approval.amount)
+        }
+        CardResponse::Approved { approval } => format!("approved {}", approval.amount),
+        CardResponse::Declined { reason } => format!("declined: {reason}"),
+        CardResponse::Unknown { reason } => format!("in doubt: {reason}"),
+    }
+}

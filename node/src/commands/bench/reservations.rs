@@ -1,0 +1,336 @@
+//! `lanemesh bench reservations`: measures the cost of ensuring that limited resources are spent only once.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail, ensure};
+use api::{CommandRequest, LaneProblem};
+use clap::Args;
+use demo::processes::LaneProcess;
+use futures::future::try_join_all;
+use lane_http::LaneClient;
+use ledger::{Grant, Wallet};
+use measurements::{Measurement, machine, table};
+use sale::{Command, Event, LimitedResource, PaymentMethod, Refusal, Reservation, Reservations};
+use serde_json::json;
+
+use super::promotions::compiled;
+use super::sale::{BenchRegister, InMemoryCatalog};
+use super::store::{
+    add_lane, execute, print_stage, sample_codes, scan, sign_in, start_store, wait_connected,
+    wait_for,
+};
+use crate::report::Report;
+
+const OFFER: &str = "doorbuster";
+const SPENDS: u32 = 20_000;
+/// The sample store's 25.00 gift card.
+const GIFT_CARD: &str = "20160";
+/// The pause between timed commands, which lets the other lanes go idle.
+const PAUSE: Duration = Duration::from_millis(20);
+const CASH: Command = Command::TenderCash { amount: None };
+
+#[derive(Debug, Args)]
+pub struct BenchReservationsArgs {
+    /// The number of gift card payments, each of which needs a round trip for its grant.
+    #[arg(long, default_value_t = 300)]
+    grants: u32,
+    /// The number of lane processes that sell the limited item.
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(3..=50))]
+    lanes: u32,
+    /// The sales of the limited item per second, across all lanes.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
+    rate: u32,
+    /// The sales of the limited item per lane. The store's limit is exactly enough for all of them.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    sales: u32,
+}
+
+pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
+    print_stage("spending from a share");
+    let mut measurements = vec![local_spends()?];
+    measurements.extend(limited_scans()?);
+    let dir = tempfile::Builder::new()
+        .prefix("lanemesh-bench")
+        .tempdir()?;
+    print_stage("grants by round trip, in a store of three lanes");
+    let mut lanes = start_store(dir.path(), None).await?;
+    let mut follower = &lanes[1].client;
+    if follower.status().await?.is_leader {
+        follower = &lanes[2].client;
+    }
+    measurements.extend(grants(follower, args.grants).await?);
+    wait_connected(&lanes).await?;
+    while lanes.len() < args.lanes as usize {
+        print_stage(&format!("lane {} joins", lanes.len() + 1));
+        add_lane(dir.path(), &mut lanes).await?;
+    }
+    print_stage(&format!("{} lanes sell one limited item", args.lanes));
+    measurements.extend(rush(&lanes, args).await?);
+    let json = json!({ "ok": true, "bench": "reservations", "machine": machine(), "measurements": measurements });
+    Ok(Report::done(table(&measurements), json))
+}
+
+fn offer(item: &str, limit: u32) -> String {
+    format!(
+        "schema = 1\n[[promotion]]\nid = '{OFFER}'\nname = 'Door-buster'\nprice = '0.01'\nitems = ['{item}']\n\
+         limit = {{ store = {limit} }}\n"
+    )
+}
+
+/// Returns a wallet whose share is the entire offer, and a reservation for one unit of it.
+fn full_wallet() -> (Wallet, Reservation) {
+    let mut wallet = Wallet::new(1);
+    let resource = LimitedResource::Offer {
+        promotion: OFFER.to_owned(),
+        day: None,
+        customer: None,
+        limit: SPENDS,
+    };
+    let units = SPENDS.into();
+    let want = wallet.start_request(Reservation { resource, units }, 0);
+    wallet.finish_request(
+        &want,
+        Some(&Grant {
+            units,
+            shortage: None,
+        }),
+        0,
+    );
+    (
+        wallet,
+        Reservation {
+            units: 1,
+            ..want.share.reservation
+        },
+    )
+}
+
+/// Measures the in-memory work of spending from a share, before the lane journals it.
+fn local_spends() -> anyhow::Result<Measurement> {
+    let ((mut wallet, right), mut times) = (full_wallet(), Vec::new());
+    for _ in 0..SPENDS {
+        let began = Instant::now();
+        let (drawn, _) = Reservations::of(&wallet.shares(0), false).draw(&right);
+        wallet.spend(&drawn, 0);
+        times.push(began.elapsed().as_secs_f64() * 1e6);
+    }
+    ensure!(wallet.shares(0).is_empty(), "the share was not spent");
+    Ok(Measurement::from_samples(
+        "local spend from a share",
+        "µs",
+        times,
+        None,
+    ))
+}
+
+/// Compares scanning a limited item at a lane that needs no reservations with scanning it at one that draws
+/// on its share.
+fn limited_scans() -> anyhow::Result<[Measurement; 3]> {
+    let shelf = InMemoryCatalog::new(&[], 1);
+    let item = shelf.items.keys().next().context("the shelf has an item")?;
+    let (book, scan) = (
+        compiled(&offer(&item.0, SPENDS))?,
+        scan(&[shelf.code_of(item)?], 0),
+    );
+    let (start, (mut wallet, _)) = (BenchRegister::open(&shelf, &book)?, full_wallet());
+    let (mut sole, mut shared) = (Vec::new(), Vec::new());
+    for _ in 0..SPENDS {
+        let (mut one, mut other, began) = (start.clone(), start.clone(), Instant::now());
+        one.submit_with(&scan, Reservations::UNCONTENDED)?;
+        sole.push(began.elapsed().as_secs_f64() * 1e6);
+        let began = Instant::now();
+        for event in other.submit_with(&scan, Reservations::of(&wallet.shares(0), false))? {
+            if let Event::ReservationsHeld { drawn, .. } = event {
+                wallet.spend(&drawn, 0);
+            }
+        }
+        shared.push(began.elapsed().as_secs_f64() * 1e6);
+    }
+    ensure!(
+        wallet.shares(0).is_empty(),
+        "not every scan drew on the share"
+    );
+    let overhead = shared
+        .iter()
+        .zip(&sole)
+        .map(|(shared, sole)| shared - sole)
+        .collect();
+    let sole = Measurement::from_samples(
+        "scan of a limited item, without reservations",
+        "µs",
+        sole,
+        None,
+    );
+    let shared = Measurement::from_samples(
+        "the same, spending from a share",
+        "µs",
+        shared,
+        Some(sole.p50),
+    );
+    Ok([
+        sole,
+        shared,
+        Measurement::from_samples(
+            "the difference: one more pricing, and the spend",
+            "µs",
+            overhead,
+            None,
+        ),
+    ])
+}
+
+async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration> {
+    tokio::time::sleep(PAUSE).await;
+    let began = Instant::now();
+    // A grant can arrive too late, for example when a disk stalls. The cashier then retries, and the retry
+    // counts toward the time.
+    let request = CommandRequest { id: None, command };
+    match client.command(&request).await? {
+        Ok(_) => {}
+        Err(LaneProblem::Refused {
+            refusal: Refusal::NotConfirmed { .. },
+            ..
+        }) => drop(execute(client, request.command).await?),
+        Err(problem) => bail!("a command failed: {problem:?}"),
+    }
+    Ok(began.elapsed())
+}
+
+async fn read_counter(client: &LaneClient, what: &str) -> anyhow::Result<u64> {
+    let rights = client.json("/v1/reservations").await?;
+    rights[what].as_u64().context("the lane counts round trips")
+}
+
+/// Alternates between paying one cent in cash and one cent by gift card.
+async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement; 3]> {
+    let (items, cent) = (sample_codes(), || Some("0.01".to_owned()));
+    let (mut cash, mut cards, before) = (
+        Vec::new(),
+        Vec::new(),
+        read_counter(client, "round_trips").await?,
+    );
+    let mut waits = Vec::new();
+    for n in 0..count {
+        let number = format!("BENCH-{n}");
+        let (code, serial) = (GIFT_CARD.to_owned(), Some(number.clone()));
+        let card = Command::Sell {
+            code,
+            serial,
+            quantity: None,
+            price: None,
+            chosen: Vec::new(),
+            lot: None,
+        };
+        for command in [
+            card,
+            CASH,
+            scan(&items, n),
+            Command::TenderCash { amount: cent() },
+        ] {
+            execute(client, command).await?;
+        }
+        let seq = client.status().await?.journal_seq;
+        client.wait_committed(seq).await?;
+        let (with, amount) = (PaymentMethod::GiftCard { number }, cent());
+        let waited_us = read_counter(client, "waited_us").await?;
+        cards.push(timed(client, Command::Tender { with, amount }).await?);
+        waits.push(Duration::from_micros(
+            read_counter(client, "waited_us").await? - waited_us,
+        ));
+        let seq = client.status().await?.journal_seq;
+        client.wait_committed(seq).await?;
+        cash.push(timed(client, Command::TenderCash { amount: cent() }).await?);
+        execute(client, CASH).await?;
+    }
+    ensure!(
+        read_counter(client, "round_trips").await? - before >= count.into(),
+        "not every card was granted by the store"
+    );
+    let cash = Measurement::from_durations("tender in cash, over HTTP", &cash, None);
+    let cards = Measurement::from_durations(
+        "tender by gift card, with its grant by round trip",
+        &cards,
+        Some(cash.p50),
+    );
+    let grant = Measurement::from_durations("of that, the grant", &waits, Some(cash.p50));
+    Ok([cash, cards, grant])
+}
+
+async fn rush(
+    lanes: &[LaneProcess],
+    args: &BenchReservationsArgs,
+) -> anyhow::Result<[Measurement; 4]> {
+    let (items, limit) = (sample_codes(), args.sales * args.lanes);
+    let file = offer(&items[0], limit).into_bytes();
+    lanes[0]
+        .client
+        .import(Some("promotions"), file, &mut |_| ())
+        .await?;
+    let applied = lanes[0].client.status().await?.applied_index;
+    for lane in lanes {
+        wait_for(&lane.client, |status| {
+            status.mode == api::Mode::Connected && status.applied_index >= applied
+        })
+        .await?;
+        sign_in(&lane.client).await?;
+    }
+    let (began, items) = (tokio::time::Instant::now(), &items);
+    let selling = (0..)
+        .zip(lanes)
+        .map(|(index, LaneProcess { client, .. })| async move {
+            let (before, mut scans, mut redeemed) =
+                (read_counter(client, "round_trips").await?, Vec::new(), 0);
+            for sale in 0..args.sales {
+                tokio::time::sleep_until(
+                    began + Duration::from_secs(1) * (sale * args.lanes + index) / args.rate,
+                )
+                .await;
+                let scanned = Instant::now();
+                execute(client, scan(items, 0)).await?;
+                scans.push(scanned.elapsed());
+                for event in execute(client, CASH).await?.events {
+                    if let Event::Completed { receipt, .. } = event {
+                        redeemed += receipt
+                            .totals
+                            .promotions
+                            .iter()
+                            .map(|part| part.times)
+                            .sum::<u32>();
+                    }
+                }
+            }
+            anyhow::Ok((
+                read_counter(client, "round_trips").await? - before,
+                redeemed,
+                scans,
+            ))
+        });
+    let sold = try_join_all(selling).await?;
+    let rate = f64::from(limit) / began.elapsed().as_secs_f64();
+    let (trips, redeemed): (u64, u32) = (
+        sold.iter().map(|lane| lane.0).sum(),
+        sold.iter().map(|lane| lane.1).sum(),
+    );
+    ensure!(
+        redeemed <= limit,
+        "the offer was applied {redeemed} times, but its limit is {limit}"
+    );
+    let percent = |what: &str, count: f64| {
+        Measurement::from_samples(what, "%", vec![100.0 * count / f64::from(limit)], None)
+    };
+    Ok([
+        Measurement::from_samples(
+            format!("sales at {} lanes", args.lanes),
+            "1/s",
+            vec![rate],
+            None,
+        ),
+        Measurement::from_durations(
+            "scans in those sales",
+            &Vec::from_iter(sold.into_iter().flat_map(|lane| lane.2)),
+            None,
+        ),
+        percent("round trips per 100 sales", trips as f64),
+        percent("sales that got the offer", redeemed.into()),
+    ])
+}

@@ -1,0 +1,191 @@
+//! Binds a lane's data directory to its location, so that a file-by-file copy of it refuses to start.
+//!
+//! Two processes with the same key and journal would act as one lane with two conflicting histories. To
+//! detect a copy, the lane records the identity of the file `lane.key`: its inode number and creation time.
+//! Copying creates a new file, whereas moving the directory within its file system does not. Device numbers
+//! are ignored, because some machines reassign them on every boot. A directory counts as a copy only if every
+//! available attribute differs, so that a file system without stable inode numbers never keeps a lane from
+//! selling.
+//!
+//! A block-level clone of the whole disk cannot be detected here. The lane's peers detect that case.
+
+use std::fs::Metadata;
+use std::path::Path;
+use std::time::UNIX_EPOCH;
+
+use clap::Args;
+use providers::{DiskError, SharedDisk};
+use serde::{Deserialize, Serialize};
+
+use super::KEY_FILE;
+
+/// The file that records the identity of the lane's key file when the directory was bound.
+pub const BINDING_FILE: &str = "place.json";
+
+/// Specifies whether a data directory is expected to be in its original location.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum DirCheck {
+    #[default]
+    Original,
+    /// The user has confirmed that the directory was moved here and that the old copy is no longer in use.
+    Moved,
+}
+
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub struct MovedArg {
+    /// Confirm that the data directory was moved here from another disk and that the old copy will never be
+    /// used again. Only needed once.
+    #[arg(long)]
+    moved: bool,
+}
+
+impl From<MovedArg> for DirCheck {
+    fn from(arg: MovedArg) -> DirCheck {
+        match arg.moved {
+            true => DirCheck::Moved,
+            false => DirCheck::Original,
+        }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum DirBindingError {
+    #[error(transparent)]
+    Disk(#[from] DiskError),
+    #[error(
+        "this directory is a copy of a lane's data directory, and two registers must not \
+         run as the same lane. Nothing was changed. If the lane was moved here and the old \
+         directory will never be started again, add --moved once. To make this machine a new \
+         lane, run `lanemesh invite` on one of the store's lanes, then run `lanemesh join` \
+         here with another directory"
+    )]
+    Copied,
+}
+
+/// The attributes that distinguish one file from another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct FileIdentity {
+    /// The format version. This release reads and writes version 1.
+    format: u32,
+    /// The inode number, if the file system has them.
+    inode: Option<u64>,
+    /// The creation time in milliseconds since the Unix epoch, if the file system records it.
+    created_ms: Option<u64>,
+}
+
+impl FileIdentity {
+    fn of(metadata: &Metadata) -> FileIdentity {
+        let created = metadata.created().ok();
+        let created = created.and_then(|created| created.duration_since(UNIX_EPOCH).ok());
+        FileIdentity {
+            format: 1,
+            inode: inode(metadata),
+            created_ms: created.and_then(|since| u64::try_from(since.as_millis()).ok()),
+        }
+    }
+
+    /// Returns whether at least one attribute is known for both files, and all such attributes differ.
+    fn is_different_file(self, other: FileIdentity) -> bool {
+        let differ = |a: Option<u64>, b: Option<u64>| a.zip(b).map(|(a, b)| a != b);
+        let comparisons = [
+            differ(self.inode, other.inode),
+            differ(self.created_ms, other.created_ms),
+        ];
+        let mut comparisons = comparisons.into_iter().flatten().peekable();
+        comparisons.peek().is_some() && comparisons.all(|differs| differs)
+    }
+}
+
+#[cfg(unix)]
+fn inode(metadata: &Metadata) -> Option<u64> {
+    Some(std::os::unix::fs::MetadataExt::ino(metadata))
+}
+
+#[cfg(not(unix))]
+fn inode(_metadata: &Metadata) -> Option<u64> {
+    None
+}
+
+/// Checks that `dir` is in its original location, and binds it if it is not bound yet. The key file must
+/// exist.
+pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), DirBindingError> {
+    let failed = |source| DiskError {
+        action: "stat",
+        file: KEY_FILE.to_owned(),
+        source,
+    };
+    let metadata = std::fs::metadata(dir.join(KEY_FILE)).map_err(failed)?;
+    let found = FileIdentity::of(&metadata);
+    let bound = disk.read(BINDING_FILE)?;
+    // An unreadable record proves nothing, so it is overwritten.
+    let bound = bound.and_then(|bytes| serde_json::from_slice::<FileIdentity>(&bytes).ok());
+    match bound {
+        Some(bound) if dir_check == DirCheck::Original && bound.is_different_file(found) => {
+            return Err(DirBindingError::Copied);
+        }
+        Some(bound) if bound == found => return Ok(()),
+        _ => {}
+    }
+    let mark = serde_json::to_vec(&found).unwrap_or_default();
+    Ok(disk.write(BINDING_FILE, &mark)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::sync::Arc;
+    use storage::FileDisk;
+
+    #[test]
+    fn files_differ_only_if_all_known_attributes_differ() {
+        let mark = |(inode, created_ms)| FileIdentity {
+            format: 1,
+            inode,
+            created_ms,
+        };
+        let check = |bound, found, expected| {
+            assert_eq!(
+                mark(bound).is_different_file(mark(found)),
+                expected,
+                "{bound:?} {found:?}"
+            );
+        };
+        check((Some(1), Some(10)), (Some(1), Some(10)), false);
+        check((Some(1), Some(10)), (Some(2), Some(20)), true);
+        check((Some(1), Some(10)), (Some(1), Some(20)), false);
+        check((Some(1), Some(10)), (Some(2), Some(10)), false);
+        check((Some(1), None), (Some(2), Some(20)), true);
+        check((None, Some(10)), (Some(2), Some(20)), true);
+        check((None, None), (Some(2), Some(20)), false);
+        check((Some(1), None), (None, Some(20)), false);
+    }
+
+    #[test]
+    fn distinguishes_a_copied_directory_from_a_moved_one() {
+        let root = tempfile::tempdir().unwrap();
+        let open = |name: &str, dir_check| {
+            let dir = root.path().join(name);
+            let disk: SharedDisk = Arc::new(FileDisk::new(&dir).unwrap());
+            if disk.read(KEY_FILE).unwrap().is_none() {
+                disk.write(KEY_FILE, b"key").unwrap();
+            }
+            check(&dir, &disk, dir_check)
+        };
+        let path = |name: &str| root.path().join(name);
+        open("lane", DirCheck::Original).unwrap();
+        open("lane", DirCheck::Original).unwrap();
+        std::fs::rename(path("lane"), path("renamed")).unwrap();
+        open("renamed", DirCheck::Original).unwrap();
+        // File timestamps come from a clock that ticks only every few milliseconds.
+        std::thread::sleep(std::time::Duration::from_millis(30));
+        std::fs::create_dir(path("copy")).unwrap();
+        for file in [KEY_FILE, BINDING_FILE] {
+            std::fs::copy(path("renamed").join(file), path("copy").join(file)).unwrap();
+        }
+        let refused = open("copy", DirCheck::Original).unwrap_err();
+        assert!(matches!(refused, DirBindingError::Copied));
+        open("copy", DirCheck::Moved).unwrap();
+        open("copy", DirCheck::Original).unwrap();
+        open("renamed", DirCheck::Original).unwrap();
+    }
+}

@@ -1,0 +1,320 @@
+//! Payments and refunds, in cash and with other tenders.
+//!
+//! A lane may refuse a non-cash tender because it is offline or the balance is used up. The customer then
+//! pays the rest in cash. Refunds go to whichever tenders the lane requires.
+
+use std::collections::BTreeMap;
+
+use api::CommandOutput;
+use catalog::{CustomerField, CustomerId};
+use sale::{Command, Event, PaymentMethod, Reason, Receipt, Refusal, Tender};
+
+use super::SimCashier;
+use super::cards::card_request_number;
+use super::reservations::lacks_reservation;
+use crate::checks::Check;
+use crate::customers::{JournalEnds, JournalPosition};
+use crate::fixtures;
+
+/// The time between the tenders of a split payment, in milliseconds.
+const NEXT_TENDER_MS: (u64, u64) = (600, 12_000);
+/// The maximum number of tenders that a customer tries. This is far more than any sale needs.
+const TENDERS_MAX: usize = 20;
+
+/// The fraction of loyalty customers who sign up during the sale.
+const NEW_PERMILLE: u64 = 150;
+
+/// The result of submitting a tender.
+pub(super) enum TenderOutcome {
+    PaidInFull,
+    /// A balance remains due.
+    Partial,
+    Refused(Refusal),
+}
+
+pub(super) fn cash(amount: Option<&str>) -> Command {
+    Command::TenderCash {
+        amount: amount.map(str::to_owned),
+    }
+}
+
+pub(super) fn paid_with(with: PaymentMethod) -> Command {
+    Command::Tender { with, amount: None }
+}
+
+/// Returns a tender for new store credit. The lane assigns its number.
+fn new_store_credit() -> PaymentMethod {
+    PaymentMethod::StoreCredit {
+        number: String::new(),
+    }
+}
+
+impl SimCashier {
+    /// Returns whether customers use non-cash tenders at this lane. They don't at a clone, which will soon be
+    /// stopped.
+    fn uses_credit(&self) -> bool {
+        !self.slot.is_clone()
+    }
+
+    /// Attaches a loyalty customer to some sales.
+    pub(super) async fn maybe_identify_customer(&mut self) {
+        let permille = self.store.scenario.workload.loyalty_permille;
+        if self.customer.is_some() || !self.uses_credit() || !self.rng.chance(permille) {
+            return;
+        }
+        let customer = match self.rng.chance(NEW_PERMILLE) {
+            true => self.sign_up_customer().await,
+            false => Some(CustomerId::from(*self.rng.pick(&fixtures::CUSTOMERS))),
+        };
+        if let Some(customer) = customer {
+            self.expect_ok(Command::SetCustomer { customer }).await;
+        }
+    }
+
+    /// Signs up a new customer and returns the id that the lane assigned.
+    pub(super) async fn sign_up_customer(&mut self) -> Option<CustomerId> {
+        let name = format!("Customer of {}", self.slot.name);
+        let command = Command::CreateCustomer {
+            customer: None,
+            fields: BTreeMap::from([(CustomerField::Name, name)]),
+        };
+        let done = self.expect_ok(command).await?;
+        done.events.into_iter().find_map(|event| match event {
+            Event::CustomerSaved { customer, .. } => Some(customer),
+            _ => None,
+        })
+    }
+
+    /// Sometimes sells a gift card or takes a payment on account.
+    pub(super) async fn maybe_buy_credit(&mut self) {
+        let permille = self.store.scenario.workload.credit_permille;
+        if !self.uses_credit() || !self.rng.chance(permille) {
+            return;
+        }
+        let command = match self.customer.is_some() && self.rng.chance(500) {
+            true => Command::PayAccount { amount: None },
+            false => fixtures::gift_card_sale(&format!("G-{}-{}", self.slot.name, self.commands)),
+        };
+        match self.request(command.clone()).await {
+            Ok(done) => self.track(&done),
+            Err(Refusal::NothingOwed) => {}
+            Err(refusal) => self.report_refusal(&command, &refusal),
+        }
+    }
+
+    /// Chooses the tenders that the customer tries before paying the rest in cash, in reverse order.
+    fn choose_tenders(&mut self) -> Vec<Command> {
+        let permille = self.store.scenario.workload.credit_permille;
+        let has_credit = self.uses_credit() && self.rng.chance(permille);
+        if self.is_paying {
+            return Vec::new();
+        }
+        if !self.returns.is_empty() {
+            // Store credit is only issued when the cart contains nothing but returns.
+            let only_returns = self.returns.len() == self.lines.len();
+            let note = (only_returns && has_credit).then(new_store_credit);
+            return note.map(paid_with).into_iter().collect();
+        }
+        let mut tenders = match self.rng.between(1, 10) {
+            1 | 2 => vec![cash(Some("0.50"))],
+            3..=5 => vec![cash(Some("1000.00"))],
+            _ => Vec::new(),
+        };
+        if has_credit {
+            let other = self.card_or_voucher();
+            tenders.extend(other.or_else(|| self.credit().map(paid_with)));
+        }
+        tenders
+    }
+
+    fn credit(&mut self) -> Option<PaymentMethod> {
+        let customer = self.customer.as_ref();
+        match self.rng.between(1, 4) {
+            1 if customer.is_some() => Some(PaymentMethod::Points),
+            2 if customer.is_some_and(fixtures::has_account) => Some(PaymentMethod::Account),
+            _ => self.store.customers.pick_credit(&mut self.rng),
+        }
+    }
+
+    /// Takes payment for the cart, or refunds the customer for returned items.
+    pub(super) async fn pay(&mut self) {
+        let mut tenders = self.choose_tenders();
+        for _ in 0..TENDERS_MAX {
+            let rest = cash(None);
+            let command = tenders.pop().unwrap_or_else(|| rest.clone());
+            let held = self.journal_heads();
+            if !self.is_paying {
+                self.heads_at_payment.clone_from(&held);
+            }
+            match self.tender(&command, &held).await {
+                TenderOutcome::PaidInFull => return,
+                TenderOutcome::Partial if command == rest => break,
+                TenderOutcome::Partial => {
+                    let may_wait = self.returns.is_empty();
+                    if may_wait && self.should_suspend() && self.suspend().await {
+                        return;
+                    }
+                    self.pause(NEXT_TENDER_MS).await;
+                }
+                TenderOutcome::Refused(refusal) if self.is_caused_by_cart(&refusal) => {
+                    self.remove_refused_lines().await;
+                    return match self.lines.is_empty() {
+                        true => self.void_sale().await,
+                        false => Box::pin(self.pay()).await,
+                    };
+                }
+                TenderOutcome::Refused(Refusal::RefundFirst { tender, .. }) => {
+                    tenders.extend(self.refund_tender_for(&tender).await.map(paid_with));
+                }
+                TenderOutcome::Refused(refusal)
+                    if self.is_expected_refusal(&command, &refusal, &held) => {}
+                TenderOutcome::Refused(refusal) => return self.report_refusal(&command, &refusal),
+            }
+        }
+        let message = "the sale was paid in full but not completed".to_owned();
+        self.report_violation(Check::ReceiptMatchesCart, message);
+    }
+
+    /// Submits one tender. `held` is the lane's journal heads before the request.
+    pub(super) async fn tender(&mut self, command: &Command, held: &JournalEnds) -> TenderOutcome {
+        self.begin_returns();
+        let done = match self.request_with_reservation(command).await {
+            Ok(done) => done,
+            Err(refusal) => {
+                if matches!(refusal, Refusal::AlreadyReturned { .. }) && !self.returns.is_empty() {
+                    self.check_refund_refusal();
+                }
+                self.abort_returns();
+                return TenderOutcome::Refused(refusal);
+            }
+        };
+        self.track(&done);
+        self.await_outcome(done, held).await
+    }
+
+    /// Waits for the outcome of a command that may have started a card request or completed the sale.
+    pub(super) async fn await_outcome(
+        &mut self,
+        done: CommandOutput,
+        held: &JournalEnds,
+    ) -> TenderOutcome {
+        let done = match card_request_number(&done) {
+            None => done,
+            Some(number) => {
+                let result = self.wait_for_card_result(number, done.seq).await;
+                self.track(&result);
+                result
+            }
+        };
+        let seq = done.seq;
+        let receipt = done.events.into_iter().find_map(|event| match event {
+            Event::Completed { receipt, .. } => Some(receipt),
+            _ => None,
+        });
+        match receipt {
+            Some(receipt) => {
+                self.record_receipt(*receipt, seq, held);
+                TenderOutcome::PaidInFull
+            }
+            None => {
+                self.abort_returns();
+                TenderOutcome::Partial
+            }
+        }
+    }
+
+    /// Returns the tender to use when refunding a payment of the given kind. If the original gift card is
+    /// unavailable, has a manager approve a cash refund and returns `None`.
+    async fn refund_tender_for(&mut self, tender: &str) -> Option<PaymentMethod> {
+        let with = match tender {
+            "card" => Some(PaymentMethod::Card { tip: None }),
+            "account" => Some(PaymentMethod::Account),
+            "points" => Some(PaymentMethod::Points),
+            "store-credit" => Some(new_store_credit()),
+            _ => {
+                let mut receipts = self.returns.values().map(|((receipt, _), _)| receipt);
+                let number = receipts.find_map(|receipt| self.store.card_that_paid(receipt));
+                number.map(|number| PaymentMethod::GiftCard { number })
+            }
+        };
+        if with.is_none() {
+            let reason = "the card is lost".to_owned();
+            let command = Command::OverrideRefundMethod { reason };
+            self.expect_approved(fixtures::MANAGER, command).await;
+        }
+        with
+    }
+
+    /// Returns whether a refusal may be caused by the cart's returns or coupons rather than by the tender.
+    fn is_caused_by_cart(&self, refusal: &Refusal) -> bool {
+        match refusal {
+            Refusal::AlreadyReturned { .. } => !self.returns.is_empty(),
+            Refusal::CouponUsed { .. } => self.coupons > 0,
+            _ => lacks_reservation(refusal) && (self.coupons > 0 || !self.returns.is_empty()),
+        }
+    }
+
+    /// Returns whether a refusal is legitimate for this tender, in which case the customer pays another way.
+    fn is_expected_refusal(
+        &self,
+        refused: &Command,
+        refusal: &Refusal,
+        held: &JournalEnds,
+    ) -> bool {
+        let Command::Tender { with, .. } = refused else {
+            return false;
+        };
+        match (with, refusal) {
+            _ if lacks_reservation(refusal) => true,
+            // Nothing is due, as in an even exchange.
+            (_, Refusal::BadAmount { reason }) => {
+                matches!(**reason, Reason::ZeroTender | Reason::NothingToCharge)
+            }
+            (PaymentMethod::Points, Refusal::InsufficientPoints { .. })
+            | (
+                PaymentMethod::Account,
+                Refusal::AccountPaymentOnAccount | Refusal::AccountLimit { .. },
+            )
+            | (
+                PaymentMethod::Voucher { .. },
+                Refusal::VoucherUsed { .. } | Refusal::DuplicateVoucher { .. },
+            )
+            | (_, Refusal::TooManyWrongNumbers { .. }) => true,
+            (
+                PaymentMethod::GiftCard { number } | PaymentMethod::StoreCredit { number },
+                Refusal::UnknownGiftCard { .. }
+                | Refusal::InsufficientGiftCardBalance { .. }
+                | Refusal::UnknownCredit { .. }
+                | Refusal::InsufficientCredit { .. },
+            ) => {
+                let wrong = self.store.customers.check_credit_refusal(number, held);
+                // Disk corruption may hide the balance.
+                self.report_if_some(Check::Credit, wrong.filter(|_| !self.slot.may_be_stopped()));
+                true
+            }
+            _ => false,
+        }
+    }
+
+    /// Records the gift cards and store credit that the customer received, so that they can be spent later.
+    pub(super) fn record_issued_credit(&self, receipt: &Receipt, place: JournalPosition) {
+        // Other lanes never learn about the sales of a fenced lane.
+        if self.slot.is_superseded() || self.is_scripted {
+            return;
+        }
+        let customers = &self.store.customers;
+        for line in &receipt.lines {
+            if let Some(number) = line.detail.gift_card.clone() {
+                customers.add_credit(PaymentMethod::GiftCard { number }, place);
+            }
+        }
+        for tender in &receipt.tenders {
+            if let Tender::StoreCredit { number, amount } = tender
+                && amount.is_negative()
+            {
+                let number = number.clone();
+                customers.add_credit(PaymentMethod::StoreCredit { number }, place);
+            }
+        }
+    }
+}

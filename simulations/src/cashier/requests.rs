@@ -1,0 +1,187 @@
+//! Sends a cashier's commands to a lane. Each command has a unique id and is retried under that id, across
+//! crashes and restarts, until the lane responds. Every retry must get the same response.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use api::{CommandOutput, CommandRequest, LaneProblem};
+use catalog::EmployeeId;
+use ledger::{Head, LaneId};
+use sale::{Command, Pin, Refusal};
+use tokio::time::{Instant, sleep};
+
+use super::{POLL_INTERVAL, SimCashier};
+use crate::accounts::ObservedResponse;
+use crate::checks::Check;
+use crate::fixtures;
+use crate::store::SimProcess;
+
+/// The delay before retrying a command that reached the lane while it was shutting down.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+impl SimCashier {
+    /// Executes a command that must succeed. A refusal is a violation.
+    pub(super) async fn expect_ok(&mut self, command: Command) -> Option<CommandOutput> {
+        match self.request(command.clone()).await {
+            Ok(done) => {
+                self.track(&done);
+                Some(done)
+            }
+            Err(refusal) => {
+                self.report_refusal(&command, &refusal);
+                None
+            }
+        }
+    }
+
+    /// Executes a command approved by the employee `by`. A refusal is a violation.
+    pub(super) async fn expect_approved(
+        &mut self,
+        by: &str,
+        command: Command,
+    ) -> Option<CommandOutput> {
+        let command = approved(by, command);
+        self.expect_ok(command).await
+    }
+
+    /// Returns the head of each journal that the lane holds, or an empty map if the lane is not running.
+    pub(super) fn journal_heads(&self) -> BTreeMap<LaneId, Head> {
+        let Some(process) = self.slot.process() else {
+            return BTreeMap::new();
+        };
+        let mut heads = process.lane.journal().heads();
+        // A replica may arrive before the entry that admits its lane.
+        if let Ok(lanes) = process
+            .lane
+            .read(|tables| ledger::StoreView::new(tables).lanes())
+        {
+            let own = process.lane.identity().lane;
+            heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
+        }
+        heads
+    }
+
+    /// Returns the timing of the last command, taking the current time as the response time.
+    pub(super) fn observed_response(&self) -> ObservedResponse {
+        ObservedResponse {
+            lane: self.slot.name.clone(),
+            requested_at: self.requested_at,
+            responded_at: Instant::now(),
+            at_ms: self.store.timeline.elapsed_ms(),
+        }
+    }
+
+    /// Reports an unexpected refusal as a violation.
+    pub(super) fn report_refusal(&self, command: &Command, refusal: &Refusal) {
+        let message = format!("{command:?} was refused: {refusal}");
+        self.report_violation(Check::NeverBlocked, message);
+    }
+
+    pub(super) fn report_violation(&self, check: Check, message: String) {
+        self.store
+            .timeline
+            .violation(check, &self.slot.name, message);
+    }
+
+    /// Sends a command and retries until the lane responds, even across restarts.
+    pub(super) async fn request(&mut self, command: Command) -> Result<CommandOutput, Refusal> {
+        self.commands += 1;
+        self.requested_at = Instant::now();
+        let request = CommandRequest {
+            id: Some(format!("{}-{}", self.slot.name, self.commands)),
+            command,
+        };
+        let mut lost_response: Option<CommandOutput> = None;
+        loop {
+            match self.attempt(&request).await {
+                Some(Ok(done)) => {
+                    if lost_response.as_ref().is_some_and(|before| *before != done) {
+                        let what = format!(
+                            "command {:?} first returned {lost_response:?} and then {done:?}",
+                            request.id
+                        );
+                        self.report_violation(Check::Idempotent, what);
+                    }
+                    self.check_dates(&done);
+                    // Occasionally drop the response between the lane and its window.
+                    let lost_permille = self.store.scenario.workload.lost_responses_permille;
+                    if lost_response.is_none() && self.rng.chance(lost_permille) {
+                        lost_response = Some(done);
+                        continue;
+                    }
+                    return Ok(done);
+                }
+                Some(Err(LaneProblem::Refused {
+                    refusal: Refusal::DateUncertain { day, time },
+                    ..
+                })) => {
+                    let command = Command::ConfirmDate { day, time };
+                    self.attempt(&CommandRequest { id: None, command }).await;
+                    sleep(RETRY_DELAY).await;
+                }
+                Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
+                Some(Err(LaneProblem::Stopped { .. })) if self.slot.is_superseded() => {
+                    sleep(POLL_INTERVAL).await
+                }
+                Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_stopped() => {
+                    self.store.count(|counts| counts.rejected_commands += 1);
+                    sleep(POLL_INTERVAL).await;
+                }
+                Some(Err(LaneProblem::Stopped { message })) => {
+                    let what = format!("the lane stopped: {message}");
+                    self.report_violation(Check::NeverBlocked, what);
+                    sleep(POLL_INTERVAL).await;
+                }
+                Some(Err(LaneProblem::Unavailable { .. })) | None => sleep(RETRY_DELAY).await,
+            }
+        }
+    }
+
+    /// Checks that no event is dated more than a month off. No scenario starts a clock more than a day off,
+    /// so such a date must come from a broken clock.
+    fn check_dates(&self, done: &CommandOutput) {
+        for at in done.events.iter().filter_map(ledger::event_time) {
+            if at.unix_ms.abs_diff(crate::clock::START_MS) > 30 * 86_400_000 {
+                self.report_violation(Check::MonotonicTime, format!("an event is dated {at}"));
+            }
+        }
+    }
+
+    /// Sends the request once. Returns `None` if the process exited before its response was received.
+    async fn attempt(&mut self, request: &CommandRequest) -> Option<api::CommandResult> {
+        let running = self.process.wait_for(Option::is_some).await.ok()?.clone();
+        let SimProcess { lane, run, .. } = running?;
+        let asked_at = Instant::now();
+        let answer = tokio::select! {
+            biased;
+            _ = self.process.changed() => return None,
+            answer = lane.command(request.clone()) => answer,
+        };
+        if !self.slot.is_current_incarnation(run) {
+            return None;
+        }
+        let held = asked_at.elapsed();
+        self.store.count(|counts| {
+            counts.commands += 1;
+            let held_ms = u64::try_from(held.as_millis()).unwrap_or(u64::MAX);
+            counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
+        });
+        if held > Duration::from_millis(self.store.scenario.expect.latency_max.0)
+            && !self.slot.was_stalled_since(asked_at)
+        {
+            let what = format!("{:?} blocked for {held:?}", request.command);
+            self.report_violation(Check::NeverBlocked, what);
+        }
+        Some(answer)
+    }
+}
+
+/// Wraps a command in the approval of the employee `by`.
+pub(super) fn approved(by: &str, command: Command) -> Command {
+    Command::Approved {
+        employee: EmployeeId::from(by),
+        pin: Pin(fixtures::PIN.to_owned()),
+        command: Box::new(command),
+        reason: "asked for".to_owned(),
+    }
+}

@@ -1,0 +1,174 @@
+//! Serves the scripted customers of a scenario.
+
+use sale::{Command, Event, PaymentMethod};
+use tokio::time::{Instant, sleep_until};
+
+use super::SimCashier;
+use super::payment::{TenderOutcome, cash, paid_with};
+use super::requests::approved;
+use crate::fixtures;
+use crate::scenario::ScriptedAction;
+use crate::script::ScriptedRequest;
+
+/// The amount paid on a scripted sale before it is suspended, in cents.
+const PAID_MINOR: i64 = 960;
+
+impl SimCashier {
+    pub(super) async fn serve_scripted(
+        &mut self,
+        ScriptedRequest {
+            action,
+            resource,
+            at,
+            done,
+        }: ScriptedRequest,
+    ) {
+        self.is_scripted = true;
+        let number = match at {
+            None => self.create_resource(action, resource).await,
+            Some(at) => self
+                .spend_resource(action, &resource, at)
+                .await
+                .then_some(resource),
+        };
+        self.is_scripted = false;
+        if let Some(number) = number {
+            // The script may have ended.
+            drop(done.send(number));
+        }
+    }
+
+    /// Rings up eggs at 4.25 each.
+    pub(super) async fn scan_eggs(&mut self, count: u32) {
+        self.expect_ok(Command::Scan {
+            code: "EGGS".to_owned(),
+            quantity: Some(count.to_string()),
+        })
+        .await;
+    }
+
+    /// Submits a tender and returns whether the lane accepted it.
+    pub(super) async fn try_tender(&mut self, tender: Command) -> bool {
+        !matches!(
+            self.tender(&tender, &self.journal_heads()).await,
+            TenderOutcome::Refused(_)
+        )
+    }
+
+    async fn create_resource(&mut self, action: ScriptedAction, name: String) -> Option<String> {
+        if action == ScriptedAction::Coupon {
+            return Some(name);
+        }
+        self.scan_eggs(5).await;
+        let number = match action {
+            ScriptedAction::Redeem | ScriptedAction::Reuse => {
+                self.expect_ok(fixtures::gift_card_sale(&name)).await;
+                Some(name)
+            }
+            ScriptedAction::Points => {
+                let customer = self.sign_up_customer().await?;
+                self.expect_ok(Command::SetCustomer {
+                    customer: customer.clone(),
+                })
+                .await;
+                Some(customer.0)
+            }
+            ScriptedAction::Resume => {
+                self.try_tender(cash(Some("9.60"))).await;
+                let Event::Suspended { ticket, .. } =
+                    self.expect_ok(Command::Suspend).await?.events.pop()?
+                else {
+                    return None;
+                };
+                self.store
+                    .accounts
+                    .record_suspend(&ticket, self.observed_response());
+                return Some(ticket);
+            }
+            ScriptedAction::Refund | ScriptedAction::Coupon => None,
+        };
+        self.try_tender(cash(None)).await;
+        if let (ScriptedAction::Reuse, Some(number)) = (action, number.clone()) {
+            self.scan_eggs(12).await;
+            self.try_tender(paid_with(PaymentMethod::GiftCard { number }))
+                .await;
+            self.expect_ok(Command::Suspend).await;
+        }
+        number.or(self.printed.take().map(|receipt| receipt.id))
+    }
+
+    /// Prepares a sale, then tries to spend the resource at time `at`. Returns whether it succeeded.
+    async fn spend_resource(
+        &mut self,
+        action: ScriptedAction,
+        resource: &str,
+        at: Instant,
+    ) -> bool {
+        let resource = resource.to_owned();
+        let (eggs, before, tender) = match action {
+            ScriptedAction::Resume => return self.resume_ticket(resource, at).await,
+            ScriptedAction::Redeem | ScriptedAction::Reuse => (
+                5,
+                None,
+                paid_with(PaymentMethod::GiftCard { number: resource }),
+            ),
+            ScriptedAction::Points => (
+                1,
+                Some(Command::SetCustomer {
+                    customer: resource.as_str().into(),
+                }),
+                paid_with(PaymentMethod::Points),
+            ),
+            ScriptedAction::Coupon => (
+                1,
+                Some(Command::Coupon {
+                    code: format!("{}:{resource}", fixtures::COUPON),
+                }),
+                cash(None),
+            ),
+            ScriptedAction::Refund => (
+                0,
+                Some(approved(
+                    fixtures::SUPERVISOR,
+                    fixtures::whole_return(&resource),
+                )),
+                cash(None),
+            ),
+        };
+        if eggs > 0 {
+            self.scan_eggs(eggs).await;
+        }
+        let mut succeeded = true;
+        if let Some(command) = before {
+            succeeded = self
+                .request(command)
+                .await
+                .inspect(|done| self.track(done))
+                .is_ok();
+        }
+        sleep_until(at).await;
+        succeeded = succeeded && self.try_tender(tender).await;
+        if succeeded && self.has_cart {
+            self.try_tender(cash(None)).await;
+        }
+        self.void_sale().await;
+        succeeded
+    }
+
+    async fn resume_ticket(&mut self, slip: String, at: Instant) -> bool {
+        sleep_until(at).await;
+        let Ok(done) = self
+            .request_with_reservation(&Command::Resume {
+                ticket: slip.clone(),
+            })
+            .await
+        else {
+            return false;
+        };
+        self.track(&done);
+        self.store
+            .accounts
+            .finish_resume(&slip, Some((PAID_MINOR, self.observed_response())));
+        self.try_tender(cash(None)).await
+    }
+}

@@ -1,0 +1,170 @@
+//! Suspends carts and resumes them, at the same lane or another one.
+
+use api::CommandOutput;
+use sale::{Cart, CartPhase, Command, Event, Refusal, Tender};
+
+use super::SimCashier;
+use super::reservations::lacks_reservation;
+use crate::checks::Check;
+use crate::customers::{JournalPosition, SimTicket, Visit};
+
+/// The maximum number of items that a customer adds after resuming.
+const EXTRA_ITEMS_MAX: u64 = 3;
+
+/// Returns the cash already paid on a cart, in cents. The lane that resumes the cart counts it as paid.
+fn cash(open: &Cart) -> i64 {
+    let tenders = open.tenders.iter();
+    let cash = tenders.filter(|tender| matches!(tender, Tender::Cash { .. }));
+    cash.map(|tender| tender.amount().minor()).sum()
+}
+
+impl SimCashier {
+    /// Suspends the open cart and queues its customer to come back at any lane. Returns whether the cart was
+    /// suspended.
+    pub(super) async fn suspend(&mut self) -> bool {
+        let Some(done) = self.expect_ok(Command::Suspend).await else {
+            return false;
+        };
+        let (lane, seq) = (self.lane_id(), done.seq);
+        let suspended = done.events.into_iter().find_map(|event| match event {
+            Event::Suspended { ticket, open, .. } => Some((ticket, open)),
+            _ => None,
+        });
+        let (Some(lane), Some((number, open))) = (lane, suspended) else {
+            return true;
+        };
+        self.check_suspended_cart(&number, &open);
+        self.store
+            .accounts
+            .record_suspend(&number, self.observed_response());
+        let (who, timeline) = (&self.slot.name, &self.store.timeline);
+        timeline.note(who, format!("suspends a cart, ticket {number}"));
+        let ticket = SimTicket {
+            number,
+            open: *open,
+            at: JournalPosition { lane, seq },
+            heads_at_payment: self.heads_at_payment.clone(),
+            tries: 0,
+        };
+        self.maybe_send_to_another_lane(|| Visit::Resume(Box::new(ticket.clone())));
+        self.store.customers.add_ticket(ticket);
+        true
+    }
+
+    /// Checks that a suspended cart has exactly the acknowledged lines.
+    fn check_suspended_cart(&self, number: &str, open: &Cart) {
+        let live = open.live_lines();
+        let kept = live.map(|line| (line.number, (line.item.clone(), line.quantity)));
+        if !kept.eq(self.lines.clone()) {
+            let message = format!(
+                "the cart with ticket {number} is {open:?}, but the acknowledged lines were \
+                 {:?}",
+                self.lines
+            );
+            self.report_violation(Check::ReceiptMatchesCart, message);
+        }
+    }
+
+    /// Serves a customer with a suspend ticket by resuming the cart and finishing the sale.
+    pub(super) async fn resume(&mut self, slip: SimTicket) {
+        // An abandoned sale may still be open if the lane did not void it.
+        if self.has_cart {
+            return self.store.customers.retry_ticket(slip);
+        }
+        // Don't duplicate a ticket that is itself a duplicate.
+        if slip.tries == 0 {
+            self.maybe_send_to_another_lane(|| {
+                Visit::Resume(Box::new(SimTicket {
+                    tries: 1,
+                    ..slip.clone()
+                }))
+            });
+        }
+        let command = match self.rng.chance(500) {
+            true => Command::Resume {
+                ticket: slip.number.clone(),
+            },
+            // Scan the ticket's barcode.
+            false => Command::Scan {
+                code: slip.open.ticket_barcode(&slip.number),
+                quantity: None,
+            },
+        };
+        let held = self.journal_heads();
+        self.store.customers.begin_resume(&slip.number);
+        self.store.accounts.begin_resume(&slip.number);
+        self.lines.clear();
+        let answer = self.request_with_reservation(&command).await;
+        let paid = answer
+            .is_ok()
+            .then(|| (cash(&slip.open), self.observed_response()));
+        self.store.accounts.finish_resume(&slip.number, paid);
+        match answer {
+            Ok(done) => {
+                self.track(&done);
+                if let Some(lane) = self.lane_id() {
+                    let place = JournalPosition {
+                        lane,
+                        seq: done.seq,
+                    };
+                    let wrong = self
+                        .store
+                        .customers
+                        .record_resume(&slip.number, place, &held);
+                    self.report_if_some(Check::ClaimedOnce, wrong);
+                }
+                let (who, timeline) = (&self.slot.name, &self.store.timeline);
+                timeline.note(who, format!("resumes the cart with ticket {}", slip.number));
+                self.heads_at_payment.clone_from(&slip.heads_at_payment);
+                self.check_resumed_cart(&slip, &done);
+                self.continue_sale(&slip.open).await;
+            }
+            Err(Refusal::UnknownTicket { .. }) => {
+                let wrong = self
+                    .store
+                    .customers
+                    .check_resume_refusal(&slip.number, slip.at, &held);
+                self.report_if_some(Check::CartSurvives, wrong);
+                let (who, timeline) = (&self.slot.name, &self.store.timeline);
+                timeline.note(who, format!("does not know ticket {}", slip.number));
+                self.store.customers.retry_ticket(slip);
+            }
+            Err(refusal) if lacks_reservation(&refusal) => {
+                self.store.customers.abort_resume(&slip.number);
+                self.store.customers.retry_ticket(slip);
+            }
+            Err(refusal) => {
+                self.store.customers.abort_resume(&slip.number);
+                self.report_refusal(&command, &refusal);
+            }
+        }
+    }
+
+    /// Checks that a cart resumed exactly as it was suspended, apart from the business day.
+    fn check_resumed_cart(&self, slip: &SimTicket, done: &CommandOutput) {
+        let resumed = done.events.iter().find_map(|event| match event {
+            Event::Resumed { open, .. } => Some(Cart {
+                day: slip.open.day.clone(),
+                ..Cart::clone(open)
+            }),
+            _ => None,
+        });
+        if resumed.as_ref() != Some(&slip.open) {
+            let message = format!(
+                "ticket {} was suspended as {:?} but resumed as {resumed:?}",
+                slip.number, slip.open
+            );
+            self.report_violation(Check::CartSurvives, message);
+        }
+    }
+
+    /// Adds a few more items if payment has not begun, then finishes the sale.
+    async fn continue_sale(&mut self, open: &Cart) {
+        if matches!(open.phase, CartPhase::Selling) {
+            for _ in 0..self.rng.between(0, EXTRA_ITEMS_MAX) {
+                self.scan(None).await;
+            }
+        }
+        self.finish().await;
+    }
+}

@@ -1,0 +1,248 @@
+//! Takeover scenarios: a lane crashes, freezes or is partitioned partway through a sale, and the customer
+//! continues at another lane.
+
+use std::time::Duration;
+
+use ledger::{ExceptionKind, StoreView};
+use providers::PeerId;
+use sale::{Command, Event, PaymentMethod, Tender};
+use tokio::sync::oneshot;
+use tokio::time::{Instant, sleep};
+
+use super::payment::{cash, paid_with};
+use super::{POLL_INTERVAL, SimCashier};
+use crate::checks::Check;
+use crate::customers::{StrandedCustomer, Visit};
+use crate::faults::links_between;
+use crate::store::CrashKind;
+use crate::timeline::InjectedFault;
+
+/// How long an entry may take to reach a peer's disk.
+const REPLICATION_DELAY: Duration = Duration::from_millis(50);
+const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(2);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(40);
+/// How long a recovered lane may take to drop its sale and rejoin the store.
+const REJOIN_TIMEOUT: Duration = Duration::from_secs(8);
+/// The fraction of sales that are not taken over until the store reports them as stranded.
+const FORGOTTEN_PERMILLE: u64 = 80;
+
+/// The probability that the lane is partitioned and then charges a card, unknown to the lane that takes over
+/// the sale.
+const PARTITION_PERMILLE: u64 = 150;
+
+fn card(amount: Option<&str>) -> Command {
+    Command::Tender {
+        with: PaymentMethod::Card { tip: None },
+        amount: amount.map(str::to_owned),
+    }
+}
+
+impl SimCashier {
+    pub(super) async fn interrupted_sale(&mut self) {
+        let store = self.store.clone();
+        let has_voters = store.leader().is_some_and(|(_, leader)| {
+            let raft = leader.lane.raft();
+            raft.voters.len() >= 3 && !raft.is_changing
+        });
+        let Some(_alone) = store.takeover_lock.try_lock().ok().filter(|_| has_voters) else {
+            return self.sale().await;
+        };
+        let (free, helper) = oneshot::channel();
+        store
+            .customers
+            .send_to_another_lane(&self.slot.name, &mut self.rng, Visit::Takeover(free));
+        let Ok(helper) = helper.await else { return };
+        let paid_minor = self.sell_up_to_random_step().await;
+        let (strike, cuts) = self.inject_failure().await;
+        if paid_minor > 0 && !*self.closing.borrow() && self.rng.chance(FORGOTTEN_PERMILLE) {
+            self.expect_stranded_exception().await;
+        }
+        let (taken, told) = oneshot::channel();
+        let lane = self.slot.number() as u32;
+        // If the helper has failed, it has already reported a violation.
+        drop(helper.send(StrandedCustomer {
+            lane,
+            since: Instant::now(),
+            lines: self.lines.clone(),
+            paid_minor,
+            taken,
+        }));
+        let _ = told.await;
+        sleep(Duration::from_millis(self.rng.between(1_100, 3_000))).await;
+        cuts.iter()
+            .for_each(|(from, to)| store.fabric.heal(from, to));
+        store.thaw(&self.slot);
+        store.start(&self.slot).await;
+        store.announce_again();
+        store.timeline.end_fault(strike);
+        sleep(REJOIN_TIMEOUT).await;
+        if self
+            .slot
+            .process()
+            .is_some_and(|process| process.lane.working_register().cart.is_some())
+        {
+            self.report_violation(
+                Check::CartSurvives,
+                "the lane still has a sale that was taken over".to_owned(),
+            );
+        }
+        self.cash.leave_paid();
+        (self.has_cart, self.is_paying, self.customer) = (false, false, None);
+    }
+
+    /// Runs a sale up to a random step and returns the amount that the customer has paid, in cents.
+    async fn sell_up_to_random_step(&mut self) -> i64 {
+        self.scan_eggs(12).await;
+        self.maybe_identify_customer().await;
+        for _ in 0..self.rng.between(0, 3) {
+            self.scan(None).await;
+        }
+        let has_terminal = self.store.scenario.all_tenders;
+        let credit = self
+            .store
+            .customers
+            .pick_credit(&mut self.rng)
+            .filter(|with| matches!(with, PaymentMethod::GiftCard { .. }));
+        for tender in [
+            Some(cash(Some("1.00"))),
+            credit.map(paid_with),
+            has_terminal.then(|| card(Some("9.60"))),
+        ] {
+            if let Some(tender) = tender.filter(|_| self.rng.chance(500)) {
+                self.try_tender(tender).await;
+            }
+        }
+        let paid = self
+            .slot
+            .process()
+            .and_then(|process| process.lane.working_register().cart?.paid());
+        sleep(REPLICATION_DELAY).await;
+        paid.map_or(0, money::Money::minor)
+    }
+
+    /// Kills, freezes or partitions the lane, possibly during a card payment. Returns the index of the
+    /// injected fault and the links that were cut.
+    async fn inject_failure(&mut self) -> (usize, Vec<(PeerId, PeerId)>) {
+        let store = self.store.clone();
+        let number = self.slot.number();
+        let strike = |kind: &str| {
+            store.timeline.begin_fault(InjectedFault {
+                kind: kind.to_owned(),
+                lanes: vec![number],
+                ..InjectedFault::default()
+            })
+        };
+        let has_terminal = store.scenario.all_tenders;
+        if has_terminal && self.rng.chance(PARTITION_PERMILLE) {
+            let peers = Vec::from_iter(store.slots().iter().map(|slot| slot.location.clone()));
+            let (strike, cuts) = (
+                strike("isolate"),
+                links_between(&self.slot.location, &peers),
+            );
+            store.timeline.note(&self.slot.name, "is partitioned");
+            cuts.iter()
+                .for_each(|(from, to)| store.fabric.cut(from, to));
+            self.expect_ok(card(Some("5.00"))).await;
+            return (strike, cuts);
+        }
+        if has_terminal && self.rng.chance(600) {
+            // No terminal responds within 100 ms, so the sale cannot complete at this lane.
+            let (amount, most_ms) = *self
+                .rng
+                .pick(&[(None, 3), (None, 90), (Some("5.00"), 3_000)]);
+            self.expect_ok(card(amount)).await;
+            sleep(Duration::from_millis(self.rng.between(0, most_ms))).await;
+        }
+        let freezes = self.rng.chance(300);
+        let strike = strike(if freezes { "freeze" } else { "power-cut" });
+        match freezes {
+            true => store.freeze(&self.slot),
+            false => store.kill(&self.slot, CrashKind::PowerCut),
+        }
+        (strike, Vec::new())
+    }
+
+    async fn expect_stranded_exception(&self) {
+        let since = Instant::now();
+        while since.elapsed() < REPORT_TIMEOUT {
+            let told = self.store.leader().and_then(|(_, leader)| {
+                leader
+                    .lane
+                    .read(|tables| StoreView::new(tables).exception_list())
+                    .ok()
+            });
+            if told
+                .iter()
+                .flatten()
+                .any(|told| told.kind == ExceptionKind::SaleStranded && told.settled.is_none())
+            {
+                return;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+        self.report_violation(
+            Check::Reported,
+            "the lane is down with a paid sale, but no exception was raised".to_owned(),
+        );
+    }
+
+    pub(super) async fn take_over_sale(
+        &mut self,
+        free: oneshot::Sender<oneshot::Sender<StrandedCustomer>>,
+    ) {
+        let (counter, customer) = oneshot::channel();
+        drop(free.send(counter));
+        let Ok(StrandedCustomer {
+            lane,
+            since,
+            lines,
+            paid_minor,
+            taken,
+        }) = customer.await
+        else {
+            return;
+        };
+        let done = loop {
+            match self.request(Command::TakeOver { lane, cart: None }).await {
+                Ok(done) => break done,
+                Err(_) if since.elapsed() < TAKEOVER_TIMEOUT => sleep(REPLICATION_DELAY).await,
+                Err(refusal) => {
+                    return self.report_violation(
+                        Check::CartSurvives,
+                        format!("the sale of lane {lane} was not taken over: {refusal}"),
+                    );
+                }
+            }
+        };
+        self.store.timeline.note(
+            &self.slot.name,
+            format!(
+                "takes over the sale of lane {lane} after {:?}",
+                since.elapsed()
+            ),
+        );
+        let _ = taken.send(());
+        self.track(&done);
+        let counted: i64 = match done.events.first() {
+            Some(Event::Resumed { open, .. }) => open
+                .tenders
+                .iter()
+                .map(Tender::amount)
+                .map(money::Money::minor)
+                .sum(),
+            _ => 0,
+        };
+        if self.lines != lines || counted < paid_minor {
+            let message = format!(
+                "{lines:?} with {paid_minor} paid was taken over as {:?} with {counted}",
+                self.lines
+            );
+            self.report_violation(Check::CartSurvives, message);
+        }
+        self.heads_at_payment.clear();
+        self.await_outcome(done, &self.journal_heads()).await;
+        if self.has_cart {
+            self.try_tender(cash(None)).await;
+        }
+    }
+}

@@ -1,0 +1,145 @@
+//! Checks the exceptions that the store must raise for cloned disks and missing lanes.
+//!
+//! When two machines run the same disk at once, the lanes that see both make the store fence one of them. The
+//! ledger then names that incarnation, and no other, and has one exception for it. A clone may also detect by
+//! itself that its journal has forked and stop before any lane sees it next to the original. The ledger need
+//! not mention such a clone.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lane::MembershipFault;
+use ledger::{Incarnation, LaneId};
+
+use crate::store::LaneSlot;
+
+/// A machine that ran a clone of a lane's disk alongside the original.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct CloneStatus {
+    pub lane: LaneId,
+    pub run: Incarnation,
+    /// Whether the clone was told that the store has fenced it.
+    pub is_fenced: bool,
+}
+
+impl CloneStatus {
+    /// Returns the current status of a clone, or `None` if its process has exited.
+    pub fn of(copy: &LaneSlot) -> Option<CloneStatus> {
+        let process = copy.process()?;
+        let view = process.lane.view().borrow().clone();
+        let is_fenced = match &view.status.mode {
+            api::Mode::Stopped { reason } => *reason == MembershipFault::Cloned.message(),
+            _ => false,
+        };
+        Some(CloneStatus {
+            lane: process.lane.identity().lane,
+            run: process.lane.incarnation(),
+            is_fenced,
+        })
+    }
+}
+
+/// Checks the incarnations that the ledger lists as fenced (`fenced`) and the lanes named by the matching
+/// exceptions (`reported`). Returns a description of any mismatch.
+pub fn check_fenced(
+    copied: &[CloneStatus],
+    fenced: &BTreeMap<LaneId, Vec<Incarnation>>,
+    reported: Vec<Option<LaneId>>,
+) -> Option<String> {
+    let named = fenced.iter();
+    let named = named.flat_map(|(lane, runs)| runs.iter().map(|run| (*lane, *run)));
+    let named: BTreeSet<(LaneId, Incarnation)> = named.collect();
+    let is_copy = |(lane, run): &(LaneId, Incarnation)| {
+        let mut copied = copied.iter();
+        copied.any(|copy| (copy.lane, copy.run) == (*lane, *run))
+    };
+    if let Some(innocent) = named.iter().find(|named| !is_copy(named)) {
+        return Some(format!("it fenced {innocent:?}, which is not a clone"));
+    }
+    let mut stopped = copied.iter().filter(|copy| copy.is_fenced);
+    if let Some(copy) = stopped.find(|copy| !named.contains(&(copy.lane, copy.run))) {
+        return Some(format!(
+            "{copy:?} was fenced, but the ledger does not record it"
+        ));
+    }
+    let (mut reported, mut lanes) = (reported, Vec::new());
+    lanes.extend(named.iter().map(|(lane, _)| Some(*lane)));
+    reported.sort();
+    lanes.sort();
+    (reported != lanes)
+        .then(|| format!("it fenced clones of {lanes:?}, but raised exceptions for {reported:?}"))
+}
+
+/// Checks the lanes named by missing-lane exceptions (`reported`) against the lanes that the store recovered
+/// without (`missing`). A lane whose disk was lost may also be reported as missing.
+pub fn check_missing(
+    missing: &BTreeSet<LaneId>,
+    gone: &BTreeSet<LaneId>,
+    reported: &[Option<LaneId>],
+) -> Option<String> {
+    let each: BTreeSet<LaneId> = reported.iter().flatten().copied().collect();
+    let may_be = |lane: &LaneId| missing.contains(lane) || gone.contains(lane);
+    let is_right =
+        each.len() == reported.len() && missing.is_subset(&each) && each.iter().all(may_be);
+    let all_missing = match missing.is_empty() {
+        true => reported.is_empty(),
+        false => is_right,
+    };
+    (!all_missing).then(|| {
+        format!("the store recovered without {missing:?}, but raised exceptions for {reported:?}")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ONE: LaneId = LaneId([1; 16]);
+    const TWO: LaneId = LaneId([2; 16]);
+
+    #[test]
+    fn only_clones_are_fenced_and_each_is_reported_once() {
+        let copy = |run, is_fenced| CloneStatus {
+            lane: ONE,
+            run: Incarnation(run),
+            is_fenced,
+        };
+        let check =
+            |copied: &[CloneStatus], fenced: &[u64], reported: &[LaneId], is_right: bool| {
+                let runs = fenced.iter().map(|run| Incarnation(*run)).collect();
+                let fenced = BTreeMap::from([(ONE, runs), (TWO, Vec::new())]);
+                let reported = reported.iter().copied().map(Some).collect();
+                let mismatch = check_fenced(copied, &fenced, reported);
+                assert_eq!(mismatch.is_none(), is_right, "{mismatch:?}");
+            };
+        check(&[], &[], &[], true);
+        check(&[copy(7, true)], &[7], &[ONE], true);
+        // The clone stopped by itself, before or after the store fenced it.
+        check(&[copy(7, false)], &[], &[], true);
+        check(&[copy(7, false)], &[7], &[ONE], true);
+        check(&[copy(7, true), copy(8, true)], &[7, 8], &[ONE, ONE], true);
+        // The original was fenced, or the exception is missing, duplicated or names the wrong lane.
+        check(&[copy(7, true)], &[6], &[ONE], false);
+        check(&[copy(7, true)], &[], &[], false);
+        check(&[copy(7, true)], &[7], &[], false);
+        check(&[copy(7, true)], &[7], &[ONE, ONE], false);
+        check(&[copy(7, true)], &[7], &[TWO], false);
+        check(&[], &[], &[ONE], false);
+    }
+
+    #[test]
+    fn each_missing_lane_is_reported_once() {
+        let check = |missing: &[LaneId], gone: &[LaneId], reported: &[LaneId], is_right: bool| {
+            let set = |lanes: &[LaneId]| lanes.iter().copied().collect();
+            let reported: Vec<_> = reported.iter().copied().map(Some).collect();
+            let mismatch = check_missing(&set(missing), &set(gone), &reported);
+            assert_eq!(mismatch.is_none(), is_right, "{mismatch:?}");
+        };
+        check(&[], &[], &[], true);
+        check(&[ONE], &[], &[ONE], true);
+        check(&[ONE], &[TWO], &[ONE, TWO], true);
+        check(&[ONE, TWO], &[], &[ONE], false);
+        check(&[ONE], &[], &[ONE, ONE], false);
+        check(&[ONE], &[], &[ONE, TWO], false);
+        check(&[], &[TWO], &[TWO], false);
+    }
+}

@@ -1,0 +1,121 @@
+//! Checks for false exceptions, which report a conflict or overspend that did not happen, and for missing
+//! ones.
+//!
+//! The check uses the accounts of what customers actually received, not the store's commit order. For
+//! example, a card that was spent before its load was applied was not overspent.
+
+use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
+use sale::Event;
+
+use super::Check;
+use crate::accounts::{TrackedResource, resources_spent};
+use crate::store::Store;
+
+/// Returns the resources that an entry draws on.
+fn resources(entry: &Entry) -> Vec<TrackedResource> {
+    let Ok(body) = entry.body() else {
+        return Vec::new();
+    };
+    match body.fact {
+        Fact::Register { event, .. } => match event {
+            Event::Resumed { ticket, .. } => vec![TrackedResource::SuspendedCart(ticket)],
+            Event::Completed { receipt, .. } => resources_spent(&receipt),
+            _ => Vec::new(),
+        },
+        _ => Vec::new(),
+    }
+}
+
+/// Returns whether an exception of this kind can refer to the given resource.
+fn is_about(kind: ExceptionKind, resource: &TrackedResource) -> bool {
+    match kind {
+        ExceptionKind::ResumedTwice => matches!(resource, TrackedResource::SuspendedCart(_)),
+        ExceptionKind::ReturnedTwice => matches!(resource, TrackedResource::Line(_)),
+        ExceptionKind::CreditOverspent => matches!(
+            resource,
+            TrackedResource::GiftCard(_)
+                | TrackedResource::StoreCredit(_)
+                | TrackedResource::Points(_)
+        ),
+        ExceptionKind::VoucherUsedTwice => matches!(resource, TrackedResource::Voucher(_)),
+        ExceptionKind::CouponUsedTwice => matches!(resource, TrackedResource::Coupon(_)),
+        ExceptionKind::AccountOverLimit => matches!(resource, TrackedResource::OnAccount(_)),
+        ExceptionKind::OfferOverLimit => matches!(resource, TrackedResource::Offer(..)),
+        // No other kind of exception applies to simulated customers.
+        _ => false,
+    }
+}
+
+/// Returns false for exceptions about lanes and publications, which other checks cover.
+fn is_about_customers(kind: ExceptionKind) -> bool {
+    !matches!(
+        kind,
+        ExceptionKind::LaneMissing
+            | ExceptionKind::LaneCloned
+            | ExceptionKind::SoldOnClone
+            | ExceptionKind::RecordsRejected
+    )
+}
+
+/// Reports every false or missing exception as a violation, and returns the number of false ones.
+pub fn check(store: &Store, exceptions: &[ExceptionRecord], applied: &[(u64, Entry)]) -> u64 {
+    let is_wrong = |exception: &&ExceptionRecord| {
+        let (kind, message) = (exception.kind, exception.message.to_string());
+        let place = exception.lane.zip(exception.seq);
+        let mut entries = applied.iter().map(|(_, entry)| entry);
+        let entry = entries.find(|entry| Some((entry.lane, entry.seq)) == place);
+        let mut things = entry.map(resources).unwrap_or_default().into_iter();
+        let happened = things.any(|resource| {
+            let is_it = is_about(kind, &resource) && resource.is_named_in(&message);
+            is_it && store.accounts.was_overspent(&resource)
+        });
+        is_about_customers(kind) && !happened && !has_cause(store, exception)
+    };
+    let wrong: Vec<&ExceptionRecord> = exceptions.iter().filter(is_wrong).collect();
+    // The store may never learn about payouts made by a lost or cloned disk.
+    let hears_all = store.lost_lanes().is_empty() && store.clone_statuses().is_empty();
+    for resource in store.accounts.overdrawn().into_iter().filter(|_| hears_all) {
+        if !exceptions.iter().any(|told| {
+            is_about(told.kind, &resource) && resource.is_named_in(&told.message.to_string())
+        }) {
+            store.timeline.violation(
+                Check::Reported,
+                "store",
+                format!("{resource} was overspent, but no exception was raised"),
+            );
+        }
+    }
+    for exception in &wrong {
+        let what = format!("false exception: {}", exception.message);
+        store
+            .timeline
+            .violation(Check::NoFalseExceptions, "store", what);
+    }
+    wrong.len() as u64
+}
+
+/// Returns whether the run's faults explain an exception that is not about a customer.
+fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
+    let strikes = store.timeline.marks().faults;
+    let struck = |kind: &str| strikes.iter().any(|strike| strike.kind == kind);
+    match exception.kind {
+        // A lane that recovered must have resolved the exception.
+        ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
+            let runs = store
+                .running()
+                .iter()
+                .any(|(_, process)| Some(process.lane.identity().lane) == exception.lane);
+            !strikes.is_empty() && (exception.settled.is_some() || !runs)
+        }
+        ExceptionKind::ClockWrong => {
+            strikes.iter().any(|strike| strike.kind.contains("clock"))
+                || store.scenario.clocks.offset_ms_max > 120_000
+        }
+        // The `charged-once` check verifies that the charge is on no receipt and was reversed.
+        ExceptionKind::StrayCharge => struck("freeze") || struck("isolate"),
+        ExceptionKind::RecordConflict => struck("hq-publishes") && struck("new-prices"),
+        // The simulation has no deliveries, so stock is only ever positive after a duplicate return.
+        ExceptionKind::StockBelowZero => store.scenario.allows_offline_risk,
+        _ => false,
+    }
+}

@@ -1,0 +1,726 @@
+//! Checks the final state of the store after all faults have ended.
+//!
+//! Every acknowledged sale must appear exactly once, in every lane's state and at head office. Every journal
+//! must be an unbroken hash chain, and every replica must equal it. Totals and stock must match the
+//! acknowledged sales, which are summed here independently of the code under test. Each register must equal
+//! the result of replaying its journal.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use hq::{ENTRIES_PAGE_MAX, HqStore, TotalsFilter};
+use lane::Lane;
+use ledger::{
+    DayTotal, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
+    StateHash, StoreView, Table, TableError, Tables, computed_hash, stored_hash,
+};
+use sale::{BusinessDay, Event, Receipt, Register, Tally as Report, evolve};
+
+use super::Check as Name;
+use super::clones;
+use super::conflicts::{self, Conflict};
+use super::credit::Credits;
+use super::exceptions;
+use super::logs;
+use super::lost_lanes::surviving_sales;
+use super::money::{DailySums, Ledger};
+use super::publications;
+use super::receipts::{self, ReceiptsById};
+use super::salvaged::countable_sales;
+use crate::store::{AcknowledgedSale, Store};
+use crate::timeline::Timeline;
+
+/// The number of entries read at a time.
+const PAGE: usize = 500;
+const PAGE_BYTES: usize = 8 * 1024 * 1024;
+/// An upper bound on the business days of all lanes combined. A simulation has far fewer.
+const TALLIES_MAX: usize = 100_000;
+/// An upper bound on gift cards, store credits and customers. A simulation has far fewer.
+const CREDITS_MAX: usize = 100_000;
+
+/// Counts of lost sales, duplicated sales and false exceptions.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Discrepancies {
+    pub lost: u64,
+    pub duplicated: u64,
+    pub false_exceptions: u64,
+}
+
+/// Journals by lane. Every lane holds all of them, so identical replicas share memory.
+type Journals = BTreeMap<LaneId, Arc<Vec<Entry>>>;
+
+/// The entries that a lane has applied, in order, and the values derived from them.
+struct Applied {
+    entries: Vec<(u64, Entry)>,
+    receipts: Vec<Receipt>,
+    conflicts: Vec<Conflict>,
+    /// The expected customer balances.
+    credits: Credits,
+}
+
+impl Applied {
+    fn of(entries: Vec<(u64, Entry)>) -> Applied {
+        let each = || entries.iter().map(|(_, entry)| entry);
+        let (conflicts, credits) = conflicts::expected(each());
+        Applied {
+            receipts: each().filter_map(receipt_of).collect(),
+            conflicts,
+            credits,
+            entries,
+        }
+    }
+}
+
+/// The final state of one lane.
+struct LaneSnapshot {
+    name: String,
+    lane: LaneId,
+    journals: Journals,
+    heads: BTreeMap<LaneId, Head>,
+    applied: Arc<Applied>,
+    totals: DailySums,
+    /// The report totals for each lane and business day.
+    reports: Vec<(LaneId, Report)>,
+    /// This lane's register totals since its last Z report.
+    period: Arc<Report>,
+    stock: BTreeMap<String, i64>,
+    /// The balances of gift cards, store credit, points and customer accounts.
+    credits: BTreeMap<String, i64>,
+    exceptions: Vec<ExceptionRecord>,
+    /// The incarnations that the store has fenced, keyed by the lane whose disk they use.
+    fenced: BTreeMap<LaneId, Vec<Incarnation>>,
+    hq_cursor: u64,
+    stored_hash: StateHash,
+    computed_hash: StateHash,
+    nodes: Vec<u64>,
+    register: Register,
+}
+
+/// Checks that admissions and price changes are linearizable, and that receipts used the right prices.
+fn check_history(store: &Store, acknowledged: &[AcknowledgedSale]) {
+    let history = store.history();
+    for message in history.check_admissions() {
+        store
+            .timeline
+            .violation(Name::Linearizable, "admissions", message);
+    }
+    for message in history.check_order() {
+        store
+            .timeline
+            .violation(Name::Linearizable, "managers", message);
+    }
+    for AcknowledgedSale { lane, receipt, .. } in acknowledged {
+        for message in history.check_prices(*lane, receipt) {
+            let who = &receipt.lane_name;
+            store.timeline.violation(Name::PinnedPrice, who, message);
+        }
+    }
+}
+
+/// Runs all final checks. Call this after the store has settled.
+pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result<Discrepancies> {
+    let given = countable_sales(store, acknowledged)?;
+    let given = given.as_slice();
+    let (acknowledged, of_gone_lanes) = surviving_sales(store, given)?;
+    let acknowledged = acknowledged.as_slice();
+    // A return may refer to a sale that was lost with its lane's disk.
+    let sold = given.iter().chain(acknowledged);
+    let sold = sold.map(|a| (a.receipt.id.as_str(), &a.receipt)).collect();
+    let mut all: Vec<LaneSnapshot> = Vec::new();
+    for (slot, process) in store.running() {
+        let books = read_snapshot(&slot.name, &process.lane, acknowledged, all.last())?;
+        all.push(books);
+    }
+    let mut check = FinalChecker {
+        store,
+        timeline: &store.timeline,
+        acknowledged,
+        lost_lanes: store.lost_lanes().iter().map(|gone| gone.lane).collect(),
+        sold,
+        tally: Discrepancies::default(),
+    };
+    let mut own: Journals = all
+        .iter()
+        .map(|books| {
+            (
+                books.lane,
+                books.journals.get(&books.lane).cloned().unwrap_or_default(),
+            )
+        })
+        .collect();
+    let of_gone_lanes = of_gone_lanes.into_iter();
+    own.extend(of_gone_lanes.map(|(lane, entries)| (lane, Arc::new(entries))));
+    let ledgers: Ledgers = own
+        .iter()
+        .map(|(lane, entries)| (*lane, Ledger::of(entries)))
+        .collect();
+    for books in &all {
+        check.check_money(books, &ledgers);
+        check.check_journals(books, &own);
+        check.check_applied(books, &own);
+        check.check_aggregates(books);
+        check.check_register(books);
+    }
+    check.check_states_equal(&all);
+    check_clones(store)?;
+    logs::check(store)?;
+    for AcknowledgedSale { receipt, .. } in acknowledged {
+        receipts::check(&store.timeline, receipt, &check.sold);
+    }
+    publications::check(store)?;
+    check_history(store, acknowledged);
+    if let Some(first) = all.first() {
+        check.check_head_office(first, &own, &ledgers)?;
+        let applied = first.applied.as_ref();
+        store.accounts.record_unacknowledged(&applied.receipts);
+        check.tally.false_exceptions =
+            exceptions::check(store, &first.exceptions, &applied.entries);
+    }
+    Ok(check.tally)
+}
+
+/// Checks that every sale made on a clone is on the clone's own disk. The checks of the other lanes verify
+/// that it appears nowhere else.
+fn check_clones(store: &Store) -> anyhow::Result<()> {
+    let acknowledged = store.acknowledged_by_clones();
+    for copy in store.clones() {
+        let Some(process) = copy.process() else {
+            continue;
+        };
+        let lane = process.lane.identity().lane;
+        let kept = journal(&process.lane, lane)?;
+        let kept: Vec<Receipt> = kept.iter().filter_map(receipt_of).collect();
+        let sold = acknowledged.iter().filter(|a| a.lane == lane);
+        for AcknowledgedSale { receipt, .. } in sold {
+            if !kept.contains(receipt) {
+                let message = format!("receipt {} is missing from the clone's disk", receipt.id);
+                store
+                    .timeline
+                    .violation(Name::NothingLost, &copy.name, message);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Returns all entries that the store has applied, in order.
+pub fn applied_entries(view: &StoreView<'_>) -> Result<Vec<(u64, Entry)>, TableError> {
+    let mut applied = Vec::new();
+    loop {
+        let after = applied
+            .last()
+            .map_or(0, |(global, _): &(u64, Entry)| *global);
+        let page = view.entries_after(after, PAGE)?;
+        if page.is_empty() {
+            return Ok(applied);
+        }
+        applied.extend(page);
+    }
+}
+
+/// Reads a lane's final state, sharing memory with `before` where the data is identical.
+fn read_snapshot(
+    name: &str,
+    lane: &Lane,
+    acknowledged: &[AcknowledgedSale],
+    before: Option<&LaneSnapshot>,
+) -> anyhow::Result<LaneSnapshot> {
+    let heads = lane.journal().heads();
+    let mut journals = Journals::new();
+    for id in heads.keys() {
+        let entries = journal(lane, *id)?;
+        let known = before.and_then(|before| before.journals.get(id));
+        let known = known.filter(|known| known.as_slice() == entries).cloned();
+        journals.insert(*id, known.unwrap_or_else(|| Arc::new(entries)));
+    }
+    let items: BTreeSet<_> = acknowledged
+        .iter()
+        .flat_map(|a| a.receipt.lines.iter().map(|line| line.item.clone()))
+        .collect();
+    let books = lane.read(|tables| {
+        let view = StoreView::new(tables);
+        let entries = applied_entries(&view)?;
+        let known = before.map(|before| &before.applied);
+        let known = known.filter(|known| known.entries == entries).cloned();
+
+        let applied = known.unwrap_or_else(|| Arc::new(Applied::of(entries)));
+        let totals = view.totals()?.into_iter();
+        let lanes = view.lanes()?;
+        let stock = items
+            .iter()
+            .map(|item| Ok((item.to_string(), view.stock_milli(item)?)));
+        Ok(LaneSnapshot {
+            name: name.to_owned(),
+            lane: lane.identity().lane,
+            applied,
+            totals: totals
+                .map(|(day, lane, total)| ((day, lane), total))
+                .collect(),
+            reports: reports(tables)?,
+            period: lane.working_register().period,
+            stock: stock.collect::<Result<_, ledger::TableError>>()?,
+            credits: credits(tables)?,
+            exceptions: view.exception_list()?,
+            hq_cursor: view.hq_cursor()?,
+            stored_hash: stored_hash(tables)?,
+            computed_hash: computed_hash(tables)?,
+            nodes: lanes.iter().map(|lane| lane.node).collect(),
+            fenced: lanes.into_iter().map(|l| (l.lane, l.fenced)).collect(),
+            register: lane.view().borrow().register.clone(),
+            journals: BTreeMap::new(),
+            heads: BTreeMap::new(),
+        })
+    })?;
+    Ok(LaneSnapshot {
+        journals,
+        heads,
+        ..books
+    })
+}
+
+/// Returns the report totals of every business day, by lane.
+fn reports(tables: &dyn Tables) -> Result<Vec<(LaneId, Report)>, TableError> {
+    let keys = tables.scan(Table::Tally, &[], TALLIES_MAX)?.into_iter();
+    let days: BTreeSet<BusinessDay> = keys
+        .filter_map(|(key, _)| {
+            let slash = key.iter().position(|byte| *byte == b'/')?;
+            Some(BusinessDay(String::from_utf8(key[..slash].to_vec()).ok()?))
+        })
+        .collect();
+    let mut reports = Vec::new();
+    for day in days {
+        reports.extend(StoreView::new(tables).tallies(&day)?);
+    }
+    Ok(reports)
+}
+
+/// Returns all customer balances by key.
+fn credits(tables: &dyn Tables) -> Result<BTreeMap<String, i64>, TableError> {
+    let rows = tables.scan(Table::Credit, &[], CREDITS_MAX)?.into_iter();
+    let keys = rows.filter_map(|(key, _)| String::from_utf8(key).ok());
+    let view = StoreView::new(tables);
+    keys.map(|key| {
+        let held = view.credit_minor(&key)?.unwrap_or(0);
+        Ok((key, held))
+    })
+    .collect()
+}
+
+/// Returns every entry that `lane` holds of the journal of lane `of`.
+pub fn journal(lane: &Lane, of: LaneId) -> anyhow::Result<Vec<Entry>> {
+    let mut entries: Vec<Entry> = Vec::new();
+    loop {
+        let from = entries.last().map_or(1, |entry| entry.seq + 1);
+        let page = lane.journal().read(of, from, PAGE, PAGE_BYTES)?;
+        if page.is_empty() {
+            return Ok(entries);
+        }
+        entries.extend(page);
+    }
+}
+
+/// Returns the receipt in an entry, if it has one.
+pub fn receipt_of(entry: &Entry) -> Option<Receipt> {
+    match entry.body().ok()?.fact {
+        Fact::Register {
+            event: Event::Completed { receipt, .. },
+            ..
+        } => Some(*receipt),
+        _ => None,
+    }
+}
+
+/// The cash flows computed from each lane's journal.
+type Ledgers = BTreeMap<LaneId, Ledger>;
+
+struct FinalChecker<'a> {
+    store: &'a Store,
+    timeline: &'a Timeline,
+    acknowledged: &'a [AcknowledgedSale],
+    /// Lanes whose disks were lost.
+    lost_lanes: BTreeSet<LaneId>,
+    sold: ReceiptsById<'a>,
+    tally: Discrepancies,
+}
+
+impl FinalChecker<'_> {
+    fn require(&self, check: Name, who: &str, holds: bool, message: impl FnOnce() -> String) {
+        if !holds {
+            self.timeline.violation(check, who, message());
+        }
+    }
+
+    /// P6: every replica is a single hash chain with increasing timestamps, and equals the original journal.
+    fn check_journals(&self, books: &LaneSnapshot, own: &Journals) {
+        let who = &books.name;
+        for (lane, entries) in &books.journals {
+            let is_gone = self.lost_lanes.contains(lane);
+            let is_copy = own.get(lane).is_some_and(|own| match is_gone {
+                true => own.starts_with(entries),
+                false => own == entries,
+            });
+            self.require(Name::ReplicasEqual, who, is_copy, || {
+                format!("its replica of the journal of {lane:?} differs from the original")
+            });
+            // A replica that equals a live lane's journal is verified when that lane is checked.
+            let is_seen = is_copy && !is_gone && *lane != books.lane;
+            if !is_seen && !self.is_chain(who, entries) {
+                return;
+            }
+            let end = entries.last().map_or(Head::default(), |last| Head {
+                next_seq: last.seq + 1,
+                hash: last.hash(),
+            });
+            self.require(
+                Name::Chain,
+                who,
+                books.heads.get(lane) == Some(&end),
+                || format!("the head of the journal of {lane:?} does not match its last entry"),
+            );
+        }
+        let mut living = own.keys().filter(|lane| !self.lost_lanes.contains(*lane));
+        let missing = living.find(|lane| !books.journals.contains_key(lane));
+        self.require(Name::ReplicasEqual, who, missing.is_none(), || {
+            format!("it has no replica of the journal of {missing:?}")
+        });
+    }
+
+    /// Returns whether a journal is a single hash chain. Also checks that its timestamps increase, whatever
+    /// the wall clock did.
+    fn is_chain(&self, who: &str, entries: &[Entry]) -> bool {
+        let mut head = Head::default();
+        let mut last = Hlc::default();
+        for entry in entries {
+            match entry.check_follows(self.store.id, &head) {
+                Ok(next) => head = next,
+                Err(error) => {
+                    let message = format!("one of its journals has a broken chain: {error}");
+                    self.timeline.violation(Name::Chain, who, message);
+                    return false;
+                }
+            }
+            if let Ok(stamp) = entry.timestamp() {
+                self.require(Name::MonotonicTime, who, stamp > last, || {
+                    format!("{entry:?} has timestamp {stamp:?}, which is not after {last:?}")
+                });
+                last = stamp;
+            }
+        }
+        true
+    }
+
+    /// P1: a lane's applied entries are the union of the journals, with each entry appearing once and in
+    /// journal order.
+    fn check_applied(&mut self, books: &LaneSnapshot, own: &Journals) {
+        let who = &books.name;
+        let mut applied: BTreeMap<LaneId, Vec<&Entry>> = BTreeMap::new();
+        for (place, (global, entry)) in (1..).zip(&books.applied.entries) {
+            self.require(Name::Union, who, place == *global, || {
+                format!("applied entry {global} is at position {place}")
+            });
+            applied.entry(entry.lane).or_default().push(entry);
+        }
+        let mut pairs = applied.iter().zip(own);
+        let is_union = applied.len() == own.len()
+            && pairs.all(|((lane, found), (of, own))| {
+                lane == of && found.iter().copied().eq(own.iter())
+            });
+        self.require(Name::Union, who, is_union, || {
+            "its applied entries are not the union of the journals".to_owned()
+        });
+        self.check_receipts(who, &books.applied.receipts);
+    }
+
+    /// P1: every acknowledged receipt appears exactly once and unchanged, and there are no other receipts.
+    fn check_receipts(&mut self, who: &str, found: &[Receipt]) {
+        let mut times: BTreeMap<&str, Vec<&Receipt>> = BTreeMap::new();
+        for receipt in found {
+            times.entry(&receipt.id).or_default().push(receipt);
+        }
+        for AcknowledgedSale { receipt, .. } in self.acknowledged {
+            let id = &receipt.id;
+            let found = times.remove(id.as_str()).unwrap_or_default();
+            match &found[..] {
+                [one] => self.require(Name::ReceiptUnchanged, who, *one == receipt, || {
+                    format!("receipt {id} differs from the one that was printed")
+                }),
+                [] => {
+                    self.tally.lost += 1;
+                    let message = format!("receipt {id} is lost");
+                    self.timeline.violation(Name::NothingLost, who, message);
+                }
+                more => {
+                    self.tally.duplicated += 1;
+                    let message = format!("receipt {id} appears {} times", more.len());
+                    self.timeline.violation(Name::NoDuplicates, who, message);
+                }
+            }
+        }
+        for id in times.keys() {
+            let message = format!("receipt {id} was never given to a customer");
+            self.timeline
+                .violation(Name::NoPhantomReceipts, who, message);
+        }
+    }
+
+    fn expected_totals(&self) -> BTreeMap<(BusinessDay, LaneId), DayTotal> {
+        let mut totals: BTreeMap<(BusinessDay, LaneId), DayTotal> = BTreeMap::new();
+        for AcknowledgedSale { lane, receipt, .. } in self.acknowledged {
+            let currency = receipt.totals.total.currency();
+            let key = (receipt.day.clone(), *lane);
+            let total = totals.entry(key).or_insert(DayTotal::zero(currency));
+            receipts::add_to_day(total, receipt, &self.sold);
+        }
+        totals
+    }
+
+    /// Checks that the daily totals kept by a lane or head office match the receipts.
+    fn check_totals(&self, who: &str, found: &BTreeMap<(BusinessDay, LaneId), DayTotal>) {
+        let expected = self.expected_totals();
+        self.require(Name::Totals, who, *found == expected, || {
+            format!("its totals are {found:?}, but the receipts add up to {expected:?}")
+        });
+        for total in found.values() {
+            let drawer: i64 = total.tenders.values().sum();
+            self.require(Name::Tenders, who, drawer == total.total, || {
+                format!(
+                    "the tenders add up to {drawer}, but sales add up to {}",
+                    total.total
+                )
+            });
+        }
+    }
+
+    fn report_money_mismatch(&self, who: &str, wrong: Option<String>) {
+        if let Some(message) = wrong {
+            self.timeline.violation(Name::Money, who, message);
+        }
+    }
+
+    /// Checks that a lane's totals and reports match the journals.
+    fn check_money(&self, books: &LaneSnapshot, ledgers: &Ledgers) {
+        let who = &books.name;
+        for (lane, ledger) in ledgers {
+            self.report_money_mismatch(who, ledger.compare_totals(*lane, &books.totals));
+            let reports = books.reports.iter().filter(|(of, _)| of == lane);
+            let reports = reports.map(|(_, tally)| tally);
+            self.report_money_mismatch(who, ledger.compare_reports(*lane, reports));
+        }
+        if let Some(own) = ledgers.get(&books.lane) {
+            self.report_money_mismatch(who, own.compare_periods(books.lane, &books.period));
+            self.report_money_mismatch(who, own.errors.first().cloned());
+        }
+    }
+
+    /// Checks a lane's totals, stock, exceptions and state hash.
+    fn check_aggregates(&self, books: &LaneSnapshot) {
+        let who = &books.name;
+        self.check_totals(who, &books.totals);
+        let mut stock: BTreeMap<String, i64> = BTreeMap::new();
+        for line in self.acknowledged.iter().flat_map(|a| &a.receipt.lines) {
+            let moved = match &line.detail.returned {
+                _ if line.detail.account.is_some() => 0,
+                None => -line.quantity.milli(),
+                Some(of) if of.restock => line.quantity.milli(),
+                Some(_) => 0,
+            };
+            *stock.entry(line.item.to_string()).or_default() += moved;
+        }
+        self.require(Name::Stock, who, books.stock == stock, || {
+            format!(
+                "its stock is {:?}, but the sales imply {stock:?}",
+                books.stock
+            )
+        });
+        self.check_exceptions(books);
+        let hash_holds = books.stored_hash == books.computed_hash;
+        self.require(Name::HashMatchesRows, who, hash_holds, || {
+            "its state hash does not match its rows".to_owned()
+        });
+    }
+
+    /// P9: there is an exception for each conflict between lanes, each fenced clone and each lane missing
+    /// from a recovery, and there are no others.
+    fn check_exceptions(&self, books: &LaneSnapshot) {
+        let who = &books.name;
+        let of_kind = |kind| {
+            let records = books.exceptions.iter();
+            records.filter(move |e: &&ExceptionRecord| e.kind == kind)
+        };
+        let found: Vec<Option<Conflict>> = books
+            .exceptions
+            .iter()
+            .filter(|e| conflicts::KINDS.contains(&e.kind))
+            .map(|e| Some((e.kind, e.lane?, e.seq?)))
+            .collect();
+        self.check_conflicts(books, &found);
+        let stopped = of_kind(ExceptionKind::LaneCloned).map(|e| e.lane).collect();
+        let wrong = clones::check_fenced(&self.store.clone_statuses(), &books.fenced, stopped);
+        self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
+            wrong.unwrap_or_default()
+        });
+        let missing: Vec<_> = of_kind(ExceptionKind::LaneMissing)
+            .map(|e| e.lane)
+            .collect();
+        let wrong = clones::check_missing(&self.store.missing(), &self.lost_lanes, &missing);
+        self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
+            wrong.unwrap_or_default()
+        });
+    }
+
+    /// Checks that the lane's conflict exceptions and customer balances match those computed from its
+    /// entries.
+    fn check_conflicts(&self, books: &LaneSnapshot, found: &[Option<Conflict>]) {
+        let who = &books.name;
+        let Applied {
+            conflicts: expected,
+            credits,
+            ..
+        } = books.applied.as_ref();
+        let is_expected = found.iter().copied().eq(expected.iter().copied().map(Some));
+        self.require(Name::NothingQuarantined, who, is_expected, || {
+            format!(
+                "expected conflicts {expected:?}, but its exceptions are {:?}",
+                books.exceptions
+            )
+        });
+        let wrong = credits.compare(&books.credits);
+        self.require(Name::Credit, who, wrong.is_none(), || {
+            wrong.unwrap_or_default()
+        });
+    }
+
+    /// Checks that the register equals the result of replaying its journal.
+    fn check_register(&self, books: &LaneSnapshot) {
+        let mut register = Register::default();
+        let own = books.journals.get(&books.lane);
+        for entry in own.into_iter().flat_map(|own| own.iter()) {
+            match entry.body() {
+                Ok(body) => {
+                    if let Fact::Register { event, .. } = &body.fact {
+                        self.check_receipt_lines(&books.name, &register, event);
+                        evolve(&mut register, event);
+                    }
+                }
+                Err(error) => {
+                    let message = format!("cannot read an entry: {error}");
+                    self.timeline.violation(Name::Chain, &books.name, message);
+                }
+            }
+        }
+        // The view exposes only part of the register.
+        let is_fold = register.redacted() == books.register;
+        self.require(Name::RegisterReplay, &books.name, is_fold, || {
+            "its register does not match its journal".to_owned()
+        });
+    }
+
+    /// Checks that a receipt's lines match the cart replayed from the preceding journal entries.
+    fn check_receipt_lines(&self, who: &str, register: &Register, event: &Event) {
+        let Event::Completed { receipt, .. } = event else {
+            return;
+        };
+        let cart = register.cart.iter();
+        let is_folded = cart.flat_map(|cart| cart.live_lines()).eq(&receipt.lines);
+        self.require(Name::RegisterReplay, who, is_folded, || {
+            format!(
+                "the lines of receipt {} do not match the journal",
+                receipt.id
+            )
+        });
+    }
+
+    /// P6: all lanes have the same state once the store has settled.
+    fn check_states_equal(&self, all: &[LaneSnapshot]) {
+        let Some(first) = all.first() else {
+            return;
+        };
+        for books in all {
+            let is_equal = books.stored_hash == first.stored_hash;
+            self.require(Name::StateHash, &books.name, is_equal, || {
+                format!("its state differs from that of {}", first.name)
+            });
+            let is_complete = books.hq_cursor == first.applied.entries.len() as u64;
+            self.require(Name::HqCursor, &books.name, is_complete, || {
+                format!("its head office cursor is {}", books.hq_cursor)
+            });
+        }
+        let mut nodes = first.nodes.clone();
+        nodes.sort_unstable();
+        nodes.dedup();
+        let is_unique = nodes.len() == first.nodes.len();
+        self.require(Name::NodeIdsUnique, &first.name, is_unique, || {
+            format!("a node id was reused: {:?}", first.nodes)
+        });
+    }
+
+    /// P1, P6: head office holds the union of the journals and computes the same totals.
+    fn check_head_office(
+        &mut self,
+        lane: &LaneSnapshot,
+        own: &Journals,
+        ledgers: &Ledgers,
+    ) -> anyhow::Result<()> {
+        let store = self.store.id;
+        let ids: Vec<LaneId> = own.keys().copied().collect();
+        let held = self.store.office.query(async |books| {
+            let mut held = BTreeMap::new();
+            for lane in ids {
+                let entries = office_journal(books, store, lane).await?;
+                held.insert(lane, Arc::new(entries));
+            }
+            let totals = books.totals(TotalsFilter::default()).await?;
+            let stores = books.stores().await?;
+            let quarantined = books.quarantined(None).await?;
+            Ok::<_, hq::HqError>((held, totals, stores, quarantined))
+        });
+        let (held, totals, stores, quarantined) = held?;
+        let cursor = stores.first().map_or(0, |store| store.cursor);
+        let entries = lane.applied.entries.len();
+        let is_complete = cursor == entries as u64;
+        self.require(Name::HqCursor, "hq", is_complete, || {
+            format!("its cursor is at {cursor} of {entries} entries")
+        });
+        self.require(
+            Name::NothingQuarantined,
+            "hq",
+            quarantined.is_empty(),
+            || format!("it quarantined {quarantined:?}"),
+        );
+        self.require(Name::Union, "hq", held == *own, || {
+            "its entries are not the union of the journals".to_owned()
+        });
+        let entries = held.values().flat_map(|entries| entries.iter());
+        let receipts: Vec<Receipt> = entries.filter_map(receipt_of).collect();
+        self.check_receipts("hq", &receipts);
+        let found: BTreeMap<_, _> = totals
+            .into_iter()
+            .map(|row| ((row.day, row.lane), row.total))
+            .collect();
+        self.check_totals("hq", &found);
+        for (lane, ledger) in ledgers {
+            self.report_money_mismatch("hq", ledger.compare_totals(*lane, &found));
+        }
+        Ok(())
+    }
+}
+
+async fn office_journal(
+    books: &impl HqStore,
+    store: ledger::StoreId,
+    lane: LaneId,
+) -> Result<Vec<Entry>, hq::HqError> {
+    let mut entries = Vec::new();
+    let mut from: Option<Seq> = Some(1);
+    while let Some(seq) = from {
+        let page = match books.lane_entries(store, lane, seq, ENTRIES_PAGE_MAX).await {
+            Ok(page) => page,
+            // Head office does not know about a lane that never sold anything.
+            Err(hq::HqError::UnknownLane { .. } | hq::HqError::UnknownStore(_)) => break,
+            Err(error) => return Err(error),
+        };
+        entries.extend(page.entries.iter().map(|held| held.entry(lane)));
+        from = page.next;
+    }
+    Ok(entries)
+}

@@ -1,0 +1,93 @@
+//! Checks that head office stored every publication it acknowledged, and that every lane applied each one
+//! once and in order.
+
+use hq::{HqStore, PublicationSummary};
+use ledger::{AppliedPublication, ExceptionKind, StoreView};
+
+use super::{Check, History, PublishAttempt};
+use crate::store::{LaneSlot, SimProcess, Store};
+
+/// Returns whether a lane has yet to apply head office's latest publication.
+pub fn awaits_publication(store: &Store, process: &SimProcess) -> bool {
+    let last = store.office.last_published();
+    let taken = process.lane.view().borrow().status.hq.published;
+    taken < last
+}
+
+/// Checks the publications at head office and on every lane, and records in the history the version at which
+/// each took effect.
+pub fn check(store: &Store) -> anyhow::Result<()> {
+    let listed = store
+        .office
+        .query(async |books| books.publications().await)?
+        .publications;
+    let history = store.history();
+    for publishing in history.published() {
+        let is_listed = |number| {
+            let mut all = listed.iter().filter(|listed| listed.number == number);
+            all.any(|listed| listed.author == publishing.number.to_string())
+        };
+        if let Some(number) = publishing.response.filter(|number| !is_listed(*number)) {
+            let message = format!("publication {number} was lost");
+            store
+                .timeline
+                .violation(Check::PublishedOnce, "hq", message);
+        }
+    }
+    let published: Vec<(u64, &PublishAttempt)> = listed
+        .iter()
+        .filter_map(|listed| Some((listed.number, find_attempt(&history, listed)?)))
+        .collect();
+    let mut versions = None;
+    for (slot, process) in store.running() {
+        versions = check_lane(store, &slot, &process, &published)?.or(versions);
+    }
+    for (taken, (_, publishing)) in versions.iter().flatten().zip(published) {
+        store.record(|history| history.applied(publishing, taken.version.0));
+    }
+    Ok(())
+}
+
+/// Finds the publish attempt that produced a listed publication.
+fn find_attempt<'a>(
+    history: &'a History,
+    listed: &PublicationSummary,
+) -> Option<&'a PublishAttempt> {
+    let mut all = history.published().iter();
+    all.find(|publishing| publishing.number.to_string() == listed.author)
+}
+
+/// Returns the publications that a lane has applied, or `None` if they differ from the expected ones.
+fn check_lane(
+    store: &Store,
+    slot: &LaneSlot,
+    process: &SimProcess,
+    published: &[(u64, &PublishAttempt)],
+) -> anyhow::Result<Option<Vec<AppliedPublication>>> {
+    let (taken, reported) = process.lane.read(|tables| {
+        let view = StoreView::new(tables);
+        let exceptions = view.exception_list()?.into_iter();
+        let unusable = exceptions.filter(|e| e.kind == ExceptionKind::RecordsRejected);
+        Ok((view.published()?.recent, unusable.count()))
+    })?;
+    let wrong = |check, message: String| store.timeline.violation(check, &slot.name, message);
+    let unusable = published
+        .iter()
+        .filter(|(_, p)| p.has_unusable_record)
+        .count();
+    if reported != unusable {
+        let message = format!(
+            "{unusable} publications contain an unusable record, but it raised {reported} \
+             exceptions"
+        );
+        wrong(Check::NothingQuarantined, message);
+    }
+    let numbers: Vec<u64> = taken.iter().map(|taken| taken.number).collect();
+    let expected: Vec<u64> = published.iter().map(|(number, _)| *number).collect();
+    if numbers == expected {
+        return Ok(Some(taken));
+    }
+    let message = format!("head office published {expected:?}, but the lane applied {numbers:?}");
+    wrong(Check::PublishedOnce, message);
+    Ok(None)
+}

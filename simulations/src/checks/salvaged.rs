@@ -1,0 +1,54 @@
+//! Receipts from cloned disks whose journal forked from the one that the store has for that lane. These
+//! receipts are salvaged and flagged for review, and do not count toward any total.
+
+use std::collections::BTreeSet;
+
+use ledger::{Entry, Fact, StoreView};
+use sale::Receipt;
+
+use super::final_state::{applied_entries, receipt_of};
+use crate::store::{AcknowledgedSale, Store};
+
+/// Returns the original entry that a salvage entry contains.
+pub fn original_of(entry: &Entry) -> Option<Entry> {
+    match entry.body().ok()?.fact {
+        Fact::Salvaged { entry } => Some(entry),
+        _ => None,
+    }
+}
+
+/// Returns the acknowledged sales that must be counted, which are all except the salvaged ones.
+pub fn countable_sales(
+    store: &Store,
+    acknowledged: &[AcknowledgedSale],
+) -> anyhow::Result<Vec<AcknowledgedSale>> {
+    let mut left = acknowledged.to_vec();
+    for (original, receipt) in receipts(store)? {
+        let given = left.iter().position(|given| {
+            (given.lane, given.seq) == (original.lane, original.seq) && given.receipt == receipt
+        });
+        // A salvaged receipt may be unacknowledged if its machine stopped before responding.
+        if let Some(given) = given {
+            left.remove(given);
+        }
+    }
+    Ok(left)
+}
+
+/// Returns each salvaged receipt once, with its original entry.
+fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
+    let Some((_, process)) = store.running().into_iter().next() else {
+        return Ok(Vec::new());
+    };
+    let entries = process
+        .lane
+        .read(|tables| applied_entries(&StoreView::new(tables)))?;
+    let mut hashes = BTreeSet::new();
+    let originals = entries.iter().filter_map(|(_, entry)| original_of(entry));
+    let new = originals.filter(|original| hashes.insert(original.hash()));
+    let receipts = new.filter_map(|original| {
+        let receipt = receipt_of(&original)?;
+        Some((original, receipt))
+    });
+    Ok(receipts.collect())
+}

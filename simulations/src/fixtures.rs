@@ -1,0 +1,412 @@
+//! The simulated store's reference data: items, promotions, settings, employees and customers.
+
+use std::collections::BTreeMap;
+
+use catalog::{
+    ConflictRule, Customer, CustomerDetail, CustomerId, Department, Employee, EmployeeId, Item,
+    ItemCode, ItemId, OfflinePolicy, OfflineRule, Permission, PointsValue, Record, RecordKind,
+    ResourceKind, Role, SellingOptions, Settings, TaxCategory,
+};
+use money::{Currency, Money, Rate, Unit};
+use sale::Command;
+
+use crate::random::SimRng;
+use crate::scenario::Scenario;
+
+const CURRENCY: Currency = Currency::USD;
+/// The PIN of every employee. The simulated PIN check compares plain text.
+pub const PIN: &str = "2468";
+/// The employee ids of the cashiers.
+pub const CASHIERS: [&str; 2] = ["101", "102"];
+/// The employee id of the supervisor, who approves restricted commands.
+pub const SUPERVISOR: &str = "201";
+/// The employee id of the manager, who closes the day.
+pub const MANAGER: &str = "301";
+/// Existing customers who may buy on account.
+pub const CUSTOMERS: [&str; 6] = ["701", "702", "703", "704", "705", "706"];
+/// The item that is sold by the kilogram.
+const WEIGHED: &str = "BANANAS";
+/// The item that requires an age check.
+const RESTRICTED: &str = "WINE";
+/// The minimum age for the restricted item.
+pub const AGE_MIN: u8 = 18;
+/// A code that matches no item.
+pub const UNKNOWN_CODE: &str = "NO-SUCH-ITEM";
+/// The gift card item. Its price is loaded onto the card.
+pub const GIFT_CARD: &str = "GIFT";
+
+/// The items sold by the unit, as (item id, price in cents, tax category).
+const UNIT_ITEMS: [(&str, i64, &str); 10] = [
+    ("BREAD", 349, "none"),
+    ("MILK", 189, "none"),
+    ("EGGS", 425, "none"),
+    ("PASTA", 175, "none"),
+    ("SAUCE", 260, "none"),
+    ("SOAP", 310, "standard"),
+    ("TOWELS", 899, "standard"),
+    ("COLA", 125, "standard"),
+    ("WINE", 1199, "standard"),
+    ("CARD", 499, "included"),
+];
+
+/// An upper bound on the number of items.
+pub const ITEMS_MAX: usize = 100;
+/// The item with a bottle deposit, and the deposit in cents.
+const DEPOSIT: (&str, i64) = ("COLA", 10);
+/// The price per kilogram of the weighed item, in cents.
+const WEIGHED_CENTS: i64 = 152;
+/// The price of a gift card, in cents.
+const GIFT_CARD_CENTS: i64 = 2_000;
+
+/// Returns an item's initial price in cents, or 0 for an unknown item.
+pub fn initial_price_minor(item: &str) -> i64 {
+    let piece = UNIT_ITEMS.iter().find(|(id, ..)| *id == item);
+    match piece {
+        Some((_, cents, _)) => *cents,
+        None if item == WEIGHED => WEIGHED_CENTS,
+        None if item == GIFT_CARD => GIFT_CARD_CENTS,
+        None => 0,
+    }
+}
+
+pub fn has_account(customer: &CustomerId) -> bool {
+    CUSTOMERS.contains(&customer.0.as_str())
+}
+
+/// Returns whether an item is ordinary merchandise, as opposed to a gift card or account payment.
+pub fn is_merchandise(item: &str) -> bool {
+    item == WEIGHED || UNIT_ITEMS.iter().any(|(id, ..)| *id == item)
+}
+
+/// Returns an item's tax rate in millionths, and whether the price includes the tax.
+pub fn tax_millionths(item: &str) -> (i64, bool) {
+    let piece = UNIT_ITEMS.iter().find(|(id, ..)| *id == item);
+    match piece.map(|(_, _, tax)| *tax) {
+        Some("standard") => (82_500, false),
+        Some("included") => (50_000, true),
+        _ => (0, false),
+    }
+}
+
+/// Returns an item's bottle deposit per unit, in cents.
+pub fn deposit_minor(item: &str) -> i64 {
+    if item == DEPOSIT.0 { DEPOSIT.1 } else { 0 }
+}
+
+/// A three-for-one-price promotion, which spans several lines.
+const PROMOTIONS: &str = r#"schema = 1
+
+[[promotion]]
+id = "pasta-night"
+name = "Pasta and sauce, 3 for 5.00"
+n_for = { units = 3, price = "5.00" }
+items = ["PASTA", "SAUCE"]
+"#;
+
+/// The promotion that awards points to loyalty customers.
+const POINTS: &str = r#"
+[[promotion]]
+id = "points"
+name = "A point for every dollar"
+points_per = { points = 1, spend = "1.00" }
+"#;
+
+/// The code of the single-use coupons, which is also the id of their promotion.
+pub const COUPON: &str = "THANKS";
+
+const COUPONS: &str = r#"
+[[promotion]]
+id = "THANKS"
+name = "2.00 off with the coupon"
+total_amount_off = "2.00"
+coupon = "THANKS"
+limit = { basket = 1 }
+"#;
+
+/// The credit limit of a customer account in cents, in scenarios that have one.
+pub const CREDIT_LIMIT_MINOR: i64 = 4_000;
+
+/// The most offline risk that a lane may accept per day, in cents.
+const RISK_MAX_MINOR: u32 = 10_000;
+
+/// Ten points are worth half a dollar.
+const POINTS_WORTH: PointsValue = PointsValue {
+    step: 10,
+    value_minor: 50,
+};
+
+/// A promotion with a redemption limit.
+#[derive(Debug)]
+pub struct Limit {
+    pub promotion: &'static str,
+    item: &'static str,
+    price: &'static str,
+    pub times: u32,
+    /// Whether the limit is store-wide rather than per customer.
+    pub is_store_wide: bool,
+}
+
+/// A store-wide limit that runs out quickly, one that lasts longer, and a per-customer limit.
+pub const LIMITS: [Limit; 3] = [
+    Limit {
+        promotion: "first-soaps",
+        item: "SOAP",
+        price: "1.00",
+        times: 8,
+        is_store_wide: true,
+    },
+    Limit {
+        promotion: "first-towels",
+        item: "TOWELS",
+        price: "4.00",
+        times: 50,
+        is_store_wide: true,
+    },
+    Limit {
+        promotion: "two-breads",
+        item: "BREAD",
+        price: "1.50",
+        times: 2,
+        is_store_wide: false,
+    },
+];
+
+impl Limit {
+    /// Formats the promotion as TOML.
+    fn to_toml(&self) -> String {
+        let Limit {
+            promotion,
+            item,
+            price,
+            times,
+            is_store_wide,
+        } = self;
+        let whose = if *is_store_wide { "store" } else { "customer" };
+        format!(
+            r#"
+[[promotion]]
+id = "{promotion}"
+name = "{promotion}"
+price = "{price}"
+items = ["{item}"]
+limit = {{ {whose} = {times} }}
+"#
+        )
+    }
+}
+
+fn promotions(scenario: &Scenario) -> String {
+    let mut file = PROMOTIONS.to_owned();
+    file.push_str(POINTS);
+    if scenario.limited_promotions {
+        file.extend(LIMITS.iter().map(Limit::to_toml));
+    }
+    if scenario.all_tenders {
+        file.push_str(COUPONS);
+    }
+    file
+}
+
+fn item(id: &str, cents: i64, tax: &str) -> Item {
+    Item {
+        id: ItemId::from(id),
+        description: id.to_lowercase(),
+        department: "all".into(),
+        brand: None,
+        sold_by: match id == WEIGHED {
+            true => Unit::Kilogram,
+            false => Unit::Each,
+        },
+        price: Money::from_minor(cents, CURRENCY),
+        earlier_prices: Vec::new(),
+        price_since: Default::default(),
+        tax: tax.into(),
+        age_min: (id == RESTRICTED).then_some(AGE_MIN),
+        deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, CURRENCY)),
+        codes: Vec::<ItemCode>::new(),
+        selling: Default::default(),
+    }
+}
+
+fn tax(id: &str, millionths_percent: &str, included: bool) -> Option<Record> {
+    let rate = Rate::parse_percent(millionths_percent).ok()?;
+    Some(Record::Tax(TaxCategory {
+        id: id.into(),
+        name: format!("{id} tax"),
+        rate,
+        included,
+        parts: Vec::new(),
+    }))
+}
+
+fn employee(id: &str, name: &str, role: Role) -> Record {
+    Record::Employee(Employee {
+        id: EmployeeId::from(id),
+        name: name.to_owned(),
+        role,
+        pin_hash: PIN.to_owned(),
+        left: false,
+    })
+}
+
+/// Returns the store settings. Supervisors may void abandoned sales.
+fn settings(scenario: &Scenario) -> Settings {
+    let rules = match scenario.allows_offline_risk {
+        true => BTreeMap::from([(ResourceKind::Offer, OfflineRule::Accept)]),
+        false => BTreeMap::from(
+            [ResourceKind::CustomerLimit, ResourceKind::Voucher]
+                .map(|kind| (kind, OfflineRule::Refuse)),
+        ),
+    };
+    Settings {
+        offline: Box::new(OfflinePolicy {
+            rules,
+            risk_max_minor: Some(RISK_MAX_MINOR),
+            coupons_need_head_office: false,
+        }),
+        // The price check expects changes to take effect in log order.
+        conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
+        permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
+        points: POINTS_WORTH,
+        account_limit_minor: scenario.all_tenders.then_some(CREDIT_LIMIT_MINOR),
+        ..Settings::default()
+    }
+}
+
+fn customer(id: &str) -> Record {
+    let detail = CustomerDetail {
+        on_account: true,
+        ..CustomerDetail::default()
+    };
+    Record::Customer(Customer {
+        name: format!("Customer {id}"),
+        detail,
+        ..Customer::new(id.into())
+    })
+}
+
+fn gift_card() -> Record {
+    let selling = SellingOptions {
+        gift_card: true,
+        ..SellingOptions::default()
+    };
+    Record::Item(Item {
+        selling,
+        ..item(GIFT_CARD, GIFT_CARD_CENTS, "none")
+    })
+}
+
+/// Returns the initial reference data for a new store.
+pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
+    let mut records = vec![
+        Record::Settings(settings(scenario)),
+        Record::Department(Department {
+            id: "all".into(),
+            name: "All".to_owned(),
+        }),
+        employee(CASHIERS[0], "Ada", Role::Cashier),
+        employee(CASHIERS[1], "Ben", Role::Cashier),
+        employee(SUPERVISOR, "Cleo", Role::Supervisor),
+        employee(MANAGER, "Dora", Role::Manager),
+    ];
+    records.extend(tax("none", "0", false));
+    records.extend(tax("standard", "8.25", false));
+    records.extend(tax("included", "5", true));
+    records.push(Record::Item(item(WEIGHED, WEIGHED_CENTS, "none")));
+    records.extend(UNIT_ITEMS.map(|(id, cents, tax)| Record::Item(item(id, cents, tax))));
+    records.push(Record::Promotions(promotions(scenario)));
+    records.push(gift_card());
+    records.extend(CUSTOMERS.map(customer));
+    records
+}
+
+/// Generates new prices for a few items and returns the records and the prices in cents. `number` is the
+/// change number, which makes each price unique and traceable to its change.
+pub fn new_prices(rng: &mut SimRng, number: usize) -> (Vec<Record>, BTreeMap<ItemId, i64>) {
+    let mut pieces = UNIT_ITEMS;
+    rng.shuffle(&mut pieces);
+    let changed = rng.between(1, 4) as usize;
+    let mut records = Vec::new();
+    let mut prices = BTreeMap::new();
+    for (id, cents, tax) in &pieces[..changed] {
+        let cents = cents + 1 + number as i64;
+        records.push(Record::Item(item(id, cents, tax)));
+        prices.insert(ItemId::from(*id), cents);
+    }
+    (records, prices)
+}
+
+/// Returns an item priced in a currency that the store cannot use.
+pub fn foreign_currency_item() -> Record {
+    Record::Item(Item {
+        price: Money::from_minor(700, Currency::EUR),
+        ..item("FOREIGN", 700, "none")
+    })
+}
+
+/// Picks a random code to scan, with a quantity unless it is a single unit. If `pieces` is more than one, the
+/// weighed item is not picked.
+pub fn pick(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<String>) {
+    match (rng.between(1, 20), pieces) {
+        (1, _) => (UNKNOWN_CODE.to_owned(), None),
+        (2 | 3, None | Some(1)) => {
+            let grams = rng.between(50, 2_500);
+            let weight = format!("{}.{:03}", grams / 1000, grams % 1000);
+            (WEIGHED.to_owned(), Some(weight))
+        }
+        (4..=6, None) => {
+            let (id, ..) = rng.pick(&UNIT_ITEMS);
+            let id = (*id).to_owned();
+            (id, Some(rng.between(2, 6).to_string()))
+        }
+        _ => {
+            let (id, ..) = rng.pick(&UNIT_ITEMS);
+            let several = pieces.filter(|pieces| *pieces > 1);
+            ((*id).to_owned(), several.map(|pieces| pieces.to_string()))
+        }
+    }
+}
+
+pub fn gift_card_sale(number: &str) -> Command {
+    Command::Sell {
+        code: GIFT_CARD.to_owned(),
+        quantity: None,
+        price: None,
+        serial: Some(number.to_owned()),
+        chosen: Vec::new(),
+        lot: None,
+    }
+}
+
+/// Returns a command that returns the whole first line of a receipt.
+pub fn whole_return(receipt: &str) -> Command {
+    Command::Return {
+        receipt: receipt.to_owned(),
+        line: 1,
+        quantity: None,
+        reason: "broken".to_owned(),
+        restock: false,
+        serial: None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario;
+    use promotions::{CompiledBook, PromotionFile};
+
+    #[test]
+    fn the_promotions_compile_and_every_tax_exists() {
+        for scenario in scenario::all().unwrap() {
+            let file = PromotionFile::parse(&promotions(&scenario)).unwrap();
+            let book = CompiledBook::compile(&file, CURRENCY).unwrap();
+            assert_eq!(book.has_cross_basket_limits(), scenario.limited_promotions);
+            let taxes = initial_records(&scenario)
+                .iter()
+                .filter(|r| matches!(r, Record::Tax(_)))
+                .count();
+            assert_eq!(taxes, 3);
+        }
+    }
+}

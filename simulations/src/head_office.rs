@@ -1,0 +1,472 @@
+//! Simulates head office and the WAN link to it.
+//!
+//! Head office runs its real SQLite database in a process that can be killed and restarted, immediately or
+//! mid-operation, with or without a power cut. The WAN goes up and down and loses requests and responses. A
+//! lost response is the interesting case, because head office has the batch but the store does not know it. A
+//! response that arrives after the timeout is equivalent to a lost one.
+//!
+//! Invariant: everything that head office has acknowledged stays in its database across restarts.
+
+use std::collections::BTreeMap;
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::BoxFuture;
+use hq::{HqStore, SqliteStore};
+use ledger::StoreId;
+use providers::Clock;
+use sync::{HqLink, HqLinkError};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout_at};
+use wire::{
+    HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,
+    HqReservationRequest, HqReservationResponse,
+};
+
+use crate::clock::SimClock;
+use crate::disk::{SimDevice, SimDisk, Workers};
+use crate::network::SimEndpoint;
+use crate::random::SimRng;
+use crate::scenario::Range;
+use crate::store::CrashKind;
+
+/// How long a lost request takes to fail, in milliseconds. The range spans the uploader's own timeout.
+const TIMEOUT_MS: (u64, u64) = (500, 15_000);
+
+/// The maximum number of polls for one database request. This is far more than any request needs.
+const POLLS_MAX: usize = 10_000;
+
+/// The latency and loss rates of the WAN.
+#[derive(Clone, Copy, Debug)]
+pub struct Wan {
+    /// The one-way latency, in milliseconds.
+    pub delay_ms: (u64, u64),
+    pub lost_requests_permille: u64,
+    pub lost_responses_permille: u64,
+}
+
+/// The simulated head office and its WAN link.
+pub struct SimHeadOffice {
+    device: SimDevice,
+    /// The running process, if any.
+    process: Mutex<Option<Process>>,
+    clock: SimClock,
+    /// Signaled when a store has a new balance transfer to send or receive.
+    transfers_changed: watch::Sender<()>,
+    inner: Mutex<Inner>,
+}
+
+/// One incarnation of head office.
+struct Process {
+    store: SqliteStore,
+    /// The database workers. The caller polls them, so that a request takes no virtual time.
+    workers: Arc<Mutex<Vec<BoxFuture<'static, ()>>>>,
+    disk: Arc<SimDisk>,
+    /// The kind of crash that occurs when the countdown expires.
+    crash_kind: CrashKind,
+    /// Set when the countdown expires.
+    has_died: Arc<AtomicBool>,
+}
+
+impl Process {
+    /// Starts incarnation `run` on the device, or returns an error message for the operator.
+    fn start(device: &SimDevice, run: u32) -> Result<Process, String> {
+        let workers = Arc::default();
+        let has_died = Arc::new(AtomicBool::new(false));
+        let dies = has_died.clone();
+        let disk = Arc::new(SimDisk::new(
+            &format!("hq-{run}"),
+            device,
+            Workers::Manual(Arc::clone(&workers)),
+            move || dies.store(true, Ordering::Relaxed),
+        ));
+        let opened = SqliteStore::open(disk.clone()).map_err(|error| error.to_string())?;
+        if let Some(set_aside) = opened.quarantined {
+            return Err(set_aside.to_string());
+        }
+        Ok(Process {
+            store: opened.store,
+            workers,
+            disk,
+            crash_kind: CrashKind::Killed,
+            has_died,
+        })
+    }
+
+    fn has_died(&self) -> bool {
+        self.has_died.load(Ordering::Relaxed)
+    }
+
+    /// Runs a database request without advancing virtual time. Returns `None` if the process crashes during
+    /// the request.
+    fn query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> Option<T> {
+        let mut query = pin!(query(&self.store));
+        let mut workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cx = Context::from_waker(Waker::noop());
+        for _ in 0..POLLS_MAX {
+            if self.has_died() {
+                return None;
+            }
+            if let Poll::Ready(response) = query.as_mut().poll(&mut cx) {
+                return (!self.has_died()).then_some(response);
+            }
+            workers.retain_mut(|worker| worker.as_mut().poll(&mut cx).is_pending());
+        }
+        panic!("head office's database did not respond");
+    }
+}
+
+impl Drop for Process {
+    /// Breaks the reference cycle between the workers and the disk.
+    fn drop(&mut self) {
+        let mut workers = self.workers.lock().unwrap_or_else(PoisonError::into_inner);
+        drop(std::mem::take(&mut *workers));
+    }
+}
+
+struct Inner {
+    rng: SimRng,
+    wan: Wan,
+    /// The number of faults that are currently keeping the WAN down.
+    down: u32,
+    /// The cursor most recently acknowledged to each store.
+    acknowledged: BTreeMap<StoreId, u64>,
+    /// The number of the last publication.
+    published: u64,
+    /// The extra response latency, in milliseconds.
+    extra_delay_ms: Option<Range>,
+    /// The number of processes started so far.
+    runs: u32,
+}
+
+impl SimHeadOffice {
+    /// Creates a head office with an empty database and its own `clock`.
+    pub fn open(clock: SimClock, wan: Wan, rng: SimRng) -> Result<Arc<SimHeadOffice>, String> {
+        let device = SimDevice::new(rng.fork("device"));
+        let process = Process::start(&device, 1)?;
+        let inner = Inner {
+            rng,
+            wan,
+            down: 0,
+            acknowledged: BTreeMap::new(),
+            published: 0,
+            extra_delay_ms: None,
+            runs: 1,
+        };
+        Ok(Arc::new(SimHeadOffice {
+            device,
+            process: Mutex::new(Some(process)),
+            clock,
+            transfers_changed: watch::Sender::new(()),
+            inner: Mutex::new(inner),
+        }))
+    }
+
+    fn process(&self) -> MutexGuard<'_, Option<Process>> {
+        self.process.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Kills the process if it is running.
+    pub fn kill(&self, death: CrashKind) {
+        if let Some(process) = self.process().take() {
+            process.disk.die();
+            drop(process);
+            self.device.apply_crash(death);
+        }
+    }
+
+    /// Kills the process after `operations` more disk operations.
+    pub fn die_after(&self, operations: u64, death: CrashKind) {
+        if let Some(process) = &mut *self.process() {
+            process.crash_kind = death;
+            process.disk.die_after(operations);
+        }
+    }
+
+    /// Starts a new process unless one is running. Fails if the process does not start or has lost
+    /// acknowledged entries.
+    pub fn start(&self) -> Result<(), String> {
+        if self.process().is_some() {
+            return Ok(());
+        }
+        let (run, acknowledged) = {
+            let mut inner = self.lock();
+            inner.runs += 1;
+            (inner.runs, inner.acknowledged.clone())
+        };
+        *self.process() = Some(Process::start(&self.device, run)?);
+        let stores = self.query(async |store| store.stores().await);
+        let stores = stores.map_err(|error| error.to_string())?;
+        let listed = self.query(async |store| store.publications().await);
+        let listed = listed.map_err(|error| error.to_string())?.publications;
+        self.lock().published = listed.last().map_or(0, |last| last.number);
+        for (id, acknowledged) in acknowledged {
+            let cursor = stores
+                .iter()
+                .find(|store| store.store == id)
+                .map_or(0, |store| store.cursor);
+            if cursor < acknowledged {
+                return Err(format!(
+                    "it acknowledged {acknowledged} entries, but its database holds only \
+                     {cursor}"
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// Head office's wall clock.
+    pub fn clock(&self) -> &SimClock {
+        &self.clock
+    }
+
+    /// Sets the extra response latency. `None` removes it.
+    pub fn set_extra_delay(&self, extra_delay_ms: Option<Range>) {
+        self.lock().extra_delay_ms = extra_delay_ms;
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes the WAN down. Calls stack, so the WAN is up again only after a matching number of `wan_up`
+    /// calls.
+    pub fn wan_down(&self) {
+        self.lock().down += 1;
+    }
+
+    pub fn wan_up(&self) {
+        self.lock().down -= 1;
+    }
+
+    /// Returns the cursor most recently acknowledged to a store.
+    pub fn acknowledged(&self, store: StoreId) -> u64 {
+        self.lock().acknowledged.get(&store).copied().unwrap_or(0)
+    }
+
+    /// Queries the database. Panics unless head office is running and survives the request.
+    pub fn query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> T {
+        self.try_query(query).expect("head office is running")
+    }
+
+    /// Queries the database. Returns `None` if head office is down or crashes during the request.
+    fn try_query<T>(&self, query: impl AsyncFnOnce(&SqliteStore) -> T) -> Option<T> {
+        let (response, death) = {
+            let process = self.process();
+            let process = process.as_ref()?;
+            let response = process.query(query);
+            (response, process.has_died().then_some(process.crash_kind))
+        };
+        if let Some(death) = death {
+            self.kill(death);
+        }
+        response
+    }
+
+    fn ingest(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+        let (heard_ms, id) = (self.clock.wall_ms(), batch.store);
+        let taken = self.try_query(async |store| store.ingest(batch, heard_ms).await);
+        let taken = taken.ok_or_else(not_running)?;
+        let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        self.lock().acknowledged.insert(id, ack.cursor);
+        Ok(ack)
+    }
+}
+
+impl SimHeadOffice {
+    /// Publishes records and returns the publication number. The publication may be stored even if this
+    /// fails.
+    pub fn publish(&self, publish: HqPublish) -> Result<u64, HqLinkError> {
+        let now_ms = self.clock.wall_ms();
+        let result = self.try_query(async |db| db.publish(publish, now_ms).await);
+        let number = result.ok_or_else(not_running)?;
+        let number = number.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        self.lock().published = number;
+        Ok(number)
+    }
+
+    /// Returns the number of the last publication that head office confirmed, or 0 if there is none.
+    pub fn last_published(&self) -> u64 {
+        self.lock().published
+    }
+
+    /// Returns the first publication for a store after number `after`.
+    fn published(&self, store: StoreId, after: u64) -> Result<Option<HqPublication>, HqLinkError> {
+        let now_ms = self.clock.wall_ms();
+        let result = self.try_query(async |db| db.next_publication(store, after, now_ms).await);
+        let response = result.ok_or_else(not_running)?;
+        response.map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
+    fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
+        let result = self.try_query(async |db| db.receipt(store, code).await);
+        let response = result.ok_or_else(not_running)?;
+        response.map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+
+    fn reservations(
+        &self,
+        store: StoreId,
+        request: HqReservationRequest,
+    ) -> Result<HqReservationResponse, HqLinkError> {
+        let now_ms = self.clock.wall_ms();
+        let result = self.try_query(async |db| db.reservations(store, request, now_ms).await);
+        let response = result.ok_or_else(not_running)?;
+        let (response, concerned) =
+            response.map_err(|error| HqLinkError::Refused(error.to_string()))?;
+        self.transfers_changed
+            .send_if_modified(|()| !concerned.is_empty());
+        Ok(response)
+    }
+
+    fn hold_return(
+        &self,
+        store: StoreId,
+        keep: HoldReturn,
+    ) -> Result<HoldReturnResponse, HqLinkError> {
+        let now_ms = self.clock.wall_ms();
+        let result = self.try_query(async |db| db.hold_return(store, keep, now_ms).await);
+        let response = result.ok_or_else(not_running)?;
+        response.map_err(|error| HqLinkError::Refused(error.to_string()))
+    }
+}
+
+fn not_running() -> HqLinkError {
+    HqLinkError::Unreachable("head office is not running".to_owned())
+}
+
+/// One lane's connection to head office.
+pub struct SimHqLink {
+    office: Arc<SimHeadOffice>,
+    end: Arc<SimEndpoint>,
+}
+
+impl SimHqLink {
+    pub fn new(office: Arc<SimHeadOffice>, end: Arc<SimEndpoint>) -> SimHqLink {
+        SimHqLink { office, end }
+    }
+
+    fn is_up(&self) -> bool {
+        self.end.is_plugged_in() && self.office.lock().down == 0
+    }
+
+    /// Sends a message one way over the WAN and returns whether it arrived.
+    async fn transmit(&self, lost_permille: u64) -> bool {
+        let (delay_ms, lost) = {
+            let mut inner = self.office.lock();
+            let wan = inner.wan;
+            let delay_ms = inner.rng.between(wan.delay_ms.0, wan.delay_ms.1);
+            (delay_ms, inner.rng.chance(lost_permille))
+        };
+        let was_up = self.is_up();
+        tokio::time::sleep(Duration::from_millis(delay_ms)).await;
+        was_up && !lost && self.is_up()
+    }
+
+    /// Randomly adds head office's extra latency, either before or after it handles the request.
+    async fn maybe_delay(&self) {
+        let extra_delay_ms = {
+            let mut inner = self.office.lock();
+            let Some((low, high)) = inner.extra_delay_ms else {
+                return;
+            };
+            if inner.rng.chance(500) {
+                return;
+            }
+            inner.rng.between(low, high)
+        };
+        tokio::time::sleep(Duration::from_millis(extra_delay_ms)).await;
+    }
+
+    async fn time_out(&self) -> HqLinkError {
+        let wait_ms = {
+            let mut inner = self.office.lock();
+            inner.rng.between(TIMEOUT_MS.0, TIMEOUT_MS.1)
+        };
+        tokio::time::sleep(Duration::from_millis(wait_ms)).await;
+        HqLinkError::Unreachable("no response over the simulated WAN".to_owned())
+    }
+
+    /// Simulates sending a request to head office.
+    async fn send_request(&self) -> Result<(), HqLinkError> {
+        let wan = self.office.lock().wan;
+        if !self.transmit(wan.lost_requests_permille).await {
+            return Err(self.time_out().await);
+        }
+        self.maybe_delay().await;
+        Ok(())
+    }
+
+    /// Simulates sending the response back.
+    async fn send_response<T>(&self, response: Result<T, HqLinkError>) -> Result<T, HqLinkError> {
+        self.maybe_delay().await;
+        let wan = self.office.lock().wan;
+        if !self.transmit(wan.lost_responses_permille).await {
+            return Err(self.time_out().await);
+        }
+        response
+    }
+}
+
+#[async_trait]
+impl HqLink for SimHqLink {
+    async fn deliver(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
+        self.send_request().await?;
+        self.send_response(self.office.ingest(batch)).await
+    }
+
+    async fn next_publication(
+        &self,
+        store: StoreId,
+        after: u64,
+    ) -> Result<Option<HqPublication>, HqLinkError> {
+        self.send_request().await?;
+        self.send_response(self.office.published(store, after))
+            .await
+    }
+
+    async fn receipt(&self, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqLinkError> {
+        self.send_request().await?;
+        self.send_response(self.office.receipt(store, code)).await
+    }
+
+    async fn reservations(
+        &self,
+        store: StoreId,
+        request: HqReservationRequest,
+    ) -> Result<HqReservationResponse, HqLinkError> {
+        self.send_request().await?;
+        let waits = matches!(request, HqReservationRequest::Exchange { .. });
+        let mut response = self.office.reservations(store, request);
+        let (mut rung, until) = (
+            self.office.transfers_changed.subscribe(),
+            Instant::now() + wire::HQ_LONG_POLL_TIMEOUT,
+        );
+        while waits
+            && response
+                .as_ref()
+                .is_ok_and(|response| !response.has_transfers())
+            && timeout_at(until, rung.changed()).await.is_ok()
+        {
+            let (sent, received) = (Vec::new(), Vec::new());
+            response = self
+                .office
+                .reservations(store, HqReservationRequest::Exchange { sent, received });
+        }
+        self.send_response(response).await
+    }
+
+    async fn hold_return(
+        &self,
+        store: StoreId,
+        keep: HoldReturn,
+    ) -> Result<HoldReturnResponse, HqLinkError> {
+        self.send_request().await?;
+        self.send_response(self.office.hold_return(store, keep))
+            .await
+    }
+}

@@ -1,0 +1,153 @@
+//! Tracks redemptions of promotions that have a limit.
+//!
+//! Each redemption is recorded with its journal position. A later redemption is checked against the entries
+//! that its lane held when payment began, so no lane may knowingly exceed a limit.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use catalog::CustomerId;
+use sale::Receipt;
+
+use crate::customers::{Customers, JournalEnds, JournalPosition, ReturnSource};
+use crate::fixtures::{LIMITS, Limit};
+
+/// The redemptions of one promotion on one receipt.
+struct Redemption {
+    promotion: &'static str,
+    place: JournalPosition,
+    customer: Option<CustomerId>,
+    times: i64,
+    /// The lines that the promotion applied to, with their quantities in thousandths.
+    lines: Vec<(ReturnSource, i64)>,
+}
+
+impl Redemption {
+    fn of(limit: &Limit, receipt: &Receipt, place: JournalPosition) -> Option<Redemption> {
+        let promotion = limit.promotion;
+        let parts = receipt.totals.promotions.iter();
+        let parts = parts.filter(|part| part.promotion == promotion);
+        let times: i64 = parts.map(|part| i64::from(part.times)).sum();
+        let lines = receipt.lines.iter().zip(&receipt.totals.lines);
+        let lines = lines.filter(|(line, total)| {
+            let mut parts = total.promotions.iter();
+            line.detail.returned.is_none() && parts.any(|part| part.promotion == promotion)
+        });
+        let goods = lines.map(|(line, _)| {
+            let of = (receipt.id.clone(), line.number);
+            (of, line.quantity.milli())
+        });
+        (times > 0).then(|| Redemption {
+            promotion,
+            place,
+            customer: receipt.customer.clone(),
+            times,
+            lines: goods.collect(),
+        })
+    }
+
+    /// Returns the minimum number of redemptions that still count, given an upper bound on each line's
+    /// returned quantity. Returns release a proportional share, rounded down.
+    fn remaining_count(&self, back_milli: impl Fn(&ReturnSource) -> i64) -> i64 {
+        let goods = self.lines.iter();
+        let back = goods.map(|(of, sold)| back_milli(of).clamp(0, *sold));
+        let back: i64 = back.sum();
+        let sold: i64 = self.lines.iter().map(|(_, sold)| sold).sum();
+        self.times - self.times * back / sold.max(1)
+    }
+
+    /// Returns whether both redemptions count toward the same limit.
+    fn shares_limit_with(&self, other: &Redemption, limit: &Limit) -> bool {
+        let same_customer = self.customer.is_some() && self.customer == other.customer;
+        self.promotion == other.promotion && (limit.is_store_wide || same_customer)
+    }
+}
+
+#[derive(Default)]
+pub struct RedemptionLog(Mutex<Vec<Redemption>>);
+
+impl RedemptionLog {
+    fn lock(&self) -> MutexGuard<'_, Vec<Redemption>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records the redemptions on a receipt. `held` is the lane's journal heads when payment began, and
+    /// `customers` supplies the returns. Returns an error message if the lane knowingly exceeded a limit.
+    pub fn add(
+        &self,
+        receipt: &Receipt,
+        place: JournalPosition,
+        held: &JournalEnds,
+        customers: &Customers,
+    ) -> Option<String> {
+        let mut all = self.lock();
+        let mut wrong = None;
+        for limit in &LIMITS {
+            let Some(redemption) = Redemption::of(limit, receipt, place) else {
+                continue;
+            };
+            let known = all.iter().filter(|before| {
+                let counts = before.shares_limit_with(&redemption, limit);
+                counts && before.place.is_in(held)
+            });
+            let known =
+                known.map(|before| before.remaining_count(|of| customers.claimed_milli(of)));
+            let known: i64 = known.sum();
+            if known + redemption.times > i64::from(limit.times) {
+                wrong = Some(format!(
+                    "receipt {} redeemed {} {} times with a limit of {}, although the lane \
+                     knew of {known} earlier redemptions",
+                    receipt.id, redemption.promotion, redemption.times, limit.times
+                ));
+            }
+            all.push(redemption);
+        }
+        wrong
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use ledger::LaneId;
+
+    fn redemption(customer: Option<&str>, times: i64) -> Redemption {
+        Redemption {
+            promotion: LIMITS[0].promotion,
+            place: JournalPosition {
+                lane: LaneId([1; 16]),
+                seq: 1,
+            },
+            customer: customer.map(CustomerId::from),
+            times,
+            lines: vec![(("R-1".to_owned(), 1), 2000), (("R-1".to_owned(), 2), 1000)],
+        }
+    }
+
+    #[test]
+    fn returns_release_a_proportional_share_rounded_down() {
+        let check = |back: [i64; 2], expected: i64| {
+            let counts = redemption(None, 2).remaining_count(|(_, line)| back[*line as usize - 1]);
+            assert_eq!(counts, expected, "{back:?}");
+        };
+        check([0, 0], 2);
+        check([1000, 0], 2);
+        check([1000, 1000], 1);
+        check([2000, 1000], 0);
+        // Two lanes refunded the same line.
+        check([4000, 0], 1);
+    }
+
+    #[test]
+    fn limits_apply_per_store_or_per_customer() {
+        let check = |one: Option<&str>, other: Option<&str>, expected: [bool; 2]| {
+            let both = [true, false].map(|in_store| {
+                let limit = LIMITS.iter().find(|limit| limit.is_store_wide == in_store);
+                redemption(one, 1).shares_limit_with(&redemption(other, 1), limit.unwrap())
+            });
+            assert_eq!(both, expected, "{one:?} {other:?}");
+        };
+        check(Some("701"), Some("701"), [true, true]);
+        check(Some("701"), Some("702"), [true, false]);
+        check(None, None, [true, false]);
+    }
+}

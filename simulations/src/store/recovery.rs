@@ -1,0 +1,96 @@
+//! Recovers a store on one lane after it loses its majority, and rejoins former lanes with their existing
+//! disks.
+
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use lane::{PinCheck, RecoverySurvey, confirm_recovery, survey};
+use ledger::LaneId;
+use sale::Pin;
+
+use super::{LaneSlot, SimProcess, Store};
+use crate::checks::{CloneStatus, LostLane};
+use crate::fixtures;
+
+/// How long a recovery searches for the other lanes.
+const SURVEY_DURATION: Duration = Duration::from_secs(2);
+
+impl Store {
+    /// Has a manager recover the store on this lane, which must not be running. Returns the survey that the
+    /// manager was shown.
+    pub async fn recover(self: &Arc<Self>, slot: &Arc<LaneSlot>) -> Result<RecoverySurvey, String> {
+        let world = self.prepare_process(slot);
+        let providers = world.providers.clone();
+        let result = async move {
+            let found = survey(&providers, SURVEY_DURATION).await?;
+            let pin = Pin(fixtures::PIN.to_owned());
+            let check: PinCheck = Arc::new(|employee, pin| employee.pin_hash == pin.0);
+            confirm_recovery(&providers, &check, Some((fixtures::MANAGER, &pin)))?;
+            Ok::<_, lane::RecoverError>(found)
+        };
+        let result = self.executor.call(world.id, result).await;
+        self.terminate(slot, "is recovered as the only lane");
+        if matches!(result, Some(Ok(_))) {
+            self.mark_others_missing(slot);
+        }
+        match result {
+            Some(result) => result.map_err(|error| error.to_string()),
+            None => Err("the process exited".to_owned()),
+        }
+    }
+
+    /// Marks every lane except this one as missing.
+    fn mark_others_missing(&self, survivor: &Arc<LaneSlot>) {
+        let mut others = self.slots();
+        others.retain(|slot| !Arc::ptr_eq(slot, survivor));
+        let lanes = others.iter().filter_map(|slot| slot.state().lane);
+        let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        missing.extend(lanes);
+    }
+
+    /// Prepares a clone to join as a new lane. From now on, its sales must eventually reach all lanes.
+    pub fn adopt(&self, copy: &Arc<LaneSlot>, lane: LaneId) {
+        self.clones_lock().retain(|other| !Arc::ptr_eq(other, copy));
+        self.adopted_lock().extend(CloneStatus::of(copy));
+        self.adopt_clone_receipts(lane);
+    }
+
+    /// Removes a spare machine that ran in place of `first`. The store's journal for that lane ends here.
+    pub async fn remove_spare(
+        self: &Arc<Self>,
+        spare: &Arc<LaneSlot>,
+        first: &LaneSlot,
+        lane: LaneId,
+    ) {
+        first.superseded.send_replace(true);
+        self.close(spare).await;
+        spare.gone.send_replace(true);
+        self.clones_lock()
+            .retain(|other| !Arc::ptr_eq(other, spare));
+        self.adopt_clone_receipts(lane);
+        self.lost_lanes_lock()
+            .push(LostLane::forked(&first.name, lane));
+    }
+
+    /// Rejoins a machine as a new lane, keeping its old journal. Its former lane `lane` must be closed and
+    /// out of the store. Returns `None` if joining failed, in which case it can be retried.
+    pub async fn rejoin(
+        self: &Arc<Self>,
+        machine: &Arc<LaneSlot>,
+        lane: LaneId,
+        inviter: &(Arc<LaneSlot>, SimProcess),
+    ) -> Option<Arc<LaneSlot>> {
+        machine.gone.send_replace(true);
+        let code = inviter.1.invite().await.ok()?;
+        let slot = self.new_slot_on(Some(machine));
+        let slot = self.join_as(slot, inviter, code).await?;
+        // If the disk is a clone, the lane's journal belongs to another machine.
+        let is_known = machine.is_clone() || self.lost_lanes().iter().any(|gone| gone.lane == lane);
+        let gone = slot.process().filter(|_| !is_known);
+        let gone = gone.and_then(|process| LostLane::rejoined(machine, lane, &slot, &process));
+        self.slots_lock()
+            .retain(|other| !Arc::ptr_eq(other, machine));
+        self.lost_lanes_lock().extend(gone);
+        Some(slot)
+    }
+}

@@ -1,0 +1,387 @@
+//! Tests an attacker on the network that is not a member of the store. It sends garbage, leaves connections
+//! half open, drips bytes, announces itself as a lane, and violates the join protocol while an invitation is
+//! open. It must be rejected at little cost, and must not keep any lane from selling or reconnecting.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use futures::{AsyncReadExt, AsyncWriteExt, StreamExt};
+use libp2p::swarm::SwarmEvent;
+use libp2p::{Multiaddr, PeerId, Stream, StreamProtocol, Swarm, noise, tcp, yamux};
+use mesh::{LaneKey, ListenOn, MdnsDiscovery, Mesh, MeshConfig};
+use providers::{Announcement, Discovery, FRAME_BYTES_MAX, Network, Random};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpStream, UdpSocket};
+use tokio::time::{sleep, timeout};
+use wire::{Frame, LaneResponse};
+
+use crate::lan::{FIRST_NETWORK, Host};
+use crate::rng::Xorshift;
+use crate::robots::Robots;
+use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, runtime};
+
+const SALES: usize = 5;
+/// The number of concurrent silent connections per lane. It exceeds the number of handshakes that a lane
+/// allows from one address.
+const SILENT_CONNECTIONS: usize = 60;
+/// The number of concurrent garbage connections per lane.
+const GARBAGE_CONNECTIONS: usize = 5;
+const GARBAGE_BYTES: usize = 64 * 1024;
+/// The number of garbage datagrams sent to each lane and to the multicast group.
+const DATAGRAMS: usize = 1_000;
+const DATAGRAM_BYTES: usize = 1_200;
+/// The delay before reconnecting after the lane has closed the connection.
+const RECONNECT_DELAY: Duration = Duration::from_millis(250);
+const DRIP_EVERY: Duration = Duration::from_millis(200);
+/// The maximum growth in a lane's memory during the attack, in bytes.
+const MEMORY_GROWTH_MAX: u64 = 64 * 1024 * 1024;
+/// The time to wait for a lane to reject a request before concluding that it will not respond.
+const REFUSAL_TIMEOUT: Duration = Duration::from_secs(20);
+/// The time that the attacker waits for a complete response.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
+const MULTICAST: SocketAddr =
+    SocketAddr::new(std::net::IpAddr::V4(Ipv4Addr::new(224, 0, 0, 251)), 5353);
+const JOIN: &str = "/lanemesh/join/1";
+/// The marker that replaces the length prefix when a stream is closed cleanly.
+const CLOSE_MARKER: [u8; 4] = [0xff; 4];
+const PING: &str = "/ipfs/ping/1.0.0";
+const MEMBER_PROTOCOLS: [&str; 4] = [
+    "/lanemesh/control/1",
+    "/lanemesh/append/1",
+    "/lanemesh/copies/1",
+    "/lanemesh/snapshot/1",
+];
+
+/// A lane's address and peer id, as seen by an attacker.
+#[derive(Clone)]
+struct Target {
+    address: SocketAddr,
+    peer: PeerId,
+}
+
+impl Target {
+    async fn of(lane: &Lane) -> Target {
+        let port = std::fs::read_to_string(lane.dir.join("port")).expect("the port file exists");
+        let address = format!("{}:{}", lane.host.address_in(FIRST_NETWORK), port.trim());
+        let key = std::fs::read(lane.dir.join("lane.key")).expect("a key");
+        let peer = LaneKey::from_bytes(&key).expect("a key").peer_id();
+        Target {
+            address: address.parse().expect("an address"),
+            peer: peer.0.parse().expect("a peer id"),
+        }
+    }
+
+    fn multiaddr(&self) -> Multiaddr {
+        let address = format!("/ip4/{}/tcp/{}", self.address.ip(), self.address.port());
+        address.parse().expect("an address")
+    }
+}
+
+#[test]
+fn attackers_are_rejected_at_little_cost() {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    let seed = since.expect("after 1970").as_nanos() as u64;
+    println!("seed {seed}");
+    runtime().block_on(async {
+        let Some(mut store) = Store::start(3).await else {
+            return;
+        };
+        let attacker = store.lan.plug_in();
+        // Use a second host, because the lanes stop accepting handshakes from the one that floods them.
+        let visitor = store.lan.plug_in();
+        let robots = Robots::start(&store);
+        robots.wait_sold(&[0, 1, 2], SALES).await;
+        let before: Vec<u64> = memory(&store);
+        let mut targets = Vec::new();
+        for lane in &store.lanes {
+            targets.push(Target::of(lane).await);
+        }
+
+        let answered = start_flood(&attacker, &targets, seed);
+        let impostor = pose_as_a_lane(&attacker, &store).await;
+        assert_api_is_local(&attacker, &store).await;
+        robots.wait_sold(&[0, 1, 2], SALES).await;
+        // A disconnected lane reconnects while the attacker competes for every handshake slot.
+        store.lanes[2].host.unplug();
+        store.leader_among(&[0, 1]).await;
+        let gone = |status: &api::LaneStatus| !status.lanes[2].reachable;
+        store.lanes[0].wait("lane 3 is unreachable", gone).await;
+        store.lanes[2].host.plug_in_again();
+        store.wait_connected().await;
+
+        for target in &targets {
+            let target = target.clone();
+            visitor.run(assert_no_protocols_offered(target)).await;
+        }
+        store.invite().await;
+        let target = targets[0].clone();
+        visitor.run(assert_join_rules(target)).await;
+        robots.wait_sold(&[0, 1, 2], SALES).await;
+
+        for (lane, before) in store.lanes.iter().zip(before) {
+            let grown = lane.resident_bytes().saturating_sub(before);
+            println!("lane {} has grown by {} KiB", lane.number, grown / 1024);
+            assert!(
+                grown < MEMORY_GROWTH_MAX,
+                "lane {} has grown by {grown} bytes",
+                lane.number
+            );
+            let status = lane.status().await;
+            assert_eq!((status.lanes.len(), status.warnings), (3, Vec::new()));
+        }
+        let talked_to = timeout(
+            POLL_INTERVAL,
+            attacker.run(async move { impostor.accept().await }),
+        );
+        assert!(talked_to.await.is_err(), "a lane talked to the attacker");
+        let answered = answered.load(Ordering::Relaxed);
+        println!("{answered} bytes sent in response to garbage");
+        drop(attacker);
+        store.assert_all_counted(robots).await;
+    });
+}
+
+fn memory(store: &Store) -> Vec<u64> {
+    let all = store.lanes.iter();
+    all.map(|lane| lane.resident_bytes()).collect()
+}
+
+/// Starts all attacks that do not need libp2p. They run until the host is dropped. Returns a counter of the
+/// bytes that the lanes send in response.
+fn start_flood(attacker: &Host, targets: &[Target], seed: u64) -> Arc<AtomicU64> {
+    let answered = Arc::<AtomicU64>::default();
+    let mut seeds = seed..;
+    let mut rng = || Xorshift::new(seeds.next().expect("the range is unbounded"));
+    for target in targets {
+        let to = target.address;
+        for _ in 0..SILENT_CONNECTIONS {
+            attacker.spawn(connect_repeatedly(to, Vec::new(), answered.clone()));
+        }
+        for _ in 0..GARBAGE_CONNECTIONS {
+            let garbage = rng().bytes(GARBAGE_BYTES);
+            attacker.spawn(connect_repeatedly(to, garbage, answered.clone()));
+        }
+        attacker.spawn(drip(to));
+        attacker.spawn(send_datagrams(to, rng()));
+    }
+    attacker.spawn(send_datagrams(MULTICAST, rng()));
+    answered
+}
+
+/// Repeatedly connects, writes `bytes`, and waits until the lane closes the connection.
+async fn connect_repeatedly(to: SocketAddr, bytes: Vec<u8>, answered: Arc<AtomicU64>) {
+    loop {
+        if let Ok(mut stream) = TcpStream::connect(to).await {
+            // The lane may close the connection in the middle of the write.
+            let _ = stream.write_all(&bytes).await;
+            let mut answer = Vec::new();
+            let _ = stream.read_to_end(&mut answer).await;
+            answered.fetch_add(answer.len() as u64, Ordering::Relaxed);
+        }
+        sleep(RECONNECT_DELAY).await;
+    }
+}
+
+/// Sends the start of a libp2p handshake one byte at a time.
+async fn drip(to: SocketAddr) {
+    loop {
+        if let Ok(mut stream) = TcpStream::connect(to).await {
+            for byte in b"\x13/multistream/1.0.0\n\x07/noise\n".iter().cycle() {
+                if stream.write_all(&[*byte]).await.is_err() {
+                    break;
+                }
+                sleep(DRIP_EVERY).await;
+            }
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Sends datagrams that are either random or resemble a QUIC initial packet.
+async fn send_datagrams(to: SocketAddr, mut rng: Xorshift) {
+    let socket = UdpSocket::bind("0.0.0.0:0").await.expect("a socket");
+    for n in 0..DATAGRAMS {
+        let mut datagram = rng.bytes(DATAGRAM_BYTES);
+        if n % 2 == 0 {
+            datagram[..6].copy_from_slice(&[0xc3, 0, 0, 0, 1, 8]);
+        }
+        // Keep going if the send queue is full.
+        let _ = socket.send_to(&datagram, to).await;
+        sleep(Duration::from_millis(1)).await;
+    }
+}
+
+struct Seed(u8);
+
+impl Random for Seed {
+    fn fill(&self, bytes: &mut [u8]) {
+        bytes.fill(self.0);
+    }
+}
+
+/// Announces a fake lane of this store, and listens for lanes that connect to it.
+async fn pose_as_a_lane(attacker: &Host, store: &Store) -> Arc<Mesh> {
+    let short = store.announced_name().await;
+    attacker
+        .run(async move {
+            let key = LaneKey::generate(&Seed(9));
+            let config = MeshConfig::new(ListenOn::every_interface(0));
+            let mesh = Mesh::start(key.clone(), config).await.expect("a mesh");
+            mesh.set_joining(true);
+            let discovery = MdnsDiscovery::start(key.peer_id());
+            discovery.announce(Announcement {
+                store: short,
+                peer: key.peer_id(),
+                lane_name: "Lane 4".to_owned(),
+                addresses: mesh.local_addresses(),
+            });
+            // Keep announcing until the host is dropped.
+            tokio::spawn(async move { while discovery.next().await.is_some() {} });
+            mesh
+        })
+        .await
+}
+
+/// Asserts that a lane's API is reachable only from its own machine.
+async fn assert_api_is_local(attacker: &Host, store: &Store) {
+    for lane in &store.lanes {
+        let file = std::fs::read(lane.dir.join("api.json")).expect("the API address file exists");
+        let api: serde_json::Value = serde_json::from_slice(&file).expect("JSON");
+        let url = api["url"].as_str().expect("a URL");
+        let port = url.rsplit(':').next().expect("a port");
+        let address = format!("{}:{port}", lane.host.address_in(FIRST_NETWORK));
+        let connected = attacker.run(async move { TcpStream::connect(address).await.is_ok() });
+        assert!(
+            !connected.await,
+            "the local API can be reached from outside"
+        );
+    }
+}
+
+/// A libp2p peer that can open arbitrary streams and write arbitrary bytes.
+struct Peer {
+    swarm: Swarm<libp2p_stream::Behaviour>,
+    control: libp2p_stream::Control,
+}
+
+impl Peer {
+    fn dial(target: &Target) -> Peer {
+        let mut swarm = libp2p::SwarmBuilder::with_new_identity()
+            .with_tokio()
+            .with_tcp(
+                tcp::Config::default(),
+                noise::Config::new,
+                yamux::Config::default,
+            )
+            .expect("a transport")
+            .with_behaviour(|_| libp2p_stream::Behaviour::new())
+            .expect("a behavior")
+            .build();
+        let control = swarm.behaviour().new_control();
+        let address = target.multiaddr().with_p2p(target.peer);
+        swarm
+            .dial(address.expect("no peer yet"))
+            .expect("an address");
+        Peer { swarm, control }
+    }
+
+    /// Opens a stream. Returns `None` if the lane refuses it.
+    async fn stream(&mut self, target: &Target, protocol: &'static str) -> Option<Stream> {
+        let mut control = self.control.clone();
+        let opening = control.open_stream(target.peer, StreamProtocol::new(protocol));
+        let mut opening = std::pin::pin!(opening);
+        let opened = async {
+            loop {
+                tokio::select! {
+                    opened = &mut opening => return opened.ok(),
+                    event = self.swarm.select_next_some() => {
+                        let over = matches!(
+                            event,
+                            SwarmEvent::ConnectionClosed { .. }
+                                | SwarmEvent::OutgoingConnectionError { .. }
+                        );
+                        if over {
+                            return None;
+                        }
+                    }
+                }
+            }
+        };
+        timeout(REFUSAL_TIMEOUT, opened).await.unwrap_or(None)
+    }
+
+    /// Drives the swarm in the background, which keeps its streams alive.
+    fn run(mut self) {
+        tokio::spawn(async move {
+            loop {
+                self.swarm.select_next_some().await;
+            }
+        });
+    }
+}
+
+/// Asserts that a non-member cannot open any stream while no invitation is open.
+async fn assert_no_protocols_offered(target: Target) {
+    for protocol in MEMBER_PROTOCOLS.into_iter().chain([JOIN, PING]) {
+        let mut peer = Peer::dial(&target);
+        let stream = peer.stream(&target, protocol).await;
+        assert!(stream.is_none(), "{protocol}");
+    }
+}
+
+/// Asserts that, while an invitation is open, a non-member can only open the join protocol, and that a
+/// malformed frame is refused or closes the stream.
+async fn assert_join_rules(target: Target) {
+    let started = Instant::now();
+    let (mut peer, first) = loop {
+        // The lane starts accepting joins shortly after the invitation is created.
+        let mut peer = Peer::dial(&target);
+        if let Some(stream) = peer.stream(&target, JOIN).await {
+            break (peer, stream);
+        }
+        assert!(started.elapsed() < TIMEOUT, "joining is not open");
+        sleep(POLL_INTERVAL).await;
+    };
+    for protocol in MEMBER_PROTOCOLS {
+        let stream = peer.stream(&target, protocol).await;
+        assert!(stream.is_none(), "{protocol}");
+    }
+    peer.run();
+    let oversize = (FRAME_BYTES_MAX as u32 + 1).to_be_bytes();
+    assert_refused_or_ignored(first, &oversize).await;
+
+    let mut peer = Peer::dial(&target);
+    let garbage = peer.stream(&target, JOIN).await.expect("joining is open");
+    let slow = peer.stream(&target, JOIN).await.expect("joining is open");
+    peer.run();
+    assert_refused_or_ignored(garbage, b"\0\0\0\x07garbage").await;
+    // Announce a frame of the maximum size, but send only its first bytes.
+    let mut frame = (FRAME_BYTES_MAX as u32).to_be_bytes().to_vec();
+    frame.extend([0; 100]);
+    assert_refused_or_ignored(slow, &frame).await;
+}
+
+/// Writes `bytes` and asserts that the response, if any, is a refusal.
+async fn assert_refused_or_ignored(mut stream: Stream, bytes: &[u8]) {
+    stream.write_all(bytes).await.expect("a writable stream");
+    stream.flush().await.expect("a writable stream");
+    let mut answer = Vec::new();
+    // It does not matter whether the stream ends or times out.
+    let _ = timeout(RESPONSE_TIMEOUT, stream.read_to_end(&mut answer)).await;
+    let Some((length, frame)) = answer.split_first_chunk::<4>() else {
+        return;
+    };
+    if *length == CLOSE_MARKER {
+        return;
+    }
+    let length = u32::from_be_bytes(*length) as usize;
+    match wire::decode::<Frame>(&frame[..length.min(frame.len())]) {
+        Ok(Frame::Response {
+            response: LaneResponse::Refused { .. },
+            ..
+        }) => {}
+        other => panic!("{bytes:?} was answered with {other:?}"),
+    }
+}

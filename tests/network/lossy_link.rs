@@ -1,0 +1,134 @@
+//! Tests a network that drops one packet in five and delays the rest by 30 ms, like an overloaded wireless
+//! link.
+//!
+//! Every packet that a host sends is passed to a thread in this process (via NFQUEUE), which drops it or
+//! releases it after the delay.
+
+use std::collections::VecDeque;
+use std::io::ErrorKind;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use nfq::{Message, Queue, Verdict};
+
+use crate::lan::Host;
+use crate::rng::Xorshift;
+use crate::robots::{HUMAN_PAUSE, Robots};
+use crate::store::{POLL_INTERVAL, Store, TIMEOUT, runtime};
+
+const LOSS_PERCENT: u64 = 20;
+const DELAY: Duration = Duration::from_millis(30);
+/// The interval at which the thread polls for packets. It must be well below the delay.
+const PACKET_POLL_INTERVAL: Duration = Duration::from_millis(1);
+const QUEUE: u16 = 7;
+const SALES: usize = 10;
+
+/// Drops and delays a host's outgoing packets for as long as this value lives.
+struct LossyLink<'a> {
+    host: &'a Host,
+    stop: Arc<AtomicBool>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl LossyLink<'_> {
+    fn new(host: &Host, rng: Xorshift) -> LossyLink<'_> {
+        let stop = Arc::<AtomicBool>::default();
+        let stopping = stop.clone();
+        let (opened, open) = mpsc::channel();
+        let thread = host.thread(move || {
+            let mut queue = Queue::open().expect("root may open a queue");
+            queue.bind(QUEUE).expect("the kernel has queues");
+            queue.set_nonblocking(true);
+            opened.send(()).expect("the test is waiting for the queue");
+            drop_or_delay(&mut queue, rng, &stopping);
+        });
+        open.recv().expect("the queue opens");
+        host.filter(&format!(
+            "-A OUTPUT -o eth0 -j NFQUEUE --queue-num {QUEUE} --queue-bypass"
+        ));
+        LossyLink {
+            host,
+            stop,
+            thread: Some(thread),
+        }
+    }
+}
+
+impl Drop for LossyLink<'_> {
+    fn drop(&mut self) {
+        self.host.filter("-F OUTPUT");
+        self.stop.store(true, Ordering::Relaxed);
+        let ended = self.thread.take().map(JoinHandle::join);
+        if !std::thread::panicking() {
+            assert!(
+                matches!(ended, Some(Ok(()))),
+                "the lossy link's thread failed"
+            );
+        }
+    }
+}
+
+/// Drops or delays packets until `stop` is set, then releases all packets still held.
+fn drop_or_delay(queue: &mut Queue, mut rng: Xorshift, stop: &AtomicBool) {
+    let mut held: VecDeque<(Instant, Message)> = VecDeque::new();
+    let pass = |queue: &mut Queue, mut packet: Message, verdict: Verdict| {
+        packet.set_verdict(verdict);
+        queue.verdict(packet).expect("the kernel takes a verdict");
+    };
+    while !stop.load(Ordering::Relaxed) {
+        match queue.recv() {
+            Ok(packet) if rng.below(100) < LOSS_PERCENT => pass(queue, packet, Verdict::Drop),
+            Ok(packet) => held.push_back((Instant::now() + DELAY, packet)),
+            Err(error) if error.kind() == ErrorKind::WouldBlock => {
+                std::thread::sleep(PACKET_POLL_INTERVAL);
+            }
+            Err(error) => panic!("the queue cannot be read: {error}"),
+        }
+        let now = Instant::now();
+        while held.front().is_some_and(|(due, _)| *due <= now) {
+            let (_, packet) = held.pop_front().expect("the queue is not empty");
+            pass(queue, packet, Verdict::Accept);
+        }
+    }
+    for (_, packet) in held {
+        pass(queue, packet, Verdict::Accept);
+    }
+}
+
+#[test]
+fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH);
+    let seed = since.expect("after 1970").as_nanos() as u64;
+    println!("seed {seed}");
+    runtime().block_on(async {
+        let Some(store) = Store::start(3).await else {
+            return;
+        };
+        let robots = Robots::start_with_pause(&store, HUMAN_PAUSE);
+        let links: Vec<LossyLink> = store
+            .lanes
+            .iter()
+            .map(|lane| LossyLink::new(&lane.host, Xorshift::new(seed + lane.number)))
+            .collect();
+        robots.wait_sold(&[0, 1, 2], SALES).await;
+        // The sales so far must be committed while the link is still lossy, whichever lane is the leader.
+        let sold = robots.sold();
+        let started = Instant::now();
+        loop {
+            let applied = store.lanes[0].receipts_applied().await;
+            let all = (1_u64..).zip(&sold);
+            let counted = |number| applied.get(&number).copied().unwrap_or(0);
+            if all.into_iter().all(|(n, sold)| counted(n) >= *sold as u64) {
+                break;
+            }
+            assert!(started.elapsed() < TIMEOUT, "{sold:?} sold, {applied:?}");
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        println!("committed after {:?}", started.elapsed());
+        drop(links);
+        store.assert_all_counted(robots).await;
+    });
+}

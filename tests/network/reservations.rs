@@ -1,0 +1,288 @@
+//! Tests that limited resources are spent only once, whether lanes are connected, partitioned or newly
+//! started.
+
+use futures::future::join_all;
+use sale::{Event, Refusal};
+
+use crate::cashier::{NO_EXCEPTIONS, count_exceptions};
+use crate::store::{Lane, Store, runtime};
+
+const PROMOTIONS: &str = r#"schema = 1
+promotion = [
+  { id = "points", name = "Points", points_per = { points = 1, spend = "1.00" }, tiers = ["basic", "silver", "gold"] },
+  { id = "save", name = "Save", total_amount_off = "1.00", coupon = "SAVE" },
+  { id = "last", name = "The last one", price = "1.00", items = ["tv"], limit = { store = 1 } },
+]"#;
+const TV: &str = "item_id,description,department,price,tax\ntv,Television,Household,99.00,none\n";
+
+async fn store() -> Option<Store> {
+    let store = Store::with_kettles().await?;
+    store.lanes[0].import("items", TV).await;
+    store.lanes[0].import("promotions", PROMOTIONS).await;
+    Some(store)
+}
+
+/// Creates one of each kind of limited resource. For each, returns the commands that prepare a sale and the
+/// command that spends the resource.
+async fn limited_resources(lane: &Lane) -> Vec<(String, String)> {
+    lane.complete_sale("sell 20160 no GC-1 / cash").await;
+    let receipt = lane.complete_sale("scan kettle / cash").await.id;
+    lane.complete_sale("scan kettle x 11 / customer 500002 / cash")
+        .await;
+    let Some(Event::Suspended { ticket, .. }) = lane
+        .run_commands("scan kettle x 2 / cash 9.60 / suspend")
+        .await
+        .pop()
+    else {
+        panic!("no ticket");
+    };
+    let resources = [
+        ("scan kettle x 3", "with gift-card GC-1"),
+        (&format!("return {receipt} 1"), "cash"),
+        ("scan kettle / customer 500002", "with points"),
+        ("scan kettle / coupon SAVE:17", "cash"),
+        ("", &format!("resume {ticket}")),
+    ];
+    resources
+        .map(|(ready, spend)| (ready.to_owned(), spend.to_owned()))
+        .into()
+}
+
+/// Has the lanes spend a resource simultaneously and then finish their sales. Returns each lane's refusal, if
+/// any.
+async fn race(lanes: &[&Lane], (ready, spend): &(String, String)) -> Vec<Option<Refusal>> {
+    join_all(lanes.iter().map(|lane| lane.run_commands(ready))).await;
+    let results = join_all(lanes.iter().map(|lane| lane.try_command(spend))).await;
+    for (lane, result) in lanes.iter().zip(&results) {
+        if lane.register().await.cart.is_some() {
+            lane.run_commands(if result.is_ok() { "cash" } else { "void sale" })
+                .await;
+        }
+    }
+    results.into_iter().map(Result::err).collect()
+}
+
+/// Has all lanes scan the doorbuster simultaneously, and returns how many sold it at the offer price.
+async fn doorbusters_sold(lanes: &[&Lane]) -> usize {
+    let receipts = join_all(
+        lanes
+            .iter()
+            .map(|lane| lane.complete_sale("scan tv / cash")),
+    )
+    .await;
+    receipts
+        .iter()
+        .filter(|receipt| receipt.totals.total.minor() == 100)
+        .count()
+}
+
+#[test]
+fn only_one_connected_lane_gets_a_resource() {
+    runtime().block_on(async {
+        let Some(mut store) = store().await else {
+            return;
+        };
+        let resources = limited_resources(&store.lanes[0]).await;
+        store.settle().await;
+        let lanes = Vec::from_iter(&store.lanes);
+        for resource in &resources {
+            let refusals = race(&lanes, resource).await;
+            assert_eq!(
+                refusals.iter().flatten().count(),
+                2,
+                "{resource:?}: {refusals:?}"
+            );
+        }
+        // A lane whose grant arrives too late sells at the regular price, and the offer remains for the next
+        // customer.
+        let (mut sold, started) = (doorbusters_sold(&lanes).await, std::time::Instant::now());
+        while sold == 0 && started.elapsed() < crate::store::TIMEOUT {
+            sold = doorbusters_sold(&lanes).await;
+        }
+        assert_eq!(sold + doorbusters_sold(&lanes).await, 1);
+
+        // A gift card is spent while a lane is down, and is then presented at that lane as soon as it has
+        // restarted.
+        store.lanes[0]
+            .complete_sale("sell 20160 no GC-2 / cash")
+            .await;
+        store.lanes[2].run_commands("scan kettle x 3").await;
+        store.settle().await;
+        store.lanes[2].process.kill();
+        store.leader_among(&[0, 1]).await;
+        store.lanes[0]
+            .complete_sale("scan kettle x 3 / with gift-card GC-2 / cash")
+            .await;
+        store.lanes[2].open().await;
+        assert!(
+            store.lanes[2]
+                .try_command("with gift-card GC-2")
+                .await
+                .is_err()
+        );
+        store.assert_consistent().await;
+        assert_eq!(store.lanes[1].open_exceptions().await, NO_EXCEPTIONS);
+    });
+}
+
+#[test]
+fn only_the_majority_gets_a_resource_during_a_partition() {
+    runtime().block_on(async {
+        let Some(store) = store().await else { return };
+        let resources = limited_resources(&store.lanes[0]).await;
+        store.settle().await;
+        // Partition the leader, which does not yet know that it is offline.
+        let cut = store.leader().await;
+        let (offline, other) = (&store.lanes[cut], &store.lanes[store.others(&[cut])[0]]);
+        store.partition(cut);
+        for resource in &resources {
+            let refusals = race(&[offline], resource).await;
+            assert!(
+                matches!(refusals[..], [Some(Refusal::RiskNeeded { .. })]),
+                "{resource:?}: {refusals:?}"
+            );
+            store.wait_partitioned(cut).await;
+            assert_eq!(race(&[other], resource).await, [None], "{resource:?}");
+        }
+        assert_eq!(doorbusters_sold(&[offline]).await, 0);
+
+        // A gift card sold at the offline lane can be used elsewhere as soon as that lane reconnects, without
+        // raising an exception.
+        offline.complete_sale("sell 20160 no GC-2 / cash").await;
+        other.run_commands("scan kettle").await;
+        store.lan.heal();
+        let started = std::time::Instant::now();
+        while other.json("/v1/view").await["register"]["cart"].is_object() {
+            assert!(
+                started.elapsed() < crate::store::TIMEOUT,
+                "the card is never accepted"
+            );
+            let status = other.status().await;
+            if status.lanes.iter().all(|lane| lane.reachable)
+                && other.try_command("with gift-card GC-2").await.is_ok()
+            {
+                break;
+            }
+            tokio::time::sleep(4 * crate::store::POLL_INTERVAL).await;
+        }
+        store.assert_consistent().await;
+        assert_eq!(other.open_exceptions().await, NO_EXCEPTIONS);
+    });
+}
+
+#[test]
+fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
+    runtime().block_on(async {
+        let Some(store) = store().await else { return };
+        let (other, offline) = (&store.lanes[0], &store.lanes[2]);
+        other
+            .import(
+                "settings",
+                "[offline]\nrisk_max_minor = 13000\nrules = { offer = 'accept' }",
+            )
+            .await;
+        other.complete_sale("sell 20160 no GC-1 / cash").await;
+        let receipt = other.complete_sale("scan kettle / cash").await.id;
+        store.settle().await;
+        store.partition(2);
+        store.wait_partitioned(2).await;
+        while doorbusters_sold(&[other]).await == 0 {}
+        other
+            .complete_sale("scan kettle x 3 / with gift-card GC-1 / cash")
+            .await;
+        // A risk that is reversed does not count toward the daily limit.
+        offline
+            .run_commands("scan kettle x 3 / risk with gift-card GC-1 / take back")
+            .await;
+        offline
+            .complete_sale("risk with gift-card GC-1 / cash")
+            .await;
+        assert_eq!(doorbusters_sold(&[offline]).await, 1);
+        offline.run_commands(&format!("return {receipt} 1")).await;
+        let refusal = offline
+            .try_command("risk cash")
+            .await
+            .expect_err("98.00 and 25.00 are already at risk");
+        assert!(
+            matches!(refusal, Refusal::RiskLimit { left, .. } if left.minor() == 700),
+            "{refusal:?}"
+        );
+        offline.run_commands("void sale").await;
+        store.lan.heal();
+        store.assert_consistent().await;
+
+        let exceptions = other
+            .wait_for_exception("Offer last exceeded its limit of 1 by 1")
+            .await;
+        assert!(
+            exceptions.contains("was overspent by 25.00"),
+            "{exceptions}"
+        );
+        assert_eq!(count_exceptions(&exceptions), 2, "{exceptions}");
+        for number in 1..=2 {
+            let (client, path) = (
+                other.client.clone(),
+                format!("/v1/exceptions/{number}/settle"),
+            );
+            let body =
+                serde_json::json!({ "manager": "101", "pin": "4071", "decision": "written off" });
+            other
+                .host
+                .run(async move { client.post(&path, &body).await })
+                .await
+                .expect("the exception is settled");
+        }
+        store.settle().await;
+        assert_eq!(offline.open_exceptions().await, NO_EXCEPTIONS);
+    });
+}
+
+#[test]
+fn ordered_and_serialized_items_are_sold_once() {
+    runtime().block_on(async {
+        let Some(store) = store().await else { return };
+        let (one, other) = (&store.lanes[0], &store.lanes[1]);
+        one.import("items", "item_id,stock\nkettle,3\n").await;
+        let Some(Event::Suspended { ticket, .. }) = one
+            .run_commands("scan kettle x 2 / customer 500002 / keep order")
+            .await
+            .pop()
+        else {
+            panic!("no ticket");
+        };
+        one.import("items", "item_id,ask_serial\ntv,yes\n").await;
+        // By default, a serial number whose grant is late is sold at a recorded risk. A grant can be late on
+        // a busy machine, so refuse instead.
+        one.import("settings", "[offline]\nrules = { serial = 'refuse' }")
+            .await;
+        store.settle().await;
+        other.complete_sale("scan kettle / cash").await;
+        other.run_commands("scan kettle").await;
+        let refusal = other
+            .try_command("cash")
+            .await
+            .expect_err("the last two are ordered");
+        assert_eq!(
+            refusal,
+            Refusal::ReservedForOrder {
+                item: "kettle".to_owned(),
+                slip: ticket.clone()
+            }
+        );
+        other
+            .complete_sale(&format!("void sale / resume {ticket} / cash"))
+            .await;
+
+        let serial = ("sell tv no SN-1".to_owned(), "cash".to_owned());
+        assert_eq!(
+            race(&[one, other], &serial).await.iter().flatten().count(),
+            1
+        );
+        store.assert_consistent().await;
+        assert_eq!(other.open_exceptions().await, NO_EXCEPTIONS);
+        other.complete_sale("sell tv no SN-1 / risk cash").await;
+        other
+            .wait_for_exception("Serial number SN-1 of item tv was sold twice")
+            .await;
+    });
+}

@@ -1,0 +1,145 @@
+//! Tests that a running lane refuses every request from a non-member.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use ledger::{LaneId, Proposal};
+use mesh::{LaneKey, ListenOn, Mesh, MeshConfig};
+use providers::{FrameStream, Network, PeerId, Random, StreamClass};
+use serde_bytes::ByteBuf;
+use wire::{Frame, JoinRequest, LaneRequest, LaneResponse};
+
+use crate::common::{Store, TIMEOUT, plain_items, runtime};
+
+struct FixedRandom;
+
+impl Random for FixedRandom {
+    fn fill(&self, bytes: &mut [u8]) {
+        bytes.fill(0x5a);
+    }
+}
+
+/// Starts a non-member with its own key that treats `lane` as a peer.
+async fn non_member(lane: &PeerId, addresses: &[String]) -> Arc<Mesh> {
+    let key = LaneKey::generate(&FixedRandom);
+    let config = MeshConfig::new(ListenOn::loopback(0));
+    let mesh = Mesh::start(key, config)
+        .await
+        .expect("loopback is available");
+    for address in addresses {
+        mesh.add_address(lane, address);
+    }
+    mesh.set_members([lane.clone()].into());
+    mesh
+}
+
+async fn within<T>(what: &str, work: impl Future<Output = T>) -> T {
+    let done = tokio::time::timeout(TIMEOUT, work).await;
+    done.unwrap_or_else(|_| panic!("waited too long for {what}"))
+}
+
+/// Returns one request of each kind that members send each other.
+fn member_requests() -> Vec<LaneRequest> {
+    let command = Proposal::HqCursor { cursor: 0 };
+    vec![
+        LaneRequest::Heads,
+        LaneRequest::Contacts { known: Vec::new() },
+        LaneRequest::Replicate {
+            entries: Vec::new(),
+        },
+        LaneRequest::Propose(ByteBuf::from(command.encode())),
+        LaneRequest::Raft(ByteBuf::from(b"vote for me".to_vec())),
+    ]
+}
+
+async fn ask(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneResponse {
+    let frame = wire::encode(&Frame::Request { id, request }).expect("a request");
+    let sent = stream.sink.send(Bytes::from(frame)).await;
+    sent.expect("the stream is open");
+    let frame = within("a response", stream.source.recv()).await;
+    let frame = frame.expect("the stream is open").expect("a response");
+    match wire::decode(&frame) {
+        Ok(Frame::Response { id: of, response }) if of == id => response,
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Asserts that a client that does not speak the protocol receives at most a greeting.
+fn send_garbage_on_tcp(addresses: &[String]) {
+    let tcp = addresses.iter().find_map(|address| {
+        let mut parts = address.split('/').skip(2);
+        let (ip, kind, port) = (parts.next()?, parts.next()?, parts.next()?);
+        (kind == "tcp").then(|| format!("{ip}:{port}"))
+    });
+    let mut stream =
+        TcpStream::connect(tcp.expect("lanes listen on TCP")).expect("the lane is listening");
+    stream.write_all(&[0x5a; 4096]).expect("bytes");
+    let limit = Some(Duration::from_secs(1));
+    stream.set_read_timeout(limit).expect("a timeout");
+    let mut answered = Vec::new();
+    // The lane may either close the connection or ignore it.
+    let _ = stream.read_to_end(&mut answered);
+    assert!(answered.len() < 64, "{answered:?}");
+}
+
+#[test]
+fn refuses_every_request_from_a_non_member() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let lane = &store.lanes[0];
+        lane.sign_in().await;
+        let invitation = lane.client.invite().await.expect("a code");
+        let known = invitation.addresses.iter();
+        let known: Vec<(&str, &str)> = known.filter_map(|a| a.split_once("/p2p/")).collect();
+        let peer = PeerId(known[0].1.to_owned());
+        let addresses: Vec<String> = known
+            .iter()
+            .map(|(address, _)| (*address).to_owned())
+            .collect();
+        send_garbage_on_tcp(&addresses);
+
+        let stranger = non_member(&peer, &addresses).await;
+        for class in StreamClass::ALL {
+            if class != StreamClass::Join {
+                let opened = within("a refusal", stranger.open(&peer, class)).await;
+                assert!(opened.is_err(), "{class:?} was opened to a non-member");
+            }
+        }
+        // While an invitation is open, a non-member may only request to join.
+        let opened = within("a stream", stranger.open(&peer, StreamClass::Join)).await;
+        let mut stream = opened.expect("an invitation is open");
+        for (id, request) in (1..).zip(member_requests()) {
+            let description = format!("{request:?}");
+            let answer = ask(&mut stream, id, request).await;
+            let LaneResponse::Refused { reason } = answer else {
+                panic!("{description}: {answer:?}");
+            };
+            assert_eq!(
+                reason, "this request is not allowed on this stream",
+                "{description}"
+            );
+        }
+        let guess = JoinRequest {
+            invitation: 1,
+            proof: [7; 32],
+            lane: LaneId([9; 16]),
+            lane_name: "Lane 9".to_owned(),
+            supports: ledger::CLUSTER_VERSION,
+        };
+        let answer = ask(&mut stream, 99, LaneRequest::Join(guess)).await;
+        assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
+        let garbage = Bytes::from_static(&[0xa7; 300]);
+        stream.sink.send(garbage).await.expect("the stream is open");
+        let end = within("the end", stream.source.recv()).await;
+        assert!(matches!(end, Ok(None) | Err(_)), "{end:?}");
+        stranger.shutdown().await;
+
+        lane.sell(&plain_items(1)[0]).await;
+        store.wait_complete().await;
+        assert_eq!(lane.status().await.lanes.len(), 1);
+        store.assert_verified();
+    });
+}

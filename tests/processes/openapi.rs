@@ -1,0 +1,272 @@
+//! Checks that a lane's requests and responses match its `GET /v1/openapi.json`.
+
+use std::collections::BTreeSet;
+
+use api::{API_FILE, ApiAddress, TOKEN_FILE};
+use boon::{Compiler, Schemas};
+use catalog::Role;
+use demo::sample;
+use reqwest::{Client, Method, StatusCode, header};
+use sale::Command;
+use serde_json::{Value, json};
+
+use crate::common::{Lane, Store, plain_items, runtime};
+
+/// A client that validates a lane's API against its OpenAPI description.
+struct ValidatingClient {
+    http: Client,
+    url: String,
+    token: String,
+    description: Value,
+    compiler: Compiler,
+    schemas: Schemas,
+    tried: BTreeSet<String>,
+}
+
+impl ValidatingClient {
+    async fn connect(lane: &Lane) -> ValidatingClient {
+        let read =
+            |file: &str| std::fs::read_to_string(lane.dir.join(file)).expect("the lane is running");
+        let address: ApiAddress = serde_json::from_str(&read(API_FILE)).expect("an address");
+        let http = Client::builder().no_proxy().build().expect("a client");
+        let description = http.get(format!("{}/v1/openapi.json", address.url));
+        let description = description.send().await.expect("a response");
+        let description: Value = description.json().await.expect("a description");
+        let mut compiler = Compiler::new();
+        let added = compiler.add_resource("openapi.json", description.clone());
+        added.expect("the description is a valid resource");
+        ValidatingClient {
+            http,
+            url: address.url,
+            token: read(TOKEN_FILE).trim().to_owned(),
+            description,
+            compiler,
+            schemas: Schemas::new(),
+            tried: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the method and path of every described operation.
+    fn operations(&self) -> Vec<(&str, &str)> {
+        let paths = self.description["paths"].as_object().expect("paths").iter();
+        let operations = paths.flat_map(|(path, methods)| {
+            let methods = methods.as_object().expect("methods").keys();
+            methods.map(move |method| (method.as_str(), path.as_str()))
+        });
+        operations.collect()
+    }
+
+    /// Returns the names of all commands.
+    fn commands(&self) -> BTreeSet<&str> {
+        let commands = &self.description["components"]["schemas"]["Command"]["oneOf"];
+        let commands = commands.as_array().expect("commands").iter();
+        let names = commands.map(|command| command["properties"]["type"]["const"].as_str());
+        names.map(|name| name.expect("a name")).collect()
+    }
+
+    /// Returns the path template in the description that matches a request.
+    fn known_path(&self, method: &str, path: &str) -> String {
+        let parts = || path.split('?').next().unwrap_or_default().split('/');
+        let fits = |known: &str| {
+            let same = |(known, part): (&str, &str)| known == part || known.starts_with('{');
+            known.split('/').count() == parts().count() && known.split('/').zip(parts()).all(same)
+        };
+        let mut operations = self.operations().into_iter();
+        let known = operations.find(|(of, known)| *of == method && fits(known));
+        let known = known.unwrap_or_else(|| panic!("{method} {path} is not described"));
+        known.1.to_owned()
+    }
+
+    #[track_caller]
+    fn check(&mut self, pointer: &str, value: &Value) {
+        let pointer = format!("openapi.json#{pointer}");
+        let schema = self.compiler.compile(&pointer, &mut self.schemas);
+        let schema = schema.unwrap_or_else(|error| panic!("{pointer}: {error:#}"));
+        if let Err(error) = self.schemas.validate(value, schema) {
+            panic!("{error:#}\n{value:#}");
+        }
+    }
+
+    /// Sends a request, validates it and its response, and returns the last object in the response. A string
+    /// body is sent as a raw file.
+    async fn send(&mut self, method: Method, path: &str, body: Value) -> (StatusCode, Value) {
+        let name = method.as_str().to_lowercase();
+        let known = self.known_path(&name, path);
+        self.tried.insert(format!("{name} {known}"));
+        let pointer = format!("/paths/{}/{name}", known.replace('/', "~1"));
+        let request = self.http.request(method, format!("{}{path}", self.url));
+        let (manager, pin) = person(Role::Manager);
+        let request = request
+            .header("lanemesh-manager", manager)
+            .header("lanemesh-pin", pin);
+        let mut request = request.bearer_auth(&self.token);
+        match body {
+            Value::Null => {}
+            Value::String(file) => request = request.body(file),
+            body => {
+                let schema = format!("{pointer}/requestBody/content/application~1json/schema");
+                self.check(&schema, &body);
+                request = request.json(&body);
+            }
+        }
+        let response = request.send().await.expect("the lane answers");
+        let status = response.status();
+        if status == StatusCode::NO_CONTENT {
+            return (status, Value::Null);
+        }
+        let media_type = response.headers()[header::CONTENT_TYPE].to_str();
+        let media_type = media_type.expect("a media type").replace('/', "~1");
+        let text = response.text().await.expect("a response");
+
+        let responses = format!("{pointer}/responses");
+        let described = self.description.pointer(&responses).expect("responses");
+        let by_status = status.as_u16().to_string();
+        let case = match described.get(&by_status) {
+            Some(_) => by_status.as_str(),
+            None => "default",
+        };
+        let pointer = match described[case]["$ref"].as_str() {
+            Some(target) => target.trim_start_matches('#').to_owned(),
+            None => format!("{responses}/{case}"),
+        };
+        let mut last = Value::Null;
+        for value in serde_json::Deserializer::from_str(&text).into_iter::<Value>() {
+            last = value.unwrap_or_else(|error| panic!("{path}: {error}: {text}"));
+            self.check(&format!("{pointer}/content/{media_type}/schema"), &last);
+        }
+        (status, last)
+    }
+
+    async fn get(&mut self, path: &str) -> Value {
+        let (status, value) = self.send(Method::GET, path, Value::Null).await;
+        assert!(status.is_success(), "{path}: {value}");
+        value
+    }
+
+    async fn post(&mut self, path: &str, body: Value) -> Value {
+        let (status, value) = self.send(Method::POST, path, body).await;
+        assert!(status.is_success(), "{path}: {value}");
+        value
+    }
+
+    async fn refused(&mut self, path: &str, body: Value) {
+        let (status, value) = self.send(Method::POST, path, body).await;
+        assert!(!status.is_success(), "{path}: {value}");
+    }
+
+    /// Executes a command and returns its last event with this name.
+    async fn event(&mut self, command: Value, name: &str) -> Value {
+        let done = self
+            .post("/v1/commands", json!({ "command": command }))
+            .await;
+        let events = done["events"].as_array().expect("events").iter();
+        let event = events.filter_map(|event| event.get(name)).next_back();
+        event.unwrap_or_else(|| panic!("{name}: {done}")).clone()
+    }
+}
+
+/// Returns the number and PIN of a sample employee with this role.
+fn person(role: Role) -> (String, String) {
+    let mut people = sample::people().into_iter();
+    let person = people.find(|person| person.role == role);
+    let person = person.expect("the sample store has an employee with each role");
+    (person.number, person.pin)
+}
+
+#[test]
+fn the_api_matches_its_openapi_description() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let lane = &store.lanes[0];
+        let mut api = ValidatingClient::connect(lane).await;
+        assert_eq!(api.commands(), Command::NAMES.into());
+        let item = &plain_items(1)[0];
+        let customer = &sample::customers()[0].id;
+        let (cashier, cashiers_pin) = person(Role::Cashier);
+        let (manager, managers_pin) = person(Role::Manager);
+
+        lane.sign_in_as(Role::Cashier).await;
+        api.event(json!({ "type": "scan", "code": item }), "line-added").await;
+        let cheaper = json!({
+            "type": "override-price", "line": 1, "unit_price": "0.50", "reason": "the shelf label says so",
+        });
+        api.refused("/v1/commands", json!({ "command": cheaper })).await;
+        let approval = api.post("/v1/approvals", json!({ "command": cheaper })).await;
+        api.get("/v1/approvals").await;
+        let approve = format!("/v1/approvals/{}", approval["id"].as_str().expect("an id"));
+        let by_manager = json!({ "employee": manager, "pin": managers_pin });
+        api.post(&approve, by_manager.clone()).await;
+        api.refused(&approve, by_manager).await;
+        api.event(json!({ "type": "set-customer", "customer": customer }), "customer-set").await;
+        api.get("/v1/why").await;
+        api.get("/v1/view").await;
+        let sold = api.event(json!({ "type": "tender-cash" }), "completed").await;
+        let receipt = sold["receipt"]["id"].as_str().expect("a number");
+        api.event(json!({ "type": "sign-out" }), "signed-out").await;
+
+        lane.sign_in_as(Role::Manager).await;
+        let delivery = json!({
+            "type": "stock", "code": item, "quantity": "5", "operation": { "receive": {} },
+        });
+        api.event(delivery, "stock-moved").await;
+        api.event(json!({ "type": "report-z" }), "reported-z").await;
+        api.event(json!({ "type": "scan", "code": item }), "line-added").await;
+        let quote = json!({ "type": "save-document", "kind": "quote", "until": "2099-12-24" });
+        let saved = api.event(quote, "suspended").await;
+        let slip = saved["ticket"].as_str().expect("a ticket");
+        for path in [
+            "/v1/view",
+            "/v1/status",
+            "/v1/committed?seq=1",
+            "/v1/items?search=a",
+            &format!("/v1/items/{item}"),
+            &format!("/v1/prices/{item}"),
+            &format!("/v1/customers?search={customer}"),
+            &format!("/v1/customers/{customer}"),
+            &format!("/v1/customers/{customer}/receipts?limit=1"),
+            &format!("/v1/receipts/{receipt}"),
+            "/v1/reports/x",
+            "/v1/reports/z/1",
+            "/v1/reports/day",
+            "/v1/tickets",
+            "/v1/open-sales",
+            "/v1/reservations",
+            &format!("/v1/tickets/{slip}"),
+            "/v1/printer",
+            "/v1/stock",
+            &format!("/v1/stock/{item}"),
+            "/v1/totals",
+            "/v1/exceptions",
+        ] {
+            api.get(path).await;
+        }
+        let (status, _) = api.send(Method::GET, "/v1/gift-cards/G-1", Value::Null).await;
+        assert_eq!(status, StatusCode::NOT_FOUND);
+
+        api.refused("/v1/printer/jobs", json!({ "receipt": receipt })).await;
+        api.refused("/v1/emails", json!({ "receipt": receipt })).await;
+        api.refused("/v1/printer/jobs/1/cancel", Value::Null).await;
+        api.refused("/v1/printer/jobs/redirect", json!({})).await;
+        let pins = json!({ "pin": cashiers_pin, "new_pin": "73919" });
+        api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
+        let by_manager = json!({ "manager": manager, "pin": managers_pin });
+        api.get("/v1/author").await;
+        let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
+        api.refused("/v1/exceptions/99/settle", decided).await;
+        api.post(&format!("/v1/employees/{cashier}/badge"), by_manager.clone()).await;
+        api.refused("/v1/tokens/without-scopes", by_manager.clone()).await;
+        api.post(&format!("/v1/employees/{cashier}/leave"), by_manager.clone()).await;
+        api.post("/v1/invitations", Value::Null).await;
+        let own = lane.client.view().await.expect("the lane answers").lane;
+        api.refused(&format!("/v1/lanes/{own}/retire"), by_manager).await;
+        let items = Value::from(sample::text_of("items"));
+        let report = api.post("/v1/import?kind=items", items).await;
+        assert_eq!(report["report"]["problem_count"], 0, "{report}");
+
+        let all = api.operations().into_iter();
+        let all = all.map(|(method, path)| format!("{method} {path}"));
+        let untried: Vec<String> = all.filter(|name| !api.tried.contains(name)).collect();
+        // The event stream is not tested, because it never ends.
+        assert_eq!(untried, ["get /v1/events"]);
+    });
+}

@@ -1,0 +1,481 @@
+//! An on-disk store of three lanes and a head office, built with the ledger's own rules but without running a
+//! lane, and helpers to damage it.
+
+use std::fs::{self, OpenOptions};
+use std::io::{Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use catalog::{BookVersion, DepartmentId, EmployeeId, Item, ItemId, Record, TaxId};
+use futures::executor::block_on;
+use hq::{HqStore, SqliteStore};
+use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
+use money::{Currency, Money, Quantity, Rate, Unit};
+use providers::SharedDisk;
+use rusqlite::Connection;
+use sale::{
+    BusinessDay, CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, Tender, Totals,
+};
+use storage::{FileDisk, Journal, RaftLogDb, StateDb, StateTransaction, StorageError, WriteRetry};
+use wire::{HqBatch, HqEntry, HqLane};
+
+const DAY: &str = "2026-11-27";
+pub const LANES: usize = 3;
+/// 10:00 on [`DAY`].
+const OPENED_MS: u64 = 1_795_773_600_000;
+/// The log index after creating the store, admitting the lanes and adding the first item.
+const SETUP_INDEX: u64 = 6;
+
+/// The state of one lane's journal.
+struct Lane {
+    id: LaneId,
+    head: Head,
+    sales: u64,
+}
+
+/// A store whose data directories are inside a temporary directory.
+pub struct StoreFixture {
+    root: tempfile::TempDir,
+    pub store: StoreId,
+    lanes: Vec<Lane>,
+    /// Every entry, in commit order.
+    pub entries: Vec<Entry>,
+}
+
+fn usd(minor: i64) -> Money {
+    Money::from_minor(minor, Currency::USD)
+}
+
+/// Returns the line that every sale has: two units of one item.
+fn line() -> Line {
+    Line::from(LineData {
+        number: 1,
+        item: ItemId::from("4711"),
+        code: "4711".to_owned(),
+        description: "Apple juice".to_owned(),
+        department: DepartmentId::from("drinks"),
+        brand: None,
+        quantity: Quantity::each(2),
+        unit_price: usd(100),
+        deposit: None,
+        tax: LineTax {
+            id: TaxId::from("standard"),
+            name: "Standard".to_owned(),
+            rate: Rate::ZERO,
+            included: false,
+            parts: Vec::new(),
+        },
+        price_override: None,
+        voided: false,
+        detail: Default::default(),
+    })
+}
+
+pub fn receipt(lane: LaneId, id: &str, minor: i64) -> Receipt {
+    let at = LocalTime {
+        unix_ms: OPENED_MS,
+        offset_minutes: 0,
+    };
+    let zero = usd(0);
+    Receipt {
+        id: id.to_owned(),
+        cart: CartId { lane, number: 1 },
+        lane_name: "Lane".to_owned(),
+        store_name: "Corner shop".to_owned(),
+        cashier: EmployeeId::from("101"),
+        cashier_name: "Ada".to_owned(),
+        customer: None,
+        day: BusinessDay(DAY.to_owned()),
+        opened_at: at,
+        priced_at: at,
+        book: BookVersion(1),
+        reference: None,
+        lines: vec![line()],
+        totals: Totals {
+            lines: Vec::new(),
+            promotions: Vec::new(),
+            taxes: Vec::new(),
+            gross: usd(minor),
+            discount: zero,
+            deposits: zero,
+            tax_added: zero,
+            tax_included: zero,
+            total: usd(minor),
+            points: Vec::new(),
+            next_coupons: Vec::new(),
+            gifts: Default::default(),
+        },
+        tenders: vec![Tender::Cash { amount: usd(minor) }],
+        change: zero,
+        detail: Default::default(),
+    }
+}
+
+pub fn sold(receipt: Receipt) -> Fact {
+    Fact::Register {
+        event: Event::Completed {
+            cart: receipt.cart,
+            receipt: Box::new(receipt),
+        },
+        request: None,
+    }
+}
+
+fn item() -> Item {
+    Item {
+        id: ItemId::from("4711"),
+        description: "Apple juice".to_owned(),
+        department: DepartmentId::from("drinks"),
+        brand: None,
+        sold_by: Unit::Each,
+        price: usd(100),
+        earlier_prices: Vec::new(),
+        price_since: BookVersion(0),
+        tax: TaxId::from("standard"),
+        age_min: None,
+        deposit: None,
+        codes: Vec::new(),
+        selling: Default::default(),
+    }
+}
+
+impl StoreFixture {
+    /// Creates the store `id` in memory, with each lane started and three sales per lane.
+    fn new(id: u8) -> StoreFixture {
+        let lane = |number: usize| Lane {
+            id: LaneId([id * 16 + number as u8; 16]),
+            head: Head::default(),
+            sales: 0,
+        };
+        let mut store = StoreFixture {
+            root: tempfile::tempdir().unwrap(),
+            store: StoreId([id; 16]),
+            lanes: (1..=LANES).map(lane).collect(),
+            entries: Vec::new(),
+        };
+        for lane in 0..LANES {
+            let (name, release) = (format!("Lane {}", lane + 1), "1".to_owned());
+            store.record(
+                lane,
+                Fact::LaneStarted {
+                    name,
+                    release,
+                    supports: ledger::CLUSTER_VERSION,
+                },
+            );
+        }
+        for _ in 0..3 {
+            (0..LANES).for_each(|lane| store.sell(lane));
+        }
+        store
+    }
+
+    /// Creates the store on disk, with every entry applied, replicated and uploaded to head office.
+    pub fn built(id: u8) -> StoreFixture {
+        let store = StoreFixture::new(id);
+        store.build();
+        store
+    }
+
+    /// Like `built`, but calls `prepare` before writing the store to disk.
+    pub fn built_after(prepare: impl FnOnce(&mut StoreFixture)) -> StoreFixture {
+        let mut store = StoreFixture::new(1);
+        prepare(&mut store);
+        store.build();
+        store
+    }
+
+    pub fn build(&self) {
+        for lane in 0..LANES {
+            self.write_lane_file(lane);
+            self.write_journal(lane, &self.entries);
+            self.apply(lane, &self.entries);
+        }
+        self.send(self.entries.len());
+    }
+
+    pub fn lane(&self, lane: usize) -> LaneId {
+        self.lanes[lane].id
+    }
+
+    pub fn dir(&self, lane: usize) -> PathBuf {
+        self.root.path().join(format!("lane-{}", lane + 1))
+    }
+
+    pub fn hq_dir(&self) -> PathBuf {
+        self.root.path().join("hq")
+    }
+
+    pub fn dirs(&self) -> Vec<PathBuf> {
+        (0..LANES).map(|lane| self.dir(lane)).collect()
+    }
+
+    pub fn root(&self) -> &Path {
+        self.root.path()
+    }
+
+    /// Creates the entry of `lane` that follows `head`.
+    fn seal(&self, v: u16, lane: usize, head: Head, fact: Fact) -> Entry {
+        Entry::seal(&EntryBody {
+            v,
+            store: self.store,
+            lane: self.lane(lane),
+            seq: head.next_seq,
+            prev: head.hash,
+            hlc: Hlc {
+                wall_ms: OPENED_MS + self.entries.len() as u64,
+                counter: 0,
+            },
+            fact,
+        })
+    }
+
+    /// Records a fact on a lane.
+    pub fn record(&mut self, lane: usize, fact: Fact) {
+        self.record_with_version(1, lane, fact);
+    }
+
+    pub fn record_with_version(&mut self, v: u16, lane: usize, fact: Fact) {
+        let head = self.lanes[lane].head;
+        let entry = self.seal(v, lane, head, fact);
+        self.lanes[lane].head = entry.check_follows(self.store, &head).unwrap();
+        self.entries.push(entry);
+    }
+
+    pub fn sell(&mut self, lane: usize) {
+        self.lanes[lane].sales += 1;
+        let sales = self.lanes[lane].sales;
+        let id = format!("{}-{sales:06}", lane + 1);
+        let receipt = receipt(self.lane(lane), &id, 200 + sales as i64);
+        self.record(lane, sold(receipt));
+    }
+
+    /// Returns a lane's entries, in order.
+    pub fn entries_of(&self, lane: usize) -> Vec<&Entry> {
+        let id = self.lane(lane);
+        self.entries.iter().filter(|e| e.lane == id).collect()
+    }
+
+    /// Returns the sequence number of a lane's last entry.
+    pub fn last_seq(&self, lane: usize) -> u64 {
+        self.lanes[lane].head.next_seq - 1
+    }
+
+    /// Returns an alternative last entry for a lane, which is an equally valid continuation of its chain.
+    pub fn forked_last_entry(&self, lane: usize) -> Entry {
+        let own = self.entries_of(lane);
+        let before = own[own.len() - 2];
+        let head = Head {
+            next_seq: before.seq + 1,
+            hash: before.hash(),
+        };
+        let receipt = receipt(self.lane(lane), "9-000009", 999);
+        self.seal(1, lane, head, sold(receipt))
+    }
+
+    /// Locks a data directory, waiting until its previous owner has released it.
+    pub fn disk(&self, dir: &Path) -> SharedDisk {
+        loop {
+            match FileDisk::new(dir) {
+                Ok(disk) => return Arc::new(disk),
+                Err(error) if error.source.kind() == std::io::ErrorKind::ResourceBusy => {
+                    std::thread::yield_now();
+                }
+                Err(error) => panic!("{error}"),
+            }
+        }
+    }
+
+    fn write_lane_file(&self, lane: usize) {
+        let text = format!(
+            "format = 1\nstore = \"{}\"\nstore_name = \"Corner shop\"\nlane = \"{}\"\n\
+             lane_name = \"Lane\"\nnumber = {}\nnode = {}\n",
+            self.store,
+            self.lane(lane),
+            lane + 1,
+            lane + 1,
+        );
+        fs::create_dir_all(self.dir(lane)).unwrap();
+        fs::write(self.dir(lane).join("lane.toml"), text).unwrap();
+    }
+
+    /// Writes entries to a lane's journal, both its own and replicas of other lanes' entries.
+    pub fn write_journal(&self, lane: usize, entries: &[Entry]) {
+        let disk = self.disk(&self.dir(lane));
+        let (journal, _) = Journal::open(disk.clone(), self.store).unwrap();
+        block_on(journal.append(entries.to_vec())).unwrap();
+        let (raft, _) = RaftLogDb::open(disk, WriteRetry::disabled()).unwrap();
+        drop((journal, raft));
+        self.disk(&self.dir(lane));
+    }
+
+    /// Applies the store's initial proposals if necessary, and then the entries, each at its own log index.
+    pub fn apply(&self, lane: usize, entries: &[Entry]) {
+        let (mut state, _) = StateDb::open(self.disk(&self.dir(lane))).unwrap();
+        let index = state.writer.applied_index().unwrap();
+        let beginning = match index {
+            0 => self.initial_proposals(),
+            _ => Vec::new(),
+        };
+        let ingest = |entry: &Entry| Proposal::Ingest {
+            entries: vec![entry.clone()],
+        };
+        let commands = beginning.into_iter().chain(entries.iter().map(ingest));
+        for (index, command) in (index + 1..).zip(commands) {
+            state
+                .writer
+                .transaction(|tables| {
+                    apply(tables, index, &command).unwrap();
+                    tables.set_applied_index(index)
+                })
+                .unwrap();
+        }
+        drop(state);
+        self.disk(&self.dir(lane));
+    }
+
+    fn initial_proposals(&self) -> Vec<Proposal> {
+        let peer = |lane: usize| format!("peer {lane}");
+        let mut commands = vec![Proposal::CreateStore {
+            store: self.store,
+            name: "Corner shop".to_owned(),
+            lane: self.lane(0),
+            lane_name: "Lane 1".to_owned(),
+            peer: peer(0),
+            supports: ledger::CLUSTER_VERSION,
+        }];
+        for lane in 1..LANES {
+            commands.push(Proposal::Invite {
+                invitation: lane as u32,
+                code_hash: [0; 32],
+                expires_ms: 10,
+                by: self.lane(0),
+            });
+            commands.push(Proposal::Admit {
+                invitation: lane as u32,
+                lane: self.lane(lane),
+                lane_name: format!("Lane {}", lane + 1),
+                peer: peer(lane),
+                now_ms: 5,
+            });
+        }
+        commands.push(Proposal::Reference {
+            at_ms: 0,
+            author: "Ada".to_owned(),
+            records: vec![Record::Item(item())],
+        });
+        assert_eq!(commands.len() as u64, SETUP_INDEX);
+        commands
+    }
+
+    /// Returns the first `count` entries as a batch for head office.
+    pub fn batch(&self, count: usize) -> HqBatch {
+        let name = |lane: &Lane, number: u32| HqLane {
+            lane: lane.id,
+            number,
+            name: format!("Lane {number}"),
+        };
+        HqBatch {
+            store: self.store,
+            store_name: "Corner shop".to_owned(),
+            epoch: Epoch::FIRST,
+            lanes: self
+                .lanes
+                .iter()
+                .zip(1..)
+                .map(|(lane, number)| name(lane, number))
+                .collect(),
+            entries: self.entries[..count]
+                .iter()
+                .zip(1..)
+                .map(|(entry, global)| HqEntry {
+                    global,
+                    entry: entry.clone(),
+                })
+                .collect(),
+        }
+    }
+
+    /// Sends the first `count` entries to head office.
+    pub fn send(&self, count: usize) {
+        self.send_batch(self.batch(count));
+    }
+
+    pub fn send_batch(&self, batch: HqBatch) {
+        let opened = SqliteStore::open(self.disk(&self.hq_dir())).unwrap();
+        block_on(opened.store.ingest(batch, 0)).unwrap();
+        drop(opened.store);
+        block_on(opened.closed.wait());
+        self.disk(&self.hq_dir());
+    }
+
+    /// Runs SQL directly on a database file, and asserts that it changes exactly one row.
+    pub fn sql(&self, file: &Path, sql: &str, values: impl rusqlite::Params) {
+        let connection = Connection::open(file).unwrap();
+        let changed = connection.execute(sql, values).unwrap();
+        assert_eq!(changed, 1, "{sql} changes one row");
+    }
+
+    pub fn journal(&self, lane: usize) -> PathBuf {
+        self.dir(lane).join("journal.db")
+    }
+
+    pub fn state(&self, lane: usize) -> PathBuf {
+        self.dir(lane).join("store.db")
+    }
+
+    /// Replaces the bytes of an entry from lane `origin` in the journal of `lane`.
+    pub fn replace(&self, lane: usize, origin: usize, seq: u64, bytes: &[u8]) {
+        self.sql(
+            &self.journal(lane),
+            "UPDATE entry SET bytes = ?3 WHERE lane = ?1 AND seq = ?2",
+            (&self.lane(origin).0[..], seq as i64, bytes),
+        );
+    }
+
+    /// Removes an entry from lane `origin` from the journal of `lane`.
+    pub fn remove(&self, lane: usize, origin: usize, seq: u64) {
+        self.sql(
+            &self.journal(lane),
+            "DELETE FROM entry WHERE lane = ?1 AND seq = ?2",
+            (&self.lane(origin).0[..], seq as i64),
+        );
+    }
+
+    /// Writes a row to a lane's state and updates the state hash, without a corresponding command.
+    pub fn write_state(&self, lane: usize, table: ledger::Table, key: &[u8], value: &[u8]) {
+        self.in_state(lane, |tables, index| {
+            let mut hashed = ledger::HashedTables::new(tables).unwrap();
+            ledger::Tables::set(&mut hashed, table, key, Some(value)).unwrap();
+            hashed.seal(index).unwrap();
+        });
+    }
+
+    /// Writes a row to a lane's state without updating the state hash.
+    pub fn write_unhashed(&self, lane: usize, table: ledger::Table, key: &[u8], value: &[u8]) {
+        self.in_state(lane, |tables, _| {
+            ledger::Tables::set(tables, table, key, Some(value)).unwrap();
+        });
+    }
+
+    fn in_state(&self, lane: usize, write: impl Fn(&mut StateTransaction<'_>, u64)) {
+        let (mut state, _) = StateDb::open(self.disk(&self.dir(lane))).unwrap();
+        let index = state.writer.applied_index().unwrap();
+        state
+            .writer
+            .transaction(|tables| {
+                write(tables, index);
+                Ok::<(), StorageError>(())
+            })
+            .unwrap();
+        drop(state);
+        self.disk(&self.dir(lane));
+    }
+}
+
+/// Overwrites part of a file.
+pub fn overwrite(file: &Path, at: u64, bytes: &[u8]) {
+    let mut file = OpenOptions::new().write(true).open(file).unwrap();
+    file.seek(SeekFrom::Start(at)).unwrap();
+    file.write_all(bytes).unwrap();
+}

@@ -1,0 +1,34 @@
+//! Looks up the window's texts by message id in the store's language.
+
+use catalog::Language;
+use i18n::Texts;
+
+/// The window's localized texts.
+pub static TEXTS: Texts = Texts::new([
+    include_str!("../texts/en.ftl"),
+    include_str!("../texts/de.ftl"),
+    include_str!("../texts/fr.ftl"),
+    include_str!("../texts/es.ftl"),
+]);
+
+/// The name of the argument that selects the plural form.
+const COUNT: &str = "count";
+
+/// Returns the text for a message id, or the id itself if there is no such message.
+pub fn localize(language: Language, id: &'static str) -> &'static str {
+    TEXTS.find(language, id).unwrap_or(id)
+}
+
+/// Returns the text for a message id with its arguments filled in.
+pub fn localize_with(
+    language: Language,
+    id: &'static str,
+    args: &[(&'static str, &str)],
+) -> String {
+    let args = args.iter().map(|(name, value)| {
+        let number = value.parse::<f64>().ok().filter(|_| *name == COUNT);
+        let value = number.map_or_else(|| i18n::text(value), i18n::number);
+        (*name, value)
+    });
+    TEXTS.format(language, id, args)
+}

@@ -1,0 +1,494 @@
+//! Handles the function keys and menu entries.
+
+use api::{Query, ReceiptVariant};
+use sale::{Command, DocumentKind, PaymentMethod, Refusal};
+
+use super::{
+    close_panels, enter, lists, open_form, open_panel, pay, refuse, send, send_query, show_info,
+};
+use crate::commands::{Action, Menu, ScreenState};
+use crate::entry::is_barcode;
+use crate::form::{Choice, FormKind};
+use crate::message::Effect;
+use crate::model::{ColorScheme, Job, Model, TextScale};
+use crate::numbers::normalize_number;
+use crate::panel::{ListKind, Panel};
+
+/// Quantities above this limit must be confirmed.
+const PLAUSIBLE_QUANTITY_MAX: f64 = 99.0;
+const GTIN_DIGITS_MAX: usize = 14;
+
+pub(super) fn perform(model: &mut Model, action: Action) {
+    match action {
+        Action::Help => match model.panels.last() {
+            Some(Panel::Help) => close_panels(model),
+            _ => open_panel(model, Panel::Help),
+        },
+        Action::Find => lists::open_item_search(model),
+        Action::Quantity => change_quantity(model),
+        Action::Customer => choose_customer(model),
+        Action::Price => change_price(model),
+        Action::SuspendOrResume => suspend_or_resume(model),
+        Action::Returns => returns(model),
+        Action::PriceCheck => price_check(model),
+        Action::Total | Action::Card => pay::handle_payment_key(model, action),
+        Action::VoidLast => pay::void_last(model),
+        Action::More => toggle_menu(model, Menu::More),
+        Action::OtherTenders => toggle_menu(model, Menu::Pay),
+        Action::Drawer => toggle_menu(model, Menu::Drawer),
+        Action::Day => toggle_menu(model, Menu::Day),
+        Action::Print => print(model, ReceiptVariant::Receipt),
+        Action::GiftReceipt => print(model, ReceiptVariant::GiftReceipt),
+        Action::Email => email(model),
+        Action::Approvals => lists::open_approvals(model),
+        Action::Status => lists::open_status(model),
+        Action::Invite => await_reply(model, Query::Invite),
+        Action::ImportItems => lists::open_list(model, ListKind::ItemImport, Query::ItemFiles),
+        Action::AddItem => add_last_unknown_item(model),
+        Action::ExplainPrice => {
+            lists::open_list(model, ListKind::PriceExplanation, Query::ExplainPrice)
+        }
+        Action::TakeOver => lists::open_list(model, ListKind::OpenSales, Query::OpenSales),
+        Action::Exceptions => lists::open_exceptions(model),
+        Action::Purchases => match customer_number(model) {
+            Some(customer) => {
+                lists::open_list(model, ListKind::Purchases, Query::Purchases { customer })
+            }
+            None => refuse(model, &Refusal::NoCustomer),
+        },
+        Action::ReportX => await_reply(model, Query::ReportX),
+        Action::LastReceipt => match model.receipt_name() {
+            Some(receipt) => await_reply(model, Query::Receipt { receipt }),
+            None => show_info(model, "told-no-receipt", &[], ""),
+        },
+        Action::ReceiptByNumber => open_form(model, FormKind::Receipt),
+        Action::VoidReceipt => match model.receipt_name() {
+            Some(receipt) => open_form(model, FormKind::VoidReceipt { receipt }),
+            None => show_info(model, "told-no-receipt", &[], ""),
+        },
+        Action::RedirectPrinting => await_reply(model, Query::RedirectPrintJobs),
+        Action::ReturnItems => enter::return_items(model),
+        _ => perform_other(model, action),
+    }
+}
+
+/// Returns whether an action depends on the result of all earlier input and must therefore be queued after
+/// it.
+pub(super) fn must_be_queued(action: Action) -> bool {
+    matches!(
+        action,
+        Action::Quantity
+            | Action::VoidLine
+            | Action::Price
+            | Action::SuspendOrResume
+            | Action::Total
+            | Action::Card
+            | Action::VoidLast
+    )
+}
+
+/// Handles actions that affect only the window, and those that send a command or open a form.
+fn perform_other(model: &mut Model, action: Action) {
+    match action {
+        Action::Fullscreen => model.effects.push(Effect::ToggleFullscreen),
+        Action::Lock => {
+            close_panels(model);
+            model.signing_in = None;
+            model.notice = None;
+            model.locked = true;
+        }
+        Action::CustomerDisplay => {
+            model.appearance.customer_display = !model.appearance.customer_display
+        }
+        Action::Calibrate => {
+            let width = model
+                .appearance
+                .card_width
+                .unwrap_or(super::CARD_WIDTH_DEFAULT);
+            open_panel(model, Panel::Calibration { width });
+        }
+        Action::ColorScheme => {
+            model.appearance.scheme = match model.appearance.scheme {
+                ColorScheme::Light => ColorScheme::Dark,
+                ColorScheme::Dark => ColorScheme::Contrast,
+                ColorScheme::Contrast => ColorScheme::Light,
+            }
+        }
+        Action::TextSize => {
+            model.appearance.scale = match model.appearance.scale {
+                TextScale::Normal => TextScale::Large,
+                TextScale::Large => TextScale::Largest,
+                TextScale::Largest => TextScale::Normal,
+            }
+        }
+        _ => match immediate_command(model, action) {
+            Some(command) => {
+                close_panels(model);
+                send(model, command);
+            }
+            None => open_form_for(model, action),
+        },
+    }
+}
+
+/// Returns the command for an action that needs no further input.
+fn immediate_command(model: &Model, action: Action) -> Option<Command> {
+    let tender = |with| Command::Tender { with, amount: None };
+    Some(match action {
+        Action::SignOut => Command::SignOut,
+        Action::Reprice => Command::Reprice,
+        Action::UnsetCustomer => Command::UnsetCustomer,
+        Action::CancelPayment => Command::CancelTender,
+        Action::CancelCard => Command::CancelCard,
+        Action::Points => tender(PaymentMethod::Points),
+        // The lane assigns the number of newly issued store credit.
+        Action::StoreCredit if model.balance_due().is_some_and(|rest| rest.is_negative()) => {
+            tender(PaymentMethod::StoreCredit {
+                number: String::new(),
+            })
+        }
+        Action::Account => tender(PaymentMethod::Account),
+        Action::Training if model.is_training() => Command::EndTraining,
+        Action::Training => Command::BeginTraining,
+        Action::OpenDay => Command::OpenDay { day: None },
+        _ => return None,
+    })
+}
+
+/// Opens the form that collects the input for an action.
+fn open_form_for(model: &mut Model, action: Action) {
+    let Some(view) = model.view.clone() else {
+        return;
+    };
+    let line = model.current_line().map(|line| line.number);
+    let customer = customer_number(model);
+    let taxes = tax_choices(model);
+    let save_document = |kind| FormKind::SaveDocument { kind };
+    let confirm = |title_id, command| FormKind::Confirm { title_id, command };
+    let purpose = match (action, line, customer) {
+        (Action::Tax, Some(line), _) => FormKind::Tax { line, taxes },
+        (Action::Tax, None, _) => return refuse(model, &Refusal::NoSale),
+        (Action::Note, ..) => FormKind::Note {
+            line: model.selected,
+        },
+        (Action::Reference, ..) => FormKind::Reference,
+        (Action::SaveQuote, ..) => save_document(DocumentKind::Quote),
+        (Action::SaveOrder, ..) => save_document(DocumentKind::Order),
+        (Action::VoidSale, ..) if model.cart().is_none() => return refuse(model, &Refusal::NoSale),
+        (Action::VoidSale, ..) => FormKind::VoidSale,
+        (Action::OpenDrawer, ..) => FormKind::OpenDrawer,
+        (Action::AssignDrawer, ..) => FormKind::AssignDrawer,
+        (Action::NoSale, ..) => FormKind::NoSale,
+        (Action::CashDrop, ..) => FormKind::CashDrop,
+        (Action::PayIn, ..) => FormKind::PayIn,
+        (Action::PayOut, ..) => FormKind::PayOut,
+        (Action::CountDrawer, ..) => FormKind::CountDrawer {
+            currency: view.currency,
+            foreign: view.foreign_cash.clone(),
+        },
+        (Action::ReportZ, ..) => confirm("do-report-z", Command::ReportZ),
+        (Action::CloseDay, ..) => confirm("do-close-day", Command::CloseDay),
+        (Action::CloseStore, ..) => confirm("do-close-store", Command::CloseStore { day: None }),
+        (Action::Stock, ..) => FormKind::Stock,
+        (Action::GiftCard, ..) => FormKind::GiftCard,
+        (Action::Voucher, ..) => FormKind::Voucher,
+        (Action::StoreCredit, ..) => FormKind::StoreCredit,
+        (Action::Check, ..) => FormKind::Check,
+        (Action::Ebt, ..) => FormKind::Ebt,
+        (Action::ConfirmDate, ..) => FormKind::ConfirmDate,
+        (Action::ForeignCash, ..) if view.foreign_cash.is_empty() => {
+            return show_info(model, "told-no-foreign-cash", &[], "");
+        }
+        (Action::ForeignCash, ..) => FormKind::ForeignCash {
+            currencies: view.foreign_cash.clone(),
+        },
+        (Action::PriceForTender, ..) => FormKind::PriceForTender,
+        (Action::RefundToOtherTender, ..) => FormKind::RefundToOtherTender,
+        (Action::AbandonCardPayment, ..) => FormKind::AbandonCardPayment,
+        (Action::NewCustomer, ..) => FormKind::NewCustomer,
+        (Action::ChangeCustomer, ..) => return lists::open_customer_search(model, "", false),
+        (Action::PayAccount, ..) => FormKind::PayAccount,
+        (Action::EditCustomer, _, Some(customer)) => FormKind::EditCustomer { customer },
+        (Action::MergeCustomer, _, Some(customer)) => FormKind::MergeCustomer { customer },
+        (Action::EraseCustomer, _, Some(customer)) => FormKind::EraseCustomer { customer },
+        (Action::EditCustomer | Action::MergeCustomer | Action::EraseCustomer, _, None) => {
+            return refuse(model, &Refusal::NoCustomer);
+        }
+        (Action::ReturnWithoutReceipt, ..) => FormKind::ReturnWithoutReceipt,
+        (Action::BottleReturn, ..) => FormKind::BottleReturn,
+        _ => return,
+    };
+    open_form(model, purpose);
+}
+
+fn toggle_menu(model: &mut Model, menu: Menu) {
+    match model.panels.last() {
+        Some(Panel::Menu(open)) if *open == menu => close_panels(model),
+        _ => {
+            if menu != Menu::Drawer && menu != Menu::Day {
+                model.panels.clear();
+            }
+            open_panel(model, Panel::Menu(menu));
+        }
+    }
+}
+
+fn customer_number(model: &Model) -> Option<catalog::CustomerId> {
+    let customer = model.cart()?.customer.as_ref();
+    customer.map(|(id, _, _)| id.clone())
+}
+
+/// Returns the tax choices with the standard tax first and duplicate names removed.
+fn tax_choices(model: &Model) -> Vec<Choice> {
+    let mut taxes = Vec::from_iter(model.view.iter().flat_map(|view| &view.taxes));
+    taxes.sort_by_key(|(id, _)| id.0 != "standard");
+    let mut names = std::collections::BTreeSet::new();
+    taxes.retain(|(_, name)| names.insert(name.as_str()));
+    let choices = taxes.into_iter().map(|(id, name)| Choice {
+        label: name.clone(),
+        value: id.0.clone(),
+    });
+    choices.collect()
+}
+
+pub(super) fn open_add_item_form(model: &mut Model, code: String) {
+    let taxes = tax_choices(model);
+    open_form(model, FormKind::NewItem { code, taxes });
+}
+
+/// Opens the form to add the most recently scanned unknown item.
+fn add_last_unknown_item(model: &mut Model) {
+    let unknown = model
+        .refused_scans
+        .iter()
+        .rev()
+        .find(|refused| refused.is_unknown);
+    match unknown.map(|refused| refused.code.clone()) {
+        Some(code) => open_add_item_form(model, code),
+        None => show_info(model, "told-scan-first", &[], ""),
+    }
+}
+
+/// Selects a line and opens its menu. During payment or while a prompt is open, the line is only selected.
+pub(super) fn select_line(model: &mut Model, line: u32) {
+    let is_free = matches!(model.screen_state(), ScreenState::Sale | ScreenState::Panel);
+    model.selected = Some(line);
+    if is_free {
+        close_panels(model);
+        open_panel(model, Panel::Menu(Menu::Line));
+    }
+}
+
+/// Sends a query whose reply opens a panel or shows a notice.
+pub(super) fn await_reply(model: &mut Model, query: Query) {
+    let ticket = send_query(model, query);
+    model.awaited_reply = Some(ticket);
+}
+
+/// Takes the text typed before a key press as that key's argument.
+pub(super) fn take_argument(model: &mut Model) -> Option<String> {
+    let text = model.entry.text().trim().to_owned();
+    (!text.is_empty()).then(|| {
+        model.entry.clear();
+        if model.is_searching_items() {
+            model.panels.pop();
+        }
+        text
+    })
+}
+
+/// Takes the number typed before a key press. Any other text is left in the input line.
+pub(super) fn take_number(model: &mut Model) -> Option<String> {
+    let text = model.entry.text().trim();
+    let number = normalize_number(text).filter(|_| !is_barcode(text))?;
+    model.entry.clear();
+    Some(number)
+}
+
+pub(super) fn is_plausible_quantity(quantity: &str) -> bool {
+    quantity
+        .parse::<f64>()
+        .is_ok_and(|pieces| pieces <= PLAUSIBLE_QUANTITY_MAX)
+}
+
+fn change_quantity(model: &mut Model) {
+    let Some(line) = model.current_line().map(|line| line.number) else {
+        return refuse(model, &Refusal::NoSale);
+    };
+    match take_number(model) {
+        Some(quantity) => set_quantity(model, line, quantity, Action::Quantity),
+        None => open_form(model, FormKind::Quantity { line }),
+    }
+}
+
+/// Sets a line's quantity. An implausible quantity must be confirmed by triggering `again`.
+pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, again: Action) {
+    // The quantity applies to the whole row. The row's other lines are kept as long as they fit within it.
+    let mut own = quantity.parse::<i64>().ok().filter(|pieces| *pieces > 0);
+    let others = model
+        .row_of(line)
+        .into_iter()
+        .filter(|other| other.number != line);
+    let others: Vec<_> = others
+        .filter_map(|other| Some((other.number, other.quantity.pieces()?)))
+        .collect();
+    for (line, pieces) in others {
+        match &mut own {
+            Some(own) if *own > pieces => *own -= pieces,
+            Some(_) => send(model, Command::VoidLine { line }),
+            None => {}
+        }
+    }
+    let command = Command::SetQuantity {
+        line,
+        quantity: own.map_or_else(|| quantity.clone(), |own| own.to_string()),
+        reason: None,
+    };
+    match is_plausible_quantity(&quantity) {
+        true => send(model, command),
+        false => {
+            show_info(
+                model,
+                "sure-quantity",
+                &[("count", &quantity)],
+                "sure-again",
+            );
+            model.confirm = Some((again, Job::Send(command)));
+        }
+    }
+}
+
+/// Voids the selected line, or restores the line that was just voided.
+pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) {
+    if let Some(line) = voided_line {
+        model.notice = None;
+        return super::queue(model, Job::Restore { line });
+    }
+    let Some(line) = model.current_line().cloned() else {
+        return refuse(model, &Refusal::NoSale);
+    };
+    // Move the selection to a neighboring line instead of jumping to the end of the sale.
+    let lines: Vec<u32> = model.lines().iter().map(|line| line.number).collect();
+    let at = lines
+        .iter()
+        .position(|number| *number == line.number)
+        .unwrap_or(0);
+    let is_marked = model.selected.is_some();
+    model.selected = match is_marked {
+        true => lines
+            .get(at + 1)
+            .or(at.checked_sub(1).and_then(|at| lines.get(at)))
+            .copied(),
+        false => None,
+    };
+    send(model, Command::VoidLine { line: line.number });
+    model.just_voided_line = Some(line.number);
+}
+
+/// Sells a voided line again, provided that its code and quantity are enough to recreate it.
+pub(super) fn restore_line(model: &mut Model, number: u32) {
+    let mut lines = model.cart().into_iter().flat_map(|cart| &cart.lines);
+    let Some(line) = lines
+        .find(|line| line.number == number && line.voided)
+        .cloned()
+    else {
+        return;
+    };
+    let quantity = match line.quantity.pieces() {
+        // A longer code may contain its own count, and the barcode of a weighed item contains its weight.
+        Some(pieces) => (line.code.len() <= GTIN_DIGITS_MAX).then(|| pieces.to_string()),
+        None => (!is_barcode(&line.code) && line.detail.tare_grams == 0)
+            .then(|| line.quantity.to_string()),
+    };
+    if quantity.is_none() || line.price_override.is_some() || line.detail.returned.is_some() {
+        return show_info(
+            model,
+            "told-enter-again",
+            &[("item", &line.description)],
+            "",
+        );
+    }
+    let code = line.code.clone();
+    send(model, Command::Scan { code, quantity });
+}
+
+fn choose_customer(model: &mut Model) {
+    if let Some(search_text) = take_argument(model) {
+        return lists::open_customer_search(model, &search_text, true);
+    }
+    match customer_number(model) {
+        Some(_) => toggle_menu(model, Menu::Customer),
+        None => lists::open_customer_search(model, "", false),
+    }
+}
+
+fn change_price(model: &mut Model) {
+    let Some(line) = model.current_line().map(|line| line.number) else {
+        return refuse(model, &Refusal::NoSale);
+    };
+    // A price change applies to a single line, so expand the row.
+    if model.row_of(line).len() > 1 {
+        model.selected = Some(line);
+    }
+    let text = model.entry.text().trim().to_owned();
+    let typed = match text.strip_suffix('%') {
+        Some(percent) => normalize_number(percent).map(|percent| format!("{percent}%")),
+        None => normalize_number(&text).filter(|_| !is_barcode(&text)),
+    };
+    open_form(
+        model,
+        match typed {
+            Some(typed) => FormKind::PriceReason { line, typed },
+            None => FormKind::Price { line },
+        },
+    );
+}
+
+/// Suspends the open sale, or resumes a suspended one if no sale is open.
+fn suspend_or_resume(model: &mut Model) {
+    if let Some(text) = take_argument(model) {
+        let lane = model.view.as_ref().map_or(0, |view| view.lane_number);
+        let ticket = match text.bytes().all(|b| b.is_ascii_digit()) {
+            true => format!("S{lane}-{text}"),
+            false => text.to_uppercase(),
+        };
+        return send(model, Command::Resume { ticket });
+    }
+    close_panels(model);
+    match model.cart() {
+        Some(_) => send(model, Command::Suspend),
+        None => lists::open_suspended_sales(model),
+    }
+}
+
+fn returns(model: &mut Model) {
+    match take_argument(model) {
+        Some(receipt) => await_reply(model, Query::Receipt { receipt }),
+        None => toggle_menu(model, Menu::Returns),
+    }
+}
+
+fn price_check(model: &mut Model) {
+    match take_argument(model) {
+        Some(code) => await_reply(model, Query::Price { code }),
+        None => open_form(model, FormKind::PriceCheck),
+    }
+}
+
+fn email(model: &mut Model) {
+    let Some((receipt, name)) = model.current_receipt().zip(model.receipt_name()) else {
+        return show_info(model, "told-no-receipt", &[], "");
+    };
+    let purpose = FormKind::Email {
+        receipt: name,
+        has_customer: receipt.customer.is_some(),
+    };
+    open_form(model, purpose);
+}
+
+fn print(model: &mut Model, variant: ReceiptVariant) {
+    match model.receipt_name() {
+        Some(receipt) => await_reply(model, Query::Print { receipt, variant }),
+        None => show_info(model, "told-no-receipt", &[], ""),
+    }
+}

@@ -1,0 +1,280 @@
+//! A headless test harness that feeds input to the model and describes the resulting state as text.
+//!
+//! A script consists of text to type and key names in angle brackets. `{10001}` is that item's barcode, and
+//! `~` is a space. `!NoSale` triggers an action through its key or menu. `@hold` makes the lane defer its
+//! responses, `@release` delivers them, and `@cut` partitions the lane from the quorum.
+
+use expect_test::Expect;
+use sale::Command;
+use ui::commands::{Action, COMMANDS, Menu, info};
+use ui::keys::{KeyInput, message};
+use ui::message::{Effect, Message, Sound};
+use ui::model::Model;
+use ui::panel::Panel;
+use ui::update::update;
+
+use crate::support;
+
+pub struct TestCheckout {
+    pub model: Model,
+    lane: Box<dyn api::LanePort>,
+    pub handle: support::Handle,
+    pub fullscreen: usize,
+    pub sounds: Vec<Sound>,
+    /// The number of keys pressed, excluding scanner input.
+    pub keystrokes: usize,
+}
+
+impl TestCheckout {
+    pub fn new() -> TestCheckout {
+        TestCheckout::with_lane(support::lane())
+    }
+
+    /// Starts at a register that has not been set up yet.
+    pub fn first_run() -> TestCheckout {
+        TestCheckout::with_lane(support::new_register())
+    }
+
+    fn with_lane((lane, handle): (Box<dyn api::LanePort>, support::Handle)) -> TestCheckout {
+        let mut checkout = TestCheckout {
+            model: Model::new(),
+            lane,
+            handle,
+            fullscreen: 0,
+            sounds: Vec::new(),
+            keystrokes: 0,
+        };
+        checkout.poll_lane();
+        checkout
+    }
+
+    pub fn signed_in() -> TestCheckout {
+        let mut checkout = TestCheckout::new();
+        checkout.run("101 <Enter> 1234 <Enter>");
+        checkout
+    }
+
+    pub fn supervisor() -> TestCheckout {
+        let mut checkout = TestCheckout::new();
+        checkout.run("201 <Enter> 2222 <Enter>");
+        checkout
+    }
+
+    pub fn manager() -> TestCheckout {
+        let mut checkout = TestCheckout::new();
+        checkout.run("401 <Enter> 4444 <Enter>");
+        checkout
+    }
+
+    pub fn dispatch(&mut self, message: Message) {
+        for effect in update(&mut self.model, message) {
+            match effect {
+                Effect::Submit { ticket, command } => self.lane.submit(ticket, command),
+                Effect::Query { ticket, query } => self.lane.query(ticket, query),
+                Effect::Sound(sound) => self.sounds.push(sound),
+                Effect::ToggleFullscreen => self.fullscreen += 1,
+                Effect::Close => {}
+            }
+        }
+        self.poll_lane();
+    }
+
+    pub fn poll_lane(&mut self) {
+        loop {
+            let updates = self.lane.poll();
+            if updates.is_empty() {
+                return;
+            }
+            for update in updates {
+                self.dispatch(Message::Lane(update));
+            }
+        }
+    }
+
+    pub fn run(&mut self, script: &str) {
+        for token in script.split_whitespace() {
+            match token {
+                "@hold" => self.handle.set(|state| state.is_paused = true),
+                "@release" => self.release(),
+                "@cut" => self.handle.set(|state| {
+                    state.mode = api::Mode::Partial {
+                        reachable: 2,
+                        lanes: 5,
+                    }
+                }),
+                "@show" => self.handle.publish_view(),
+                _ => self.enter(token),
+            }
+            self.poll_lane();
+        }
+    }
+
+    /// Makes the lane process its deferred commands in order and stop deferring new ones.
+    pub fn release(&mut self) {
+        let mut state = self.handle.0.borrow_mut();
+        state.is_paused = false;
+        for (ticket, command) in std::mem::take(&mut state.deferred) {
+            state.submit(ticket, command);
+        }
+    }
+
+    pub fn enter(&mut self, token: &str) {
+        if let Some(name) = token.strip_prefix('!') {
+            let row = COMMANDS
+                .iter()
+                .find(|row| format!("{:?}", row.action) == name);
+            return self.trigger(
+                row.expect("the script names an action in the command table")
+                    .action,
+            );
+        }
+        let input = match token.strip_prefix('<').and_then(|t| t.strip_suffix('>')) {
+            Some(name) => {
+                let mut keys = COMMANDS.iter().filter_map(|row| row.key);
+                self.keystrokes += 1;
+                KeyInput::Key(
+                    keys.find(|key| key.name() == name)
+                        .expect("the key is in the command table"),
+                )
+            }
+            None => {
+                let is_scanned = token.contains('{');
+                self.keystrokes += if is_scanned { 0 } else { token.chars().count() };
+                KeyInput::Text(expand(token))
+            }
+        };
+        if let Some(message) = message(input) {
+            self.dispatch(message);
+        }
+    }
+
+    /// Triggers an action as a user would: by its key or through the menus.
+    fn trigger(&mut self, action: Action) {
+        let row = info(action);
+        if let Some(key) = row.key {
+            return self.enter(&format!("<{}>", key.name()));
+        }
+        let opens = |menu| match menu {
+            Menu::Line | Menu::More => Action::More,
+            Menu::Drawer => Action::Drawer,
+            Menu::Day => Action::Day,
+            Menu::Pay => Action::OtherTenders,
+            Menu::Customer => Action::Customer,
+            Menu::Returns => Action::Returns,
+        };
+        match row.menus.first().copied() {
+            Some(menu) => {
+                self.trigger(opens(menu));
+                let place = menu.entries().position(|of| of.action == action);
+                self.enter(&(place.expect("the action is listed in its menu") + 1).to_string());
+                self.enter("<Enter>");
+            }
+            // The action is only available as an on-screen button.
+            None => self.dispatch(Message::Do(action)),
+        }
+    }
+
+    fn describe_screen(&self) -> String {
+        match self.model.panels.last() {
+            Some(Panel::Form(form)) => {
+                let field = form.current_field(self.model.language());
+                let label = field.map_or_else(String::new, |field| field.label);
+                format!("{}?", label.trim_end_matches('?'))
+            }
+            Some(Panel::List(list)) => {
+                let rows: Vec<&str> = list.rows.iter().map(|row| row.title.as_str()).collect();
+                format!("{:?}: {}", list.kind, rows.join(", "))
+            }
+            Some(Panel::Menu(menu)) => format!("{menu:?} menu"),
+            Some(Panel::Receipt(of)) => {
+                format!("receipt {}, back {:?}", of.found.receipt.id, of.quantities)
+            }
+            Some(Panel::Text { title, .. }) => format!("text {title}"),
+            Some(Panel::Code { code, .. }) => format!("code {code}"),
+            Some(Panel::Calibration { width }) => format!("frame of {width}"),
+            Some(Panel::Help) => "help".to_owned(),
+            None => format!("{:?}", self.model.screen_state()),
+        }
+    }
+
+    /// Describes the model as the cashier would see it.
+    pub fn describe(&self) -> String {
+        let model = &self.model;
+        let mut lines = vec![self.describe_screen()];
+        if let Some(question) = &model.prompt {
+            lines.push(format!("{:?}: {}", question.missing, question.description));
+        }
+        let marked = model.current_line().map(|line| line.number);
+        for line in model.lines() {
+            let mark = if marked == Some(line.number) {
+                "> "
+            } else {
+                ""
+            };
+            lines.push(format!("{mark}{} {}", line.quantity, line.description));
+        }
+        for refused in &model.refused_scans {
+            lines.push(format!("not sold: {}", refused.code));
+        }
+        if let Some(due) = model.balance_due() {
+            lines.push(format!("due {due}"));
+        }
+        if let Some(receipt) = &model.receipt {
+            lines.push(format!("receipt {}, change {}", receipt.id, receipt.change));
+        }
+        if !model.entry.is_empty() {
+            lines.push(format!("typed {}", model.entry.text()));
+        }
+        if let Some(notice) = &model.notice {
+            lines.push(format!("{:?}: {}", notice.kind, notice.message));
+        }
+        if !model.queued_codes().is_empty() {
+            lines.push(format!("waiting {}", model.queued_codes().join(" ")));
+        }
+        for request in model.approvals() {
+            lines.push(format!(
+                "asked: {}, {} ({})",
+                request.command, request.summary, request.reason
+            ));
+        }
+        lines.join("\n") + "\n"
+    }
+}
+
+/// Returns the codes that were sold, in order.
+pub fn sold_codes(handle: &support::Handle) -> Vec<String> {
+    let state = handle.0.borrow();
+    let codes = state.executed.iter().filter_map(|command| match command {
+        Command::Scan { code, .. } => Some(code.clone()),
+        _ => None,
+    });
+    codes.collect()
+}
+
+/// Expands `{item}` to a barcode and `~` to a space.
+pub fn expand(token: &str) -> String {
+    let mut text = token.replace('~', " ");
+    while let (Some(from), Some(to)) = (text.find('{'), text.find('}')) {
+        let code = support::barcode(&text[from + 1..to]);
+        text.replace_range(from..=to, &code);
+    }
+    text
+}
+
+pub fn check_with(mut checkout: TestCheckout, script: &str, expected: &Expect) -> TestCheckout {
+    checkout.run(script);
+    expected.assert_eq(&checkout.describe());
+    checkout
+}
+
+/// Runs the script as a signed-in cashier and checks the resulting state.
+#[track_caller]
+pub fn check(script: &str, expected: Expect) -> TestCheckout {
+    check_with(TestCheckout::signed_in(), script, &expected)
+}
+
+/// Runs the script as a signed-in supervisor and checks the resulting state.
+#[track_caller]
+pub fn check_supervisor(script: &str, expected: Expect) -> TestCheckout {
+    check_with(TestCheckout::supervisor(), script, &expected)
+}

@@ -1,0 +1,267 @@
+//! Checks that a user can reach every lane command and query from the window, unless it is listed as
+//! API-only.
+
+use std::collections::BTreeMap;
+
+use api::Query;
+use sale::Command;
+use ui::commands::COMMANDS;
+
+use crate::harness::TestCheckout;
+
+/// The commands and queries that are available only through the API, each with the reason.
+const API_ONLY: &[(&str, &str)] = &[];
+
+/// The script that sends each command.
+const COMMAND_SCRIPTS: &[(&str, &str)] = &[
+    ("sign-in", ""),
+    ("sign-out", "!SignOut"),
+    ("open-cart", "!Reference PO-17 <Enter>"),
+    ("scan", "4011 <Enter>"),
+    ("sell", "{10016} <Enter> 4,00 <Enter>"),
+    ("set-quantity", "{10001} <Enter> 12 <F3>"),
+    ("void-line", "{10001} <Enter> <F4>"),
+    ("override-price", "{10001} <Enter> 2.50 <F6> <Enter>"),
+    ("confirm-age", "{10007} <Enter> 1 <Enter>"),
+    ("confirm-birth-date", "{10007} <Enter> 1980-02-29 <Enter>"),
+    ("set-customer", "<F5> eva <Enter>"),
+    ("unset-customer", "<F5> eva <Enter> !UnsetCustomer"),
+    ("tender-cash", "{10001} <Enter> <F12> <F12>"),
+    ("pay-account", "<F5> eva <Enter> !PayAccount 5 <Enter>"),
+    ("cancel-tender", "{10001} <Enter> 1 <F12> !CancelPayment"),
+    ("void-cart", "{10001} <Enter> !VoidSale 1 <Enter>"),
+    (
+        "approved",
+        "{10001} <Enter> 2.50 <F6> <Enter> 201 <Enter> 2222 <Enter>",
+    ),
+    ("override-tax", "{10001} <Enter> !Tax 1 <Enter> 1 <Enter>"),
+    ("note", "{10001} <Enter> !Note fragile <Enter>"),
+    ("suspend", "{10001} <Enter> <F7>"),
+    ("save-document", "{10001} <Enter> !SaveQuote <Enter>"),
+    ("resume", "{10001} <Enter> <F7> <F7>"),
+    ("take-over", "{10001} <Enter> <F7> !TakeOver <Enter>"),
+    (
+        "at-risk",
+        "@cut {10004} <Enter> SPRING:7 <Enter> <F12> <F12> 1 <Enter>",
+    ),
+    ("open-day", "!OpenDay"),
+    (
+        "confirm-date",
+        "!ConfirmDate 27.11.2026 <Enter> 9.30 <Enter>",
+    ),
+    ("close-day", "!CloseDay 1 <Enter>"),
+    ("close-store", "!CloseStore 1 <Enter>"),
+    ("open-drawer", "!OpenDrawer 100 <Enter>"),
+    ("assign-drawer", "!AssignDrawer 101 <Enter>"),
+    ("no-sale", "!NoSale <Enter>"),
+    ("cash-drop", "!CashDrop 50 <Enter>"),
+    ("pay-in", "!PayIn 5 <Enter> <Enter>"),
+    ("pay-out", "!PayOut 5 <Enter> <Enter>"),
+    (
+        "count-drawer",
+        "!CountDrawer 1 <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter> <Enter>",
+    ),
+    ("report-z", "!ReportZ 1 <Enter>"),
+    (
+        "return",
+        "{10001} <Enter> <F12> <F12> !LastReceipt <Enter> <Enter>",
+    ),
+    (
+        "return-unreceipted",
+        "!ReturnWithoutReceipt 4011 <Enter> <Enter> <Enter> 1 <Enter>",
+    ),
+    ("bottle-return", "!BottleReturn {10005} <Enter>"),
+    ("override-refund-method", "!RefundToOtherTender <Enter>"),
+    (
+        "void-receipt",
+        "{10001} <Enter> <F12> <F12> !VoidReceipt 1 <Enter>",
+    ),
+    ("tender", "{10001} <Enter> <F11>"),
+    ("void-tender", "{10001} <Enter> 1 <F12> !VoidLast"),
+    ("discount", "{10001} <Enter> 10% <F6> <Enter>"),
+    (
+        "void-discount",
+        "{10001} <Enter> 10% <F6> <Enter> !VoidLast",
+    ),
+    ("void-coupon", "{10004} <Enter> SPRING <Enter> !VoidLast"),
+    ("quote", "{10001} <Enter> !PriceForTender 1 <Enter>"),
+    ("reprice", "{10001} <Enter> !Reprice"),
+    (
+        "stock",
+        "!Stock {10001} <Enter> 1 <Enter> 12 <Enter> <Enter>",
+    ),
+    (
+        "create-customer",
+        "<F5> !NewCustomer Ada <Enter> <Enter> <Enter>",
+    ),
+    (
+        "edit-customer",
+        "<F5> eva <Enter> !EditCustomer <Enter> 555 <Enter> <Enter>",
+    ),
+    (
+        "merge-customers",
+        "<F5> eva <Enter> !MergeCustomer 17 <Enter> 1 <Enter>",
+    ),
+    (
+        "erase-customer",
+        "<F5> eva <Enter> !EraseCustomer 1 <Enter>",
+    ),
+    ("begin-training", "!Training"),
+    ("end-training", "!Training !Training"),
+    ("cancel-card", "{10001} <Enter> <F11> <Esc>"),
+    (
+        "defer-card",
+        "{10001} <Enter> <F11> !AbandonCardPayment 1 <Enter>",
+    ),
+];
+
+/// A coupon is scanned like an item, which sends the `scan` command instead.
+const SENT_AS_SCAN: &str = "coupon";
+
+/// The setup script: language, new store, store name, country, owner's name, PIN and initial items.
+pub const SETUP_SCRIPT: &str =
+    "1 <Enter> 1 <Enter> Corner <Enter> 5 <Enter> Ann <Enter> 1234 <Enter> 1 <Enter>";
+
+/// The script that sends each query.
+const QUERY_SCRIPTS: &[(&str, &str)] = &[
+    ("items", "milk"),
+    ("tiles", ""),
+    ("customers", "<F5> eva"),
+    ("customer", "<F5> eva <Enter>"),
+    ("purchases", "<F5> eva <Enter> !Purchases"),
+    ("receipt", "1-000001 <F8>"),
+    ("suspended-sales", "<F7>"),
+    ("open-sales", "!TakeOver"),
+    ("gift-card", "{10001} <Enter> !GiftCard G-1 <Enter>"),
+    ("price", "4011 <F10>"),
+    ("explain-price", "{10001} <Enter> !ExplainPrice"),
+    ("report-x", "!ReportX"),
+    ("exceptions", "!Exceptions"),
+    ("settle", "!Exceptions <Enter> 1 <Enter>"),
+    ("print", "{10001} <Enter> <F12> <F12> !Print"),
+    (
+        "email",
+        "{10001} <Enter> <F12> <F12> !Email ada@example.com <Enter>",
+    ),
+    ("redirect-print-jobs", "!RedirectPrinting"),
+    ("ask-approval", "{10001} <Enter> 2.50 <F6> <Enter>"),
+    (
+        "approve",
+        "{10001} <Enter> 2.50 <F6> <Enter> <Esc> !Approvals <Enter> 201 <Enter> 2222 <Enter>",
+    ),
+    (
+        "add-item",
+        "777 <Enter> !AddItem Honey <Enter> 4.50 <Enter> <Enter>",
+    ),
+    ("item-files", "!ImportItems"),
+    ("import-items", "!ImportItems <Enter>"),
+    ("invite", "!Invite"),
+    ("set-up", SETUP_SCRIPT),
+    (
+        "join",
+        "1 <Enter> 2 <Enter> 4F7K-2MPX <Enter> Lane~2 <Enter>",
+    ),
+    ("unlock", "!Lock 1234 <Enter>"),
+];
+
+#[test]
+fn every_command_and_query_is_reachable() {
+    let scripts: BTreeMap<&str, &str> = COMMAND_SCRIPTS
+        .iter()
+        .chain(QUERY_SCRIPTS)
+        .copied()
+        .collect();
+    let api_only: BTreeMap<&str, &str> = API_ONLY.iter().copied().collect();
+    let mut missing = Vec::new();
+    for name in Command::NAMES.iter().chain(&Query::NAMES) {
+        if api_only.contains_key(name) || *name == SENT_AS_SCAN {
+            continue;
+        }
+        let Some(script) = scripts.get(name) else {
+            missing.push(format!("{name}: no script"));
+            continue;
+        };
+        // Sign in with a role that may run the command, except that approvals must be requested by a cashier.
+        let needs_cashier = matches!(*name, "approved" | "ask-approval" | "approve" | "unlock");
+        let is_setup = matches!(*name, "set-up" | "join");
+        let mut checkout = if is_setup {
+            TestCheckout::first_run()
+        } else if needs_cashier {
+            TestCheckout::signed_in()
+        } else if matches!(*name, "exceptions" | "settle") {
+            TestCheckout::manager()
+        } else {
+            TestCheckout::supervisor()
+        };
+        checkout.run(script);
+        if !checkout.handle.0.borrow().received.contains(name) {
+            missing.push(format!(
+                "{name}: not sent by {script}: {}",
+                checkout.describe()
+            ));
+        }
+    }
+    assert!(missing.is_empty(), "{}", missing.join("\n"));
+}
+
+#[test]
+fn the_command_table_lists_exactly_the_lane_commands_and_queries() {
+    let known: Vec<&str> = Command::NAMES
+        .iter()
+        .chain(&Query::NAMES)
+        .copied()
+        .collect();
+    for row in COMMANDS {
+        for name in row.sends {
+            assert!(
+                known.contains(name),
+                "{:?} sends {name}, which does not exist",
+                row.action
+            );
+        }
+    }
+    let sent: Vec<&str> = COMMANDS.iter().flat_map(|row| row.sends).copied().collect();
+    for name in known {
+        assert!(
+            sent.contains(&name),
+            "no row of the command table sends {name}"
+        );
+    }
+}
+
+/// The most common cashier tasks. Each has a setup script, the steps, the command that they must send, and
+/// the maximum number of keystrokes. Actions are triggered by their keys in the command table, and scanner
+/// input is not counted.
+#[rustfmt::skip]
+const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
+    ("{10001} <Enter>", "!Total !Total", "tender-cash", 2),
+    ("{10001} <Enter>", "!Card", "tender", 1),
+    ("{10001} <Enter>", "!VoidLine", "void-line", 1),
+    ("{10001} <Enter>", "12 !Quantity", "set-quantity", 3),
+    ("", "4011 !Submit", "scan", 5),
+    ("{10001} <Enter>", "!SuspendOrResume !SuspendOrResume", "resume", 2),
+    // The receipt and the returned item have already been scanned.
+    ("{10001} <Enter> {10002} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "!Submit !Submit", "return", 2),
+    // A supervisor's badge would then approve the override.
+    ("{10001} <Enter>", "2.50 !Price !Submit", "ask-approval", 6),
+    ("{10001} <Enter>", "!Customer eva !Submit", "set-customer", 5),
+    ("", "4011 !PriceCheck", "price", 5),
+];
+
+#[test]
+fn common_tasks_take_few_keystrokes() {
+    for (before, steps, command, max_keystrokes) in KEYSTROKE_BUDGETS {
+        let mut checkout = TestCheckout::signed_in();
+        checkout.run(before);
+        checkout.keystrokes = 0;
+        checkout.handle.0.borrow_mut().received.clear();
+        checkout.run(steps);
+        assert!(
+            checkout.keystrokes <= *max_keystrokes,
+            "{command}: {} keys",
+            checkout.keystrokes
+        );
+        let is_reached = checkout.handle.0.borrow().received.contains(command);
+        assert!(is_reached, "{command}: {}", checkout.describe());
+    }
+}

@@ -1,0 +1,74 @@
+//! Tests for a cashier who is faster than the lane or presses a key too many times.
+
+use ui::message::{Message, VoidTarget};
+
+use crate::harness::TestCheckout;
+
+/// Each case is a script that a supervisor enters and text that the resulting state must contain.
+#[rustfmt::skip]
+const CASES: &[(&str, &str)] = &[
+    ("@hold {10001} <Enter> <F3> 3 <Enter> @release", "> 3 Whole wheat"),
+    ("@hold {10001} <Enter> <F12> 20 <Enter> @release", "change 17.15"),
+    ("{10001} <Enter> @hold 777 <Enter> 3 <F3> <F4> @release", "> 1 Whole wheat"),
+    ("{10001} <Enter> @hold 20 <F12> 6* @release {10002} <Enter>", "> 6 Milk"),
+    ("{10001} <Enter> <F6> <Enter> 10% <Enter> <Enter>", "due 2.57"),
+    ("{10001} <Enter> 2 <F6> <Enter> <F4> <F4>", "Enter it again"),
+    ("{10001} <Enter> <F12> <F12> <F8> 1-000001 <Enter>", "receipt 1-000001, back"),
+    ("!CountDrawer 12.50 <Enter>", "$100.00"),
+    ("{10001} <Enter> <F12> <F12> 1-000001 <F8> {10002} <Enter>", "receipt 1-000001, back"),
+];
+
+#[test]
+fn keys_behave_the_same_regardless_of_timing() {
+    for (script, expected) in CASES {
+        let mut checkout = TestCheckout::supervisor();
+        checkout.run(script);
+        assert!(
+            checkout.describe().contains(expected),
+            "{script}: {}",
+            checkout.describe()
+        );
+    }
+}
+
+#[test]
+fn a_card_payment_can_be_canceled_while_scans_are_queued() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> <F11> {10002} <Enter> <Esc>");
+    assert!(checkout.handle.0.borrow().received.contains(&"cancel-card"));
+}
+
+#[test]
+fn voiding_another_line_does_not_restore_the_first() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> {10002} <Enter> <F4>");
+    checkout.dispatch(Message::SelectLine(1));
+    checkout.run("<F4>");
+    assert!(checkout.model.lines().is_empty(), "{}", checkout.describe());
+}
+
+#[test]
+fn a_touched_row_keeps_the_typed_quantity() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("3*cola");
+    checkout.dispatch(Message::Pick(0));
+    assert!(
+        checkout.describe().contains("> 3 Cola"),
+        "{}",
+        checkout.describe()
+    );
+}
+
+#[test]
+fn a_double_tap_voids_only_one_tender() {
+    let mut checkout = TestCheckout::signed_in();
+    checkout.run("{10001} <Enter> 1 <F12> 0.50 <F12> @hold");
+    checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
+    checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
+    checkout.run("@release");
+    assert!(
+        checkout.describe().contains("due 2.35"),
+        "{}",
+        checkout.describe()
+    );
+}
