@@ -344,9 +344,10 @@ impl RaftLogStorage<Types> for LogStore {
         {
             let mut log = self.log();
             for entry in entries {
-                let bytes = match failpoints::every(7, "log-entry-without-payload") {
-                    true => encode(&LogEntry::new_blank(entry.log_id())),
-                    false => encode(&entry),
+                let bytes = if failpoints::every(7, "log-entry-without-payload") {
+                    encode(&LogEntry::new_blank(entry.log_id()))
+                } else {
+                    encode(&entry)
                 };
                 log.last = Some(entry.log_id());
                 log.recent.push(entry, bytes.len());

@@ -44,9 +44,10 @@ pub fn generate(file: &str) {
 /// Returns the Rust module and item name for a message id. A single-word id has no module.
 pub fn path(id: &str, has_arguments: bool) -> (&str, String) {
     let (family, name) = id.split_once('-').unwrap_or(("", id));
-    match has_arguments {
-        true => (family, name.split('-').map(capitalize).collect()),
-        false => (family, name.replace('-', "_").to_uppercase()),
+    if has_arguments {
+        (family, name.split('-').map(capitalize).collect())
+    } else {
+        (family, name.replace('-', "_").to_uppercase())
     }
 }
 
@@ -97,9 +98,10 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
     let (mut fields, mut values, mut noted) = (String::new(), String::new(), String::new());
     for (index, argument) in message.arguments.iter().enumerate() {
         let kind = format!("T{index}");
-        let (bound, value) = match message.numbers.contains(argument) {
-            true => ("Into<::i18n::Number>", "number"),
-            false => ("::std::fmt::Display", "text"),
+        let (bound, value) = if message.numbers.contains(argument) {
+            ("Into<::i18n::Number>", "number")
+        } else {
+            ("::std::fmt::Display", "text")
         };
         let _ = write!(fields, "pub {argument}: {kind}, ");
         let _ = write!(values, "({argument:?}, ::i18n::{value}(self.{argument})), ");

@@ -20,10 +20,7 @@ impl Report {
 
     /// Creates the report of a check, which exits with a failure unless `passed` is true.
     pub fn from_check(passed: bool, text: String, json: Value) -> Report {
-        let exit = match passed {
-            true => Exit::Done,
-            false => Exit::Failed,
-        };
+        let exit = if passed { Exit::Done } else { Exit::Failed };
         Report { text, json, exit }
     }
 }

@@ -12,7 +12,10 @@ use anyhow::{Context as _, ensure};
 use catalog::{Customer, Record};
 use futures::future::join_all;
 use ledger::{ExceptionKind, StoreView};
-use sale::{Command, PaymentMethod, Pin, Receipt, Tender};
+use model::{
+    Command, CustomerCommand, ItemCommand, PaymentMethod, Pin, Receipt, SaleEvent, SessionCommand,
+    Tender, TenderCommand,
+};
 use tokio::time::{Instant, sleep};
 use wire::{HqPublish, HqRecord};
 
@@ -31,7 +34,7 @@ const PAUSE_MS: (u64, u64) = (500, 12_000);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Longer than a store takes to notice that head office is back.
 const QUIET_PERIOD: Duration = Duration::from_secs(35);
-const CASH: Command = Command::TenderCash { amount: None };
+const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
 
 pub struct TwoStores {
     stores: [Arc<Store>; 2],
@@ -40,16 +43,16 @@ pub struct TwoStores {
 }
 
 fn scan(code: &str, quantity: &str) -> Command {
-    Command::Scan {
+    Command::Item(ItemCommand::Scan {
         code: code.to_owned(),
         quantity: Some(quantity.to_owned()),
-    }
+    })
 }
 
 fn customer() -> Command {
-    Command::SetCustomer {
+    Command::Customer(CustomerCommand::SetCustomer {
         customer: CUSTOMER.into(),
-    }
+    })
 }
 
 impl TwoStores {
@@ -101,10 +104,10 @@ impl TwoStores {
     /// Runs the commands at a lane and records any receipts. Anything that the lane refuses or loses is paid
     /// in cash.
     async fn serve(&self, slot: &LaneSlot, commands: &[Command]) {
-        let sign_in = Command::SignIn {
+        let sign_in = Command::Session(SessionCommand::SignIn {
             employee: fixtures::MANAGER.into(),
             pin: Pin(fixtures::PIN.to_owned()),
-        };
+        });
         let Some(process) = slot.process() else {
             return;
         };
@@ -112,7 +115,7 @@ impl TwoStores {
         for command in [&sign_in, &CASH].into_iter().chain(commands) {
             let printed = match process.command(command.clone()).await {
                 Some(Ok(done)) => done.events.into_iter().find_map(|event| match event {
-                    sale::Event::Completed { receipt, .. } => Some(receipt),
+                    model::Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
                     _ => None,
                 }),
                 // A killed process may have completed a receipt without responding.
@@ -127,7 +130,7 @@ impl TwoStores {
 
     /// Makes a sale that is too small to earn a point and pays for it with `with`.
     async fn spend(&self, slot: &LaneSlot, with: PaymentMethod) {
-        let tender = Command::Tender { with, amount: None };
+        let tender = Command::Tender(TenderCommand::Tender { with, amount: None });
         self.serve(slot, &[scan("BANANAS", "0.5"), customer(), tender, CASH])
             .await;
     }

@@ -12,8 +12,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::ItemId;
 use ledger::{Head, LaneId, Seq};
+use model::{Cart, PaymentMethod};
 use money::Quantity;
-use sale::{Cart, PaymentMethod};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
@@ -165,9 +165,10 @@ impl Customers {
     /// Removes a random waiting ticket from the pool.
     pub fn take_ticket(&self, rng: &mut SimRng) -> Option<SimTicket> {
         let tickets = &mut self.lock().tickets;
-        match tickets.is_empty() {
-            true => None,
-            false => Some(tickets.swap_remove(rng.index(tickets.len()))),
+        if tickets.is_empty() {
+            None
+        } else {
+            Some(tickets.swap_remove(rng.index(tickets.len())))
         }
     }
 

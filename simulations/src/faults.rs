@@ -16,8 +16,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ledger::{Outcome, Proposal, Seq, StoreView};
+use model::Command as SaleCommand;
+use model::{DrawerCommand, LineCommand};
 use providers::PeerId;
-use sale::Command as SaleCommand;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::checks::{ChangeResponse, Check, PriceProposal, healthy_lanes};
@@ -218,9 +219,10 @@ impl FaultDriver {
             }
             FaultTarget::Any => {
                 let mut running = self.store.running();
-                match running.is_empty() {
-                    true => None,
-                    false => Some(running.swap_remove(self.rng.index(running.len()))),
+                if running.is_empty() {
+                    None
+                } else {
+                    Some(running.swap_remove(self.rng.index(running.len())))
                 }
             }
         }
@@ -338,12 +340,11 @@ impl FaultDriver {
     /// Kills a process at a random disk operation or await point.
     async fn crash_midway(&mut self, slot: &Arc<LaneSlot>, run: u32, end: Instant) {
         let fault_id = self.record_start(&[slot], Vec::new());
-        match self.rng.chance(500) {
-            true => slot.die_after_operations(self.rng.between(1, OPERATIONS_MAX)),
-            false => {
-                let polls = self.rng.between(1, POLLS_MAX);
-                self.store.kill_after_polls(slot, polls);
-            }
+        if self.rng.chance(500) {
+            slot.die_after_operations(self.rng.between(1, OPERATIONS_MAX))
+        } else {
+            let polls = self.rng.between(1, POLLS_MAX);
+            self.store.kill_after_polls(slot, polls);
         }
         sleep_until(end).await;
         // An idle process may not have reached the countdown, so kill it now.
@@ -447,11 +448,11 @@ impl FaultDriver {
     async fn journal_fact(&self, process: &SimProcess) -> Option<Seq> {
         let words = || "failover".to_owned();
         let steps = [
-            SaleCommand::NoSale { reason: words() },
-            SaleCommand::Note {
+            SaleCommand::Drawer(DrawerCommand::NoSale { reason: words() }),
+            SaleCommand::Line(LineCommand::Note {
                 line: None,
                 text: words(),
-            },
+            }),
         ];
         for step in steps {
             if let Some(Ok(done)) = process.command(step).await {

@@ -7,8 +7,8 @@ use catalog::{
     ItemCode, ItemId, OfflinePolicy, OfflineRule, Permission, PointsValue, Record, RecordKind,
     ResourceKind, Role, SellingOptions, Settings, TaxCategory,
 };
+use model::{Command, ItemCommand, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
-use sale::Command;
 
 use crate::random::SimRng;
 use crate::scenario::Scenario;
@@ -213,9 +213,10 @@ fn item(id: &str, cents: i64, tax: &str) -> Item {
         description: id.to_lowercase(),
         department: "all".into(),
         brand: None,
-        sold_by: match id == WEIGHED {
-            true => Unit::Kilogram,
-            false => Unit::Each,
+        sold_by: if id == WEIGHED {
+            Unit::Kilogram
+        } else {
+            Unit::Each
         },
         price: Money::from_minor(cents, CURRENCY),
         earlier_prices: Vec::new(),
@@ -251,12 +252,13 @@ fn employee(id: &str, name: &str, role: Role) -> Record {
 
 /// Returns the store settings. Supervisors may void abandoned sales.
 fn settings(scenario: &Scenario) -> Settings {
-    let rules = match scenario.allows_offline_risk {
-        true => BTreeMap::from([(ResourceKind::Offer, OfflineRule::Accept)]),
-        false => BTreeMap::from(
+    let rules = if scenario.allows_offline_risk {
+        BTreeMap::from([(ResourceKind::Offer, OfflineRule::Accept)])
+    } else {
+        BTreeMap::from(
             [ResourceKind::CustomerLimit, ResourceKind::Voucher]
                 .map(|kind| (kind, OfflineRule::Refuse)),
-        ),
+        )
     };
     Settings {
         offline: Box::new(OfflinePolicy {
@@ -368,26 +370,26 @@ pub fn pick(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<String>) {
 }
 
 pub fn gift_card_sale(number: &str) -> Command {
-    Command::Sell {
+    Command::Item(ItemCommand::Sell {
         code: GIFT_CARD.to_owned(),
         quantity: None,
         price: None,
         serial: Some(number.to_owned()),
         chosen: Vec::new(),
         lot: None,
-    }
+    })
 }
 
 /// Returns a command that returns the whole first line of a receipt.
 pub fn whole_return(receipt: &str) -> Command {
-    Command::Return {
+    Command::Return(ReturnCommand::Return {
         receipt: receipt.to_owned(),
         line: 1,
         quantity: None,
         reason: "broken".to_owned(),
         restock: false,
         serial: None,
-    }
+    })
 }
 
 #[cfg(test)]

@@ -110,9 +110,10 @@ fn print(outcome: &Value) {
     }
     let (by, also) = catching_checks(caught);
     let of = format!("{}/{}", caught["seeds"], outcome["seeds_max"]);
-    let also = match also.is_empty() {
-        true => String::new(),
-        false => format!(", also by {}", also.join(" ")),
+    let also = if also.is_empty() {
+        String::new()
+    } else {
+        format!(", also by {}", also.join(" "))
     };
     println!(
         "{name:<36} {scenario:<16} {of:>5}  {by:<20} {}{also}",

@@ -9,7 +9,7 @@ use catalog::Language;
 use devices::{Document, SoftwareSigner};
 use futures::future::BoxFuture;
 use lane::{PrintFailure, PrintProgress, ReceiptPrinter, SignRequest, Signer};
-use sale::Receipt;
+use model::Receipt;
 use tokio::time::sleep;
 
 use crate::checks::Check;
@@ -93,9 +93,10 @@ impl ReceiptPrinter for SimPeripherals {
         }
         inner.printed.insert(text);
         let takes = Duration::from_millis(inner.rng.between(PRINT_MS.0, PRINT_MS.1));
-        let answer = match inner.rng.chance(LOST_RESPONSE_PERMILLE) {
-            true => failed("no response", PrintProgress::Unknown),
-            false => Ok(None),
+        let answer = if inner.rng.chance(LOST_RESPONSE_PERMILLE) {
+            failed("no response", PrintProgress::Unknown)
+        } else {
+            Ok(None)
         };
         Box::pin(async move {
             sleep(takes).await;
@@ -134,9 +135,10 @@ impl Signer for SimPeripherals {
             );
         }
         let takes = Duration::from_millis(inner.rng.between(SIGN_MS.0, SIGN_MS.1));
-        let answer = match inner.rng.chance(LOST_RESPONSE_PERMILLE) {
-            true => Err("no response".to_owned()),
-            false => Ok(self.key.sign(&text)),
+        let answer = if inner.rng.chance(LOST_RESPONSE_PERMILLE) {
+            Err("no response".to_owned())
+        } else {
+            Ok(self.key.sign(&text))
         };
         Box::pin(async move {
             sleep(takes).await;

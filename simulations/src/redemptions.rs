@@ -6,7 +6,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::CustomerId;
-use sale::Receipt;
+use model::Receipt;
 
 use crate::customers::{Customers, JournalEnds, JournalPosition, ReturnSource};
 use crate::fixtures::{LIMITS, Limit};

@@ -15,11 +15,12 @@ use ledger::{
     CLUSTER_VERSION, Entry, EntryBody, Fact, Grant, Head, Hlc, LaneId, MemoryTables, Outcome,
     Proposal, ShareRequest, StoreId, StoreView, Table, Tables, Wallet, apply,
 };
-use promotions::{CompiledBook, PromotionFile};
-use sale::{
-    Command, Context, DecideError, Event, LocalTime, Lookups, Need, PaymentMethod, Pin, Receipt,
-    Register, Reservations, Tender, decide, evolve,
+use model::{
+    CartCommand, CartEvent, Command, CustomerCommand, Event, ItemCommand, LocalTime, PaymentMethod,
+    Pin, Receipt, Register, SaleEvent, SessionCommand, Tender, TenderCommand,
 };
+use promotions::{CompiledBook, PromotionFile};
+use sale::{Context, DecideError, Lookups, Need, Reservations, decide, evolve};
 
 use crate::random::SimRng;
 use crate::{fixtures, scenario};
@@ -97,16 +98,16 @@ pub struct ReducedStore {
 }
 
 fn scan(code: &str, count: u32) -> Command {
-    Command::Scan {
+    Command::Item(ItemCommand::Scan {
         code: code.to_owned(),
         quantity: Some(count.to_string()),
-    }
+    })
 }
 
 fn cash(amount: Option<&str>) -> Command {
-    Command::TenderCash {
+    Command::Tender(TenderCommand::TenderCash {
         amount: amount.map(str::to_owned),
-    }
+    })
 }
 
 fn id(lane: usize) -> LaneId {
@@ -138,7 +139,7 @@ impl Contest {
     }
 
     fn commands(self, lane: usize) -> Vec<Command> {
-        let tender = |with| Command::Tender { with, amount: None };
+        let tender = |with| Command::Tender(TenderCommand::Tender { with, amount: None });
         match self {
             Contest::GiftCard => vec![
                 scan("EGGS", 3 + lane as u32),
@@ -149,22 +150,22 @@ impl Contest {
             ],
             // The sale is too small to earn a point.
             Contest::Points | Contest::TwoStores => vec![
-                Command::SetCustomer {
+                Command::Customer(CustomerCommand::SetCustomer {
                     customer: fixtures::CUSTOMERS[0].into(),
-                },
-                Command::Scan {
+                }),
+                Command::Item(ItemCommand::Scan {
                     code: "BANANAS".to_owned(),
                     quantity: Some("0.5".to_owned()),
-                },
+                }),
                 tender(PaymentMethod::Points),
                 cash(None),
             ],
             Contest::Refund => vec![fixtures::whole_return("1-000001"), cash(None)],
             Contest::TakeOver => vec![
-                Command::TakeOver {
+                Command::Cart(CartCommand::TakeOver {
                     lane: 1,
                     cart: None,
-                },
+                }),
                 cash(None),
             ],
             Contest::Doorbuster => vec![scan("TOWELS", 1 + lane as u32 % 6), cash(None)],
@@ -229,9 +230,9 @@ impl Contest {
         for lane in 0..=lanes {
             store.admit(lane);
         }
-        let customer = Command::SetCustomer {
+        let customer = Command::Customer(CustomerCommand::SetCustomer {
             customer: fixtures::CUSTOMERS[0].into(),
-        };
+        });
         for command in [
             scan("EGGS", 5),
             customer,
@@ -278,10 +279,10 @@ impl ReducedStore {
             now_ms: 0,
             step: 0,
         }));
-        let sign_in = Command::SignIn {
+        let sign_in = Command::Session(SessionCommand::SignIn {
             employee: fixtures::MANAGER.into(),
             pin: Pin(fixtures::PIN.to_owned()),
-        };
+        });
         self.command(lane, &sign_in, false, None)
             .expect("the manager can sign in");
     }
@@ -353,8 +354,10 @@ impl ReducedStore {
             let till = self.till(lane);
             evolve(&mut till.register, &event);
             match &event {
-                Event::ReservationsHeld { drawn, .. } => till.wallet.spend(drawn, till.now_ms),
-                Event::Completed { receipt, .. } => {
+                Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) => {
+                    till.wallet.spend(drawn, till.now_ms)
+                }
+                Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                     self.paid_out += self.contest.paid_out_by(receipt)
                 }
                 _ => {}
@@ -416,10 +419,10 @@ impl ReducedStore {
             Move::Leave(lane) if self.tills[lane].step == 0 => {}
             Move::Leave(lane) => {
                 for command in [
-                    Command::CancelTender,
-                    Command::VoidCart {
+                    Command::Tender(TenderCommand::CancelTender),
+                    Command::Cart(CartCommand::VoidCart {
                         reason: "left".to_owned(),
-                    },
+                    }),
                 ] {
                     // Payment may not have begun.
                     drop(self.command(lane, &command, false, None));
@@ -567,15 +570,16 @@ impl ReducedStore {
         let view = StoreView::new(self.store.as_ref());
         let totals = view.reservation_totals().expect(IN_MEMORY);
         let exceptions = view.exception_list().expect(IN_MEMORY);
-        match self.paid_out == supply
+        if self.paid_out == supply
             && exceptions.is_empty()
             && totals.values().all(ledger::ReservationTotals::is_balanced)
         {
-            true => Ok(()),
-            false => Err(format!(
+            Ok(())
+        } else {
+            Err(format!(
                 "{} of {supply} were paid out; {totals:?}; {exceptions:?}",
                 self.paid_out
-            )),
+            ))
         }
     }
 

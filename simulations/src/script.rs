@@ -83,9 +83,10 @@ pub async fn play(store: Arc<Store>, mut rng: SimRng) {
                 "{} succeeded at {got} of lanes {:?}",
                 part.resource, part.lanes
             );
-            match part.successes.is_none_or(|gets| gets == got) {
-                true => store.timeline.note("customer", label),
-                false => store.timeline.violation(Check::Expected, "customer", label),
+            if part.successes.is_none_or(|gets| gets == got) {
+                store.timeline.note("customer", label)
+            } else {
+                store.timeline.violation(Check::Expected, "customer", label)
             }
         });
     }

@@ -368,9 +368,10 @@ impl Run {
         let accepted = self.scenario.expect.overpaid_max;
         for overpaid in overpaid {
             let message = format!("{overpaid}");
-            match sum > accepted {
-                true => (self.timeline).violation(Check::NeverOverspent, "store", message),
-                false => self.timeline.note("store", message),
+            if sum > accepted {
+                (self.timeline).violation(Check::NeverOverspent, "store", message)
+            } else {
+                self.timeline.note("store", message)
             }
         }
     }

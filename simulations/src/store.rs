@@ -19,8 +19,8 @@ use lane::{
     CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, join, reset_for_rejoin,
 };
 use ledger::{LaneId, Outcome, Proposal, Seq, StoreId};
+use model::Receipt;
 use providers::{Discovery, PeerId, Providers, SharedDisk};
-use sale::Receipt;
 use sync::HqLink;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
@@ -631,9 +631,10 @@ impl Store {
     /// for lanes installed before the first release.
     fn supported_version(&self, slot: &LaneSlot) -> u16 {
         let was_started = std::mem::replace(&mut slot.state().was_started, true);
-        match self.scenario.starts_on_old_release && !was_started {
-            true => ledger::CLUSTER_VERSION - 1,
-            false => ledger::CLUSTER_VERSION,
+        if self.scenario.starts_on_old_release && !was_started {
+            ledger::CLUSTER_VERSION - 1
+        } else {
+            ledger::CLUSTER_VERSION
         }
     }
 

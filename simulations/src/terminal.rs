@@ -8,7 +8,7 @@ use std::time::Duration;
 use devices::nexo::TerminalPreferences;
 use futures::future::{BoxFuture, ready};
 use lane::{CardTerminal, DeliveryState};
-use sale::{
+use model::{
     CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction, OfflineCardPayment,
 };
 use tokio::time::sleep;
@@ -76,11 +76,12 @@ impl SimTerminal {
         let is_lost = rng.chance(LOST_PERMILLE);
         Box::pin(async move {
             sleep(takes).await;
-            match is_lost {
-                true => CardResponse::Unknown {
+            if is_lost {
+                CardResponse::Unknown {
                     reason: "the connection to the terminal was lost".to_owned(),
-                },
-                false => answer,
+                }
+            } else {
+                answer
             }
         })
     }

@@ -284,7 +284,7 @@ impl Timeline {
         }
     }
 
-    pub fn record_sale(&self, lane: &str, receipt: &sale::Receipt, place: JournalPosition) {
+    pub fn record_sale(&self, lane: &str, receipt: &model::Receipt, place: JournalPosition) {
         let at_ms = self.elapsed_ms();
         let mark = SaleMark {
             at_ms,

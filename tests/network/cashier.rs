@@ -4,7 +4,7 @@
 use std::time::Instant;
 
 use api::{CommandOutput, CommandRequest, LaneProblem, Mode};
-use sale::{Event, Receipt, Refusal, Register};
+use model::{Event, Receipt, Refusal, Register, SaleEvent};
 use serde_json::Value;
 use testkit::syntax::command;
 
@@ -71,7 +71,7 @@ impl Lane {
             .await
             .into_iter()
             .find_map(|event| match event {
-                Event::Completed { receipt, .. } => Some(*receipt),
+                Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
                 _ => None,
             });
         receipt.expect("a receipt")

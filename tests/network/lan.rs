@@ -32,9 +32,10 @@ fn run(program: &str, arguments: &[&str]) -> Result<String, String> {
         .map_err(|error| format!("{program}: {error}"))?;
     let Output { status, .. } = output;
     let stderr = String::from_utf8_lossy(&output.stderr);
-    match status.success() {
-        true => Ok(String::from_utf8_lossy(&output.stdout).into_owned()),
-        false => Err(format!("{program} {}: {stderr}", arguments.join(" "))),
+    if status.success() {
+        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    } else {
+        Err(format!("{program} {}: {stderr}", arguments.join(" ")))
     }
 }
 

@@ -2,7 +2,7 @@
 //! started.
 
 use futures::future::join_all;
-use sale::{Event, Refusal};
+use model::{Event, Refusal, SaleEvent};
 
 use crate::cashier::{NO_EXCEPTIONS, count_exceptions};
 use crate::store::{Lane, Store, runtime};
@@ -29,7 +29,7 @@ async fn limited_resources(lane: &Lane) -> Vec<(String, String)> {
     let receipt = lane.complete_sale("scan kettle / cash").await.id;
     lane.complete_sale("scan kettle x 11 / customer 500002 / cash")
         .await;
-    let Some(Event::Suspended { ticket, .. }) = lane
+    let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = lane
         .run_commands("scan kettle x 2 / cash 9.60 / suspend")
         .await
         .pop()
@@ -243,7 +243,7 @@ fn ordered_and_serialized_items_are_sold_once() {
         let Some(store) = store().await else { return };
         let (one, other) = (&store.lanes[0], &store.lanes[1]);
         one.import("items", "item_id,stock\nkettle,3\n").await;
-        let Some(Event::Suspended { ticket, .. }) = one
+        let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = one
             .run_commands("scan kettle x 2 / customer 500002 / keep order")
             .await
             .pop()

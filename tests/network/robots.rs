@@ -7,7 +7,7 @@ use api::{CommandOutput, CommandRequest};
 use catalog::{EmployeeId, Role};
 use demo::sample;
 use lane_http::LaneClient;
-use sale::{Command, Event, Pin};
+use model::{Command, Event, ItemCommand, Pin, SaleEvent, SessionCommand, TenderCommand};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -130,9 +130,11 @@ async fn sell_until_stopped(
             robot.command(scan(code)).await;
             tokio::time::sleep(pause).await;
         }
-        let paid = robot.command(Command::TenderCash { amount: None }).await;
+        let paid = robot
+            .command(Command::Tender(TenderCommand::TenderCash { amount: None }))
+            .await;
         for event in paid.events {
-            if let Event::Completed { receipt, .. } = event {
+            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                 lock(&robot.log).receipts.push(receipt.id);
             }
         }
@@ -152,10 +154,10 @@ impl RobotSession {
         let person = person.expect("the sample store has a supervisor");
         let view = self.client.view().await.expect("the lane answers");
         if view.register.cashier.is_none() {
-            self.command(Command::SignIn {
+            self.command(Command::Session(SessionCommand::SignIn {
                 employee: EmployeeId(person.number.clone()),
                 pin: Pin(person.pin.clone()),
-            })
+            }))
             .await;
         }
     }
@@ -174,10 +176,10 @@ impl RobotSession {
 }
 
 fn scan(code: &str) -> Command {
-    Command::Scan {
+    Command::Item(ItemCommand::Scan {
         code: code.to_owned(),
         quantity: None,
-    }
+    })
 }
 
 /// Returns sample items that can be scanned without a prompt.

@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use devices::nexo::{PaymentBehavior, Simulator};
-use sale::{Refusal, Tender};
+use model::{Refusal, Tender};
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::cashier::NO_EXCEPTIONS;

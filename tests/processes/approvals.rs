@@ -3,7 +3,7 @@
 use api::{CommandOutput, LaneProblem};
 use catalog::{EmployeeId, Role};
 use demo::sample;
-use sale::{ApprovalRequest, Command, Event, Pin, Refusal};
+use model::{ApprovalRequest, Command, Event, LineCommand, Pin, Refusal, SessionEvent};
 
 use crate::common::{Lane, Store, path_str, plain_items, run, runtime};
 
@@ -17,11 +17,11 @@ fn person(role: Role) -> (EmployeeId, Pin) {
 
 /// Has a cashier request approval for a price override.
 async fn request_approval(lane: &Lane, line: u32) -> ApprovalRequest {
-    let command = Command::OverridePrice {
+    let command = Command::Line(LineCommand::OverridePrice {
         line,
         unit_price: "0.50".to_owned(),
         reason: "the shelf label says so".to_owned(),
-    };
+    });
     let request = lane.client.request_approval(&command, "").await;
     request
         .expect("the lane answers")
@@ -83,7 +83,10 @@ fn a_supervisor_approves_from_another_lane() {
         let done = done.expect("the command succeeds");
         assert!(matches!(
             &done.events[..],
-            [Event::ApprovedRemotely { lane: 1, .. }]
+            [Event::Session(SessionEvent::ApprovedRemotely {
+                lane: 1,
+                ..
+            })]
         ));
         assert_eq!(price(requester, 1).await, 50);
         for lane in [requester, other, idle] {

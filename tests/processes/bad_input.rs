@@ -12,7 +12,7 @@ use crate::common::{
 use api::LaneProblem;
 use catalog::EmployeeId;
 use demo::sample;
-use sale::Pin;
+use model::{Pin, SessionCommand};
 
 fn stderr_of(output: &std::process::Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
@@ -141,9 +141,11 @@ fn the_pin_lockout_survives_a_restart() {
         let mut store = Store::start(1, false).await;
         let lane = &mut store.lanes[0];
         let people = sample::people();
-        let sign_in = |pin: &str| sale::Command::SignIn {
-            employee: EmployeeId(people[0].number.clone()),
-            pin: Pin(pin.to_owned()),
+        let sign_in = |pin: &str| {
+            model::Command::Session(SessionCommand::SignIn {
+                employee: EmployeeId(people[0].number.clone()),
+                pin: Pin(pin.to_owned()),
+            })
         };
         let is_locked_out = |response: Result<api::CommandOutput, LaneProblem>| match response {
             Err(LaneProblem::Refused { message, .. }) => message.contains("Try again in"),

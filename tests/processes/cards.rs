@@ -5,17 +5,19 @@ use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
-use sale::{Command, Event, PaymentMethod, Receipt, Tender};
+use model::{
+    CardEvent, Command, Event, ItemCommand, PaymentMethod, Receipt, Tender, TenderCommand,
+};
 
 use crate::common::{Lane, Store, TIMEOUT, lanemesh, plain_items, runtime};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 fn with_card() -> Command {
-    Command::Tender {
+    Command::Tender(TenderCommand::Tender {
         with: PaymentMethod::Card { tip: None },
         amount: None,
-    }
+    })
 }
 
 /// Starts a terminal that applies `behaviors` to successive payments, and approves all later ones.
@@ -45,14 +47,14 @@ async fn start_with_terminal(lane: &mut Lane, address: &str) {
 
 /// Rings up enough to reach the sample store's minimum card payment.
 async fn scan_for_a_card(lane: &Lane) {
-    lane.execute(Command::Scan {
+    lane.execute(Command::Item(ItemCommand::Scan {
         code: plain_items(1).remove(0),
         quantity: Some("5".to_owned()),
-    })
+    }))
     .await;
 }
 
-async fn register(lane: &Lane) -> sale::Register {
+async fn register(lane: &Lane) -> model::Register {
     let view = lane.client.json("/v1/view").await.expect("a view");
     serde_json::from_value(view["register"].clone()).expect("a register")
 }
@@ -146,7 +148,8 @@ fn a_card_is_charged_once_despite_failures() {
         let lane = &mut store.lanes[0];
         scan_for_a_card(lane).await;
         let requested = lane.execute(with_card()).await;
-        let is_request = |event: &Event| matches!(event, Event::CardRequested { .. });
+        let is_request =
+            |event: &Event| matches!(event, Event::Card(CardEvent::CardRequested { .. }));
         assert!(requested.events.iter().any(is_request), "{requested:?}");
         let started = Instant::now();
         while register(lane).await.cards.in_flight.is_some() {
@@ -268,7 +271,7 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
             }
             for _ in 0..5 {
                 let (with, amount) = (PaymentMethod::Card { tip: None }, Some("6.00".to_owned()));
-                lane.execute(Command::Tender { with, amount }).await;
+                lane.execute(Command::Tender(TenderCommand::Tender { with, amount })).await;
                 let started = Instant::now();
                 while register(lane).await.cards.in_flight.is_some() {
                     assert!(started.elapsed() < TIMEOUT, "the terminal answers");
@@ -282,7 +285,7 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
         };
         assert!(accepts_card(&store.lanes[0]).await);
         assert!(!accepts_card(&store.lanes[1]).await, "an open sale holds the first 6.00");
-        store.lanes[0].execute(Command::TenderCash { amount: None }).await;
+        store.lanes[0].execute(Command::Tender(TenderCommand::TenderCash { amount: None })).await;
         assert!(!accepts_card(&store.lanes[1]).await, "the receipt still holds the first 6.00");
     });
 }

@@ -9,7 +9,7 @@ use catalog::{EmployeeId, Role};
 use demo::processes::{LaneProcess, Process};
 use demo::sample;
 use lane_http::LaneClient;
-use sale::Pin;
+use model::{ItemCommand, Pin, SessionCommand, TenderCommand};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -139,7 +139,7 @@ impl Lane {
 
     /// Sends a command, retrying for as long as its reservation is not yet confirmed. On a busy machine, a
     /// grant may arrive late.
-    pub async fn try_execute(&self, command: sale::Command) -> Result<CommandOutput, LaneProblem> {
+    pub async fn try_execute(&self, command: model::Command) -> Result<CommandOutput, LaneProblem> {
         let (request, started) = (CommandRequest { id: None, command }, Instant::now());
         loop {
             match self
@@ -149,7 +149,7 @@ impl Lane {
                 .expect("the lane answers")
             {
                 Err(LaneProblem::Refused {
-                    refusal: sale::Refusal::NotConfirmed { .. },
+                    refusal: model::Refusal::NotConfirmed { .. },
                     ..
                 }) if started.elapsed() < TIMEOUT => {}
                 response => return response,
@@ -158,14 +158,14 @@ impl Lane {
         }
     }
 
-    pub async fn execute(&self, command: sale::Command) -> CommandOutput {
+    pub async fn execute(&self, command: model::Command) -> CommandOutput {
         let description = format!("{command:?}");
         let started = Instant::now();
         loop {
             match self.try_execute(command.clone()).await {
                 // On a busy machine, a lane may briefly lose contact with its leader.
                 Err(LaneProblem::Refused {
-                    refusal: sale::Refusal::RiskNeeded { .. } | sale::Refusal::Offline { .. },
+                    refusal: model::Refusal::RiskNeeded { .. } | model::Refusal::Offline { .. },
                     ..
                 }) if started.elapsed() < TIMEOUT => tokio::time::sleep(POLL_INTERVAL).await,
                 response => {
@@ -185,10 +185,10 @@ impl Lane {
         let people = sample::people();
         let person = people.iter().find(|p| p.role == role);
         let person = person.expect("the sample store has an employee with each role");
-        self.execute(sale::Command::SignIn {
+        self.execute(model::Command::Session(SessionCommand::SignIn {
             employee: EmployeeId(person.number.clone()),
             pin: Pin(person.pin.clone()),
-        })
+        }))
         .await;
     }
 
@@ -199,7 +199,9 @@ impl Lane {
     /// Pays the exact amount due in cash, and returns the sequence number of the receipt's journal entry.
     pub async fn pay(&self) -> u64 {
         let paid = self
-            .execute(sale::Command::TenderCash { amount: None })
+            .execute(model::Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+            }))
             .await;
         paid.seq
     }
@@ -255,11 +257,11 @@ impl Lane {
     }
 }
 
-pub fn scan(code: &str) -> sale::Command {
-    sale::Command::Scan {
+pub fn scan(code: &str) -> model::Command {
+    model::Command::Item(ItemCommand::Scan {
         code: code.to_owned(),
         quantity: None,
-    }
+    })
 }
 
 /// Returns sample items that can be scanned without a prompt.

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use crate::common::{Lane, Store, path_str, plain_items, run, scan};
 use api::CommandRequest;
 use lane_http::LaneClient;
-use sale::{Command, Event};
+use model::{CartEvent, Command, Event, SaleEvent, TenderCommand};
 use serde_json::Value;
 
 const KILLS: u32 = 200;
@@ -45,9 +45,10 @@ async fn sell_until_killed(
 ) {
     for n in 0.. {
         let lines = acknowledged.lock().expect("no panic").open_lines.len();
-        let command = match lines >= SALE_LINES {
-            true => Command::TenderCash { amount: None },
-            false => scan(&items[n % items.len()]),
+        let command = if lines >= SALE_LINES {
+            Command::Tender(TenderCommand::TenderCash { amount: None })
+        } else {
+            scan(&items[n % items.len()])
         };
         let request = CommandRequest { id: None, command };
         let Ok(response) = client.command(&request).await else {
@@ -57,8 +58,10 @@ async fn sell_until_killed(
         let mut acknowledged = acknowledged.lock().expect("no panic");
         for event in done.events {
             match event {
-                Event::LineAdded { line, .. } => acknowledged.open_lines.push(line.number),
-                Event::Completed { receipt, .. } => {
+                Event::Cart(CartEvent::LineAdded { line, .. }) => {
+                    acknowledged.open_lines.push(line.number)
+                }
+                Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                     acknowledged.open_lines.clear();
                     acknowledged.receipts.push(receipt.id);
                 }

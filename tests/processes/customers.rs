@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerField, CustomerId, Role};
 use demo::sample;
-use sale::{Command, Event};
+use model::{Command, CustomerCommand, CustomerEvent, Event};
 use serde_json::{Value, json};
 
 use crate::common::{Lane, Store, plain_items, runtime};
@@ -17,10 +17,10 @@ fn fields(values: &[(CustomerField, &str)]) -> BTreeMap<CustomerField, String> {
 }
 
 fn edit(customer: &CustomerId, values: &[(CustomerField, &str)]) -> Command {
-    Command::EditCustomer {
+    Command::Customer(CustomerCommand::EditCustomer {
         customer: customer.clone(),
         fields: fields(values),
-    }
+    })
 }
 
 async fn get_customer(lane: &Lane, number: &str) -> Value {
@@ -68,13 +68,15 @@ fn customer_edits_during_a_partition_converge() {
                 matches!(s.mode, api::Mode::Offline { .. })
             })
             .await;
-        let create = |name: &str, phone: &str| Command::CreateCustomer {
-            customer: None,
-            fields: fields(&[(CustomerField::Name, name), (CustomerField::Phone, phone)]),
+        let create = |name: &str, phone: &str| {
+            Command::Customer(CustomerCommand::CreateCustomer {
+                customer: None,
+                fields: fields(&[(CustomerField::Name, name), (CustomerField::Phone, phone)]),
+            })
         };
         let done = offline.execute(create("Ada King", "555-7191")).await;
         let ada = match &done.events[..] {
-            [Event::CustomerSaved { customer, .. }] => customer.clone(),
+            [Event::Customer(CustomerEvent::CustomerSaved { customer, .. })] => customer.clone(),
             other => panic!("{other:?}"),
         };
         offline.execute(create("A. King", "555-7192")).await;
@@ -87,9 +89,9 @@ fn customer_edits_during_a_partition_converge() {
         let offline = &store.lanes[0];
         assert_eq!(search(offline, "king").await, ["K1-1", "K1-2"]);
         assert_eq!(search(offline, "5557191").await, ["K1-1"]);
-        let set = Command::SetCustomer {
+        let set = Command::Customer(CustomerCommand::SetCustomer {
             customer: ada.clone(),
-        };
+        });
         offline.scan(&plain_items(1)[0]).await;
         offline.execute(set).await;
         offline.pay().await;
@@ -105,11 +107,11 @@ fn customer_edits_during_a_partition_converge() {
         restart(&mut store, 0).await;
         store.wait_connected().await;
         store.settle().await;
-        let merge = Command::MergeCustomers {
+        let merge = Command::Customer(CustomerCommand::MergeCustomers {
             from: "K1-2".into(),
             into: ada,
             reason: "signed up twice".to_owned(),
-        };
+        });
         store.lanes[2].execute(merge).await;
         store.settle().await;
         for lane in &store.lanes {
@@ -124,10 +126,10 @@ fn customer_edits_during_a_partition_converge() {
             assert_eq!(of_other_number["receipts"], 1);
             assert_eq!(receipts(lane, "K1-2").await, ["1-000001"]);
         }
-        let erase = Command::EraseCustomer {
+        let erase = Command::Customer(CustomerCommand::EraseCustomer {
             customer: "K1-2".into(),
             reason: "asked for it".to_owned(),
-        };
+        });
         store.lanes[1].execute(erase).await;
         store.settle().await;
         for lane in &store.lanes {

@@ -1,7 +1,10 @@
 //! Tests the parts of a cashier's day that involve other lanes, on real lanes through their API.
 
 use catalog::Role;
-use sale::{BusinessDay, Command, CountedCash, DocumentKind, Event, LaneDayStatus};
+use model::{
+    BusinessDay, CartCommand, CartEvent, Command, CountedCash, DocumentKind, DrawerCommand,
+    DrawerEvent, Event, LaneDayStatus, LineCommand, SaleEvent, SessionCommand,
+};
 
 use crate::common::{Lane, Store, plain_items, scan};
 
@@ -23,13 +26,13 @@ fn a_sale_suspended_on_one_lane_resumes_on_another() {
         first.scan(&plain_items(1)[0]).await;
         let note = text("for Grace");
         first
-            .execute(Command::Note {
+            .execute(Command::Line(LineCommand::Note {
                 line: None,
                 text: note,
-            })
+            }))
             .await;
-        let done = first.execute(Command::Suspend).await;
-        let Some(Event::Suspended { ticket, open, .. }) = done.events.first() else {
+        let done = first.execute(Command::Cart(CartCommand::Suspend)).await;
+        let Some(Event::Sale(SaleEvent::Suspended { ticket, open, .. })) = done.events.first() else {
             panic!("{done:?}");
         };
         let path = format!("/v1/tickets/{ticket}?format=text");
@@ -41,15 +44,15 @@ fn a_sale_suspended_on_one_lane_resumes_on_another() {
         second.wait_applied(first).await;
         assert!(second.try_execute(scan(ticket)).await.is_err());
         let resumed = second.execute(scan(&barcode)).await;
-        let expected = |event: &Event| matches!(event, Event::Resumed { open: o, .. } if o == open);
+        let expected = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { open: o, .. }) if o == open);
         assert!(
-            matches!(&resumed.events[..], [first, Event::ReservationsHeld { .. }] if expected(first)),
+            matches!(&resumed.events[..], [first, Event::Cart(CartEvent::ReservationsHeld { .. })] if expected(first)),
             "{resumed:?}"
         );
         second.pay().await;
         second.wait_replicated().await;
         first.wait_applied(second).await;
-        let again = first.try_execute(Command::Resume { ticket: ticket.clone() }).await;
+        let again = first.try_execute(Command::Cart(CartCommand::Resume { ticket: ticket.clone() })).await;
         assert!(again.is_err(), "{again:?}");
     });
 }
@@ -66,12 +69,13 @@ fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
             async move { client.json("/v1/tickets").await.expect("rows") }
         };
         first.scan(&plain_items(1)[0]).await;
-        let keep = Command::SaveDocument {
+        let keep = Command::Cart(CartCommand::SaveDocument {
             kind: DocumentKind::Quote,
             until: Some(BusinessDay(text("2099-12-24"))),
-        };
+        });
         let done = first.execute(keep).await;
-        let Some(Event::Suspended { ticket, open, .. }) = done.events.first() else {
+        let Some(Event::Sale(SaleEvent::Suspended { ticket, open, .. })) = done.events.first()
+        else {
             panic!("{done:?}");
         };
         let path = format!("/v1/tickets/{ticket}?format=text");
@@ -99,12 +103,18 @@ fn a_drawer_and_a_day_from_open_to_close() {
         let lane = &mut store.lanes[0];
         lane.sign_in_as(Role::Manager).await;
         let day = BusinessDay(text("2026-11-27"));
-        lane.execute(Command::OpenDay { day: Some(day) }).await;
+        lane.execute(Command::Drawer(DrawerCommand::OpenDay { day: Some(day) }))
+            .await;
         let float = text("100");
-        lane.execute(Command::OpenDrawer { float }).await;
+        lane.execute(Command::Drawer(DrawerCommand::OpenDrawer { float }))
+            .await;
         lane.sell(item).await;
         let amount = text("50");
-        lane.execute(Command::CashDrop { amount, kind: None }).await;
+        lane.execute(Command::Drawer(DrawerCommand::CashDrop {
+            amount,
+            kind: None,
+        }))
+        .await;
         lane.crash_and_restart().await;
         let report = lane.client.json("/v1/reports/x").await.expect("a report");
         assert_eq!(report["receipts"]["count"], 1);
@@ -115,13 +125,15 @@ fn a_drawer_and_a_day_from_open_to_close() {
             pieces: 4000,
             kind: None,
         }];
-        let done = lane.execute(Command::CountDrawer { counted }).await;
-        let Event::DrawerCounted { expected, .. } = &done.events[0] else {
+        let done = lane
+            .execute(Command::Drawer(DrawerCommand::CountDrawer { counted }))
+            .await;
+        let Event::Drawer(DrawerEvent::DrawerCounted { expected, .. }) = &done.events[0] else {
             panic!("{done:?}");
         };
         assert_eq!(expected.minor(), 10_000 + taken - 5000);
-        lane.execute(Command::ReportZ).await;
-        lane.execute(Command::CloseDay).await;
+        lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
+        lane.execute(Command::Drawer(DrawerCommand::CloseDay)).await;
         lane.wait_replicated().await;
         let path = "/v1/reports/day?day=2026-11-27";
         let report = lane.client.json(path).await.expect("a report");
@@ -141,7 +153,8 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
         for lane in &store.lanes {
             lane.sign_in_as(Role::Manager).await;
             let day = Some(BusinessDay(text("2026-11-27")));
-            lane.execute(Command::OpenDay { day }).await;
+            lane.execute(Command::Drawer(DrawerCommand::OpenDay { day }))
+                .await;
             lane.sell(item).await;
             lane.wait_replicated().await;
         }
@@ -151,12 +164,14 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
         let report = first.client.json(path).await.expect("a report");
         assert_eq!(report["closed"], serde_json::Value::Null);
         assert_eq!(report["sum"]["receipts"]["count"], 2);
-        first.execute(Command::CloseDay).await;
-        let done = first.execute(Command::CloseStore {
+        first
+            .execute(Command::Drawer(DrawerCommand::CloseDay))
+            .await;
+        let done = first.execute(Command::Drawer(DrawerCommand::CloseStore {
             day: Some(BusinessDay(text("2026-11-27"))),
-        });
+        }));
         let done = done.await;
-        let Event::StoreClosed { lanes, .. } = &done.events[0] else {
+        let Event::Drawer(DrawerEvent::StoreClosed { lanes, .. }) = &done.events[0] else {
             panic!("{done:?}");
         };
         let states: Vec<_> = lanes.iter().map(|lane| lane.status).collect();
@@ -197,19 +212,20 @@ fn reports_are_printed_once_and_then_reprinted() {
         check(lane, "x", "X report", true).await;
         lane.sell(&plain_items(1)[0]).await;
         check(lane, "x", "X report", false).await;
-        lane.execute(Command::ReportZ).await;
+        lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
         // Reading a report as JSON does not count as printing it.
         let report = lane.client.json("/v1/reports/z/1").await.expect("a report");
         assert_eq!(report["number"], 1);
         assert_eq!(report["report"]["receipts"]["count"], 2);
         check(lane, "z/1", "Z report 1", false).await;
         check(lane, "z/1", "Z report 1", true).await;
-        lane.execute(Command::ReportZ).await;
+        lane.execute(Command::Drawer(DrawerCommand::ReportZ)).await;
         lane.crash_and_restart().await;
         check(lane, "z/2", "Z report 2", true).await;
         let none = lane.client.json("/v1/reports/z/3").await;
         assert!(none.is_err(), "{none:?}");
-        lane.execute(Command::SignOut).await;
+        lane.execute(Command::Session(SessionCommand::SignOut))
+            .await;
         lane.sign_in_as(Role::Supervisor).await;
         let refused = lane.client.json("/v1/reports/z/1").await;
         assert!(refused.is_err(), "{refused:?}");
@@ -221,7 +237,8 @@ fn reports_are_printed_once_and_then_reprinted() {
         };
         lane.client.json(day).await.expect("a report");
         assert!(tenders(lane).await["cash"].is_i64());
-        lane.execute(Command::SignOut).await;
+        lane.execute(Command::Session(SessionCommand::SignOut))
+            .await;
         let response = lane.client.json(day).await;
         assert!(response.is_err(), "{response:?}");
         assert_eq!(tenders(lane).await, serde_json::json!({}));

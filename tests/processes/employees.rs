@@ -6,8 +6,8 @@ use api::LaneProblem;
 use catalog::{EmployeeId, Role};
 use demo::sample;
 use lane_http::ClientError;
+use model::{Command, Pin, Refusal, SessionCommand};
 use reqwest::StatusCode;
-use sale::{Command, Pin, Refusal};
 
 use crate::common::{Lane, Store, runtime};
 
@@ -21,9 +21,13 @@ fn person(role: Role) -> (EmployeeId, Pin) {
 /// Signs in and then signs out again.
 async fn sign_in(lane: &Lane, employee: &EmployeeId, pin: &Pin) -> Result<(), Refusal> {
     let (employee, pin) = (employee.clone(), pin.clone());
-    match lane.try_execute(Command::SignIn { employee, pin }).await {
+    match lane
+        .try_execute(Command::Session(SessionCommand::SignIn { employee, pin }))
+        .await
+    {
         Ok(_) => {
-            lane.execute(Command::SignOut).await;
+            lane.execute(Command::Session(SessionCommand::SignOut))
+                .await;
             Ok(())
         }
         Err(LaneProblem::Refused { refusal, .. }) => Err(refusal),

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use api::{LaneProblem, Mode};
+use model::TenderCommand;
 
 use crate::common::{Lane, Store, path_str, plain_items, runtime, scan};
 
@@ -95,7 +96,7 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
     for _ in 0..COMMANDS_MAX {
         let command = match lines {
             0 => scan(&item),
-            _ => sale::Command::TenderCash { amount: None },
+            _ => model::Command::Tender(TenderCommand::TenderCash { amount: None }),
         };
         match lane.try_execute(command).await {
             Ok(_) => (receipts, lines) = (receipts + lines, 1 - lines),

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use demo::sample;
-use sale::Receipt;
+use model::Receipt;
 use serde_json::{Value, json};
 
 use crate::common::{Lane, Store, as_manager, path_str, run, run_json, runtime};
@@ -302,9 +302,10 @@ fn files_from_other_systems_are_never_misread() {
         for (file, code, total) in FOREIGN_FILE_CASES {
             let report = import(&lane, "file.csv", file, &[]);
             eprintln!("{file}: {report}");
-            match total.is_empty() {
-                true => assert!(lane.try_execute(crate::common::scan(code)).await.is_err()),
-                false => assert_eq!(sell(&lane, code).await.totals.total.to_string(), *total),
+            if total.is_empty() {
+                assert!(lane.try_execute(crate::common::scan(code)).await.is_err())
+            } else {
+                assert_eq!(sell(&lane, code).await.totals.total.to_string(), *total)
             }
         }
     });

@@ -3,13 +3,16 @@
 use api::{LaneProblem, LaneView};
 use catalog::{EmployeeId, Role};
 use demo::sample;
-use sale::{Command, Event, Pin, Refusal, StockOperation};
+use model::{
+    CartEvent, Command, Event, ItemCommand, Pin, Refusal, ReturnCommand, SaleEvent, SessionCommand,
+    SessionEvent, StockCommand, StockEvent, StockOperation, TenderCommand,
+};
 use serde_json::Value;
 
 use crate::common::{Store, plain_items, runtime, scan};
 
 fn unreceipted_return(code: &str, document: Option<&str>) -> Command {
-    Command::ReturnUnreceipted {
+    Command::Return(ReturnCommand::ReturnUnreceipted {
         code: code.to_owned(),
         quantity: None,
         price: None,
@@ -17,7 +20,7 @@ fn unreceipted_return(code: &str, document: Option<&str>) -> Command {
         document: document.map(str::to_owned),
         reason: "does not fit".to_owned(),
         restock: true,
-    }
+    })
 }
 
 /// Wraps a command in an approval by the sample store's manager.
@@ -25,12 +28,12 @@ fn approved(command: Command) -> Command {
     let people = sample::people();
     let manager = people.iter().find(|p| p.role == Role::Manager);
     let manager = manager.expect("the sample store has a manager");
-    Command::Approved {
+    Command::Session(SessionCommand::Approved {
         employee: EmployeeId(manager.number.clone()),
         pin: Pin(manager.pin.clone()),
         command: Box::new(command),
         reason: String::new(),
-    }
+    })
 }
 
 #[track_caller]
@@ -63,9 +66,15 @@ fn a_return_without_a_receipt_records_the_customer() {
         let done = lane
             .execute(approved(unreceipted_return(item, Some("ID 7"))))
             .await;
-        assert!(matches!(done.events[0], Event::Approved { .. }), "{done:?}");
+        assert!(
+            matches!(
+                done.events[0],
+                Event::Session(SessionEvent::Approved { .. })
+            ),
+            "{done:?}"
+        );
         let line = done.events.iter().find_map(|event| match event {
-            Event::LineAdded { line, .. } => Some(line),
+            Event::Cart(CartEvent::LineAdded { line, .. }) => Some(line),
             _ => None,
         });
         let line = line.expect("a line");
@@ -73,12 +82,12 @@ fn a_return_without_a_receipt_records_the_customer() {
             .unreceipted()
             .expect("the line is a return without a receipt");
         assert_eq!(from.from.key(), "document/ID7");
-        let credit = Command::Tender {
-            with: sale::PaymentMethod::StoreCredit {
+        let credit = Command::Tender(TenderCommand::Tender {
+            with: model::PaymentMethod::StoreCredit {
                 number: String::new(),
             },
             amount: None,
-        };
+        });
         let tender = refusal(lane.try_execute(credit).await);
         assert!(matches!(tender, Refusal::RefundLimit { .. }), "{tender:?}");
         lane.pay().await;
@@ -128,12 +137,12 @@ fn a_price_check_does_not_change_the_sale() {
 }
 
 fn stock(code: &str, quantity: &str, operation: StockOperation) -> Command {
-    Command::Stock {
+    Command::Stock(StockCommand::Stock {
         code: code.to_owned(),
         quantity: quantity.to_owned(),
         operation,
         lot: None,
-    }
+    })
 }
 
 #[test]
@@ -171,7 +180,10 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
             .execute(stock(&items[0], "7", StockOperation::Count))
             .await;
         assert!(
-            matches!(done.events[..], [Event::StockMoved { milli: 3000, .. }]),
+            matches!(
+                done.events[..],
+                [Event::Stock(StockEvent::StockMoved { milli: 3000, .. })]
+            ),
             "{done:?}"
         );
         let needs = Role::Supervisor;
@@ -200,12 +212,12 @@ fn stock_is_moved_on_one_lane_and_seen_on_another() {
 
 /// Tenders gift card G-1 for the amount due, up to its balance.
 fn gift_card() -> Command {
-    Command::Tender {
-        with: sale::PaymentMethod::GiftCard {
+    Command::Tender(TenderCommand::Tender {
+        with: model::PaymentMethod::GiftCard {
             number: "G-1".to_owned(),
         },
         amount: None,
-    }
+    })
 }
 
 #[test]
@@ -224,14 +236,14 @@ fn a_gift_card_loaded_at_one_lane_pays_at_another() {
             matches!(response, Refusal::GiftCardNeeded { .. }),
             "{response:?}"
         );
-        let sell = Command::Sell {
+        let sell = Command::Item(ItemCommand::Sell {
             code: "GC25".to_owned(),
             quantity: None,
             price: None,
             serial: Some("G-1".to_owned()),
             chosen: Vec::new(),
             lot: None,
-        };
+        });
         lane.execute(sell).await;
         let before = lane.client.json("/v1/gift-cards/G-1").await;
         assert!(before.is_err(), "the card is not paid for yet: {before:?}");
@@ -243,8 +255,8 @@ fn a_gift_card_loaded_at_one_lane_pays_at_another() {
         second.scan(&plain_items(1)[0]).await;
         let done = second.execute(gift_card()).await;
         let balance = done.events.iter().find_map(|event| match event {
-            Event::Completed { receipt, .. } => match &receipt.tenders[..] {
-                [sale::Tender::GiftCard { balance, .. }] => Some(*balance),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => match &receipt.tenders[..] {
+                [model::Tender::GiftCard { balance, .. }] => Some(*balance),
                 other => panic!("{other:?}"),
             },
             _ => None,

@@ -2,7 +2,10 @@
 
 use std::time::{Duration, Instant};
 
-use sale::{Command, Event, Receipt, UnavailablePromotion, UnavailableReason};
+use model::{
+    Command, CustomerCommand, Event, Receipt, ReturnCommand, SaleEvent, TenderCommand,
+    UnavailablePromotion, UnavailableReason,
+};
 
 use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, run, run_json, runtime, scan};
 
@@ -59,9 +62,11 @@ limit = {{ customer = 1 }}
 
 /// Pays for the open sale.
 async fn pay(lane: &Lane) -> Receipt {
-    let done = lane.execute(Command::TenderCash { amount: None }).await;
+    let done = lane
+        .execute(Command::Tender(TenderCommand::TenderCash { amount: None }))
+        .await;
     let receipt = done.events.into_iter().find_map(|event| match event {
-        Event::Completed { receipt, .. } => Some(*receipt),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
         _ => None,
     });
     receipt.expect("a paid sale")
@@ -89,9 +94,9 @@ async fn sell_until_doorbuster_applies(lane: &Lane, offers: &LimitedItems) {
 /// Sells the once-per-customer item to the customer. Returns the receipt and how many times the offer
 /// applied.
 async fn sell_once(lane: &Lane, offers: &LimitedItems) -> (Receipt, u32) {
-    lane.execute(Command::SetCustomer {
+    lane.execute(Command::Customer(CustomerCommand::SetCustomer {
         customer: CUSTOMER.into(),
-    })
+    }))
     .await;
     lane.scan(&offers.once).await;
     let receipt = pay(lane).await;
@@ -153,14 +158,14 @@ fn a_customer_limit_holds_across_lanes_and_is_restored_by_a_return() {
         store.settle().await;
         assert_eq!(sell_once(other, &offers).await.1, 0);
         other
-            .execute(Command::Return {
+            .execute(Command::Return(ReturnCommand::Return {
                 receipt: first.id,
                 line: 1,
                 quantity: None,
                 reason: "broken".to_owned(),
                 restock: false,
                 serial: None,
-            })
+            }))
             .await;
         pay(other).await;
         store.settle().await;

@@ -9,6 +9,7 @@ use crate::common::{Lane, Store, path_str, plain_items, run, run_json};
 use api::Mode;
 use catalog::Role;
 use demo::sample;
+use model::ItemCommand;
 use serde_json::Value;
 
 /// Returns the number and PIN of the sample store's manager.
@@ -243,10 +244,10 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
         })
         .await;
     let item = plain_items(1).remove(0);
-    let scan = sale::Command::Scan {
+    let scan = model::Command::Item(ItemCommand::Scan {
         code: item,
         quantity: None,
-    };
+    });
     let refused = clone_lane.try_execute(scan).await;
     assert!(
         matches!(refused, Err(api::LaneProblem::Stopped { .. })),

@@ -6,8 +6,8 @@ use api::{API_FILE, ApiAddress, TOKEN_FILE};
 use boon::{Compiler, Schemas};
 use catalog::Role;
 use demo::sample;
+use model::Command;
 use reqwest::{Client, Method, StatusCode, header};
-use sale::Command;
 use serde_json::{Value, json};
 
 use crate::common::{Lane, Store, plain_items, runtime};
@@ -179,7 +179,7 @@ fn the_api_matches_its_openapi_description() {
         let store = Store::start(1, false).await;
         let lane = &store.lanes[0];
         let mut api = ValidatingClient::connect(lane).await;
-        assert_eq!(api.commands(), Command::NAMES.into());
+        assert_eq!(api.commands(), Command::NAMES.iter().copied().collect());
         let item = &plain_items(1)[0];
         let customer = &sample::customers()[0].id;
         let (cashier, cashiers_pin) = person(Role::Cashier);

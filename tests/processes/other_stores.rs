@@ -4,7 +4,10 @@
 use std::time::{Duration, Instant};
 
 use api::{CommandOutput, LaneProblem};
-use sale::{Command, Event, Receipt, Refusal};
+use model::{
+    CartCommand, Command, Event, ItemCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
+    TenderCommand,
+};
 use serde_json::Value;
 
 use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, runtime, scan};
@@ -14,21 +17,21 @@ use crate::publications::run_hq_command;
 const HQ_RESPONSE_TIME: Duration = Duration::from_secs(4);
 
 fn return_units(receipt: &str, pieces: i64) -> Command {
-    Command::Return {
+    Command::Return(ReturnCommand::Return {
         receipt: receipt.to_owned(),
         line: 1,
         quantity: Some(pieces.to_string()),
         reason: "does not fit".to_owned(),
         restock: true,
         serial: None,
-    }
+    })
 }
 
-const CASH: Command = Command::TenderCash { amount: None };
+const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
 
 fn receipt(done: CommandOutput) -> Receipt {
     let receipt = done.events.into_iter().find_map(|event| match event {
-        Event::Completed { receipt, .. } => Some(*receipt),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
         _ => None,
     });
     receipt.expect("the cash payment completes the sale")
@@ -36,10 +39,10 @@ fn receipt(done: CommandOutput) -> Receipt {
 
 /// Sells `pieces` units, and waits until head office has the sale.
 async fn sold(lane: &Lane, item: &str, pieces: u32) -> Receipt {
-    let scan_command = Command::Scan {
+    let scan_command = Command::Item(ItemCommand::Scan {
         code: item.to_owned(),
         quantity: Some(pieces.to_string()),
-    };
+    });
     lane.execute(scan_command).await;
     let sold = receipt(lane.execute(CASH).await);
     wait_uploaded(lane).await;
@@ -147,7 +150,9 @@ fn concurrent_returns_in_two_stores_are_refunded_only_once() {
         assert!(is_returned(&refused(seller, CASH).await));
         let refunder = &branch.lanes[0];
         let reason = "the customer keeps it".to_owned();
-        refunder.execute(Command::VoidCart { reason }).await;
+        refunder
+            .execute(Command::Cart(CartCommand::VoidCart { reason }))
+            .await;
         wait_uploaded(refunder).await;
         let started = Instant::now();
         while let Err(problem) = seller.try_execute(CASH).await {

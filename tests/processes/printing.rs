@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use devices::printer::PrinterSimulator;
-use sale::Command;
+use model::{CartCommand, Command, DrawerCommand, SessionCommand};
 use serde_json::Value;
 
 use crate::common::{
@@ -51,7 +51,9 @@ fn a_receipt_prints_once_and_the_drawer_opens() {
         store.lanes[0].sign_in().await;
         let item = plain_items(1).remove(0);
         store.lanes[0].sell(&item).await;
-        store.lanes[0].execute(Command::SignOut).await;
+        store.lanes[0]
+            .execute(Command::Session(SessionCommand::SignOut))
+            .await;
         with_printer(&mut store, &simulator.address().to_string()).await;
         let lane = &store.lanes[0];
         lane.sell(&item).await;
@@ -65,13 +67,13 @@ fn a_receipt_prints_once_and_the_drawer_opens() {
         );
         assert!(!printouts[0].contains("REPRINT"), "{printouts:?}");
 
-        let suspended = Command::Suspend;
+        let suspended = Command::Cart(CartCommand::Suspend);
         lane.scan(&item).await;
         lane.execute(suspended).await;
         wait_until("a ticket", || simulator.printouts().len() == 2).await;
-        let no_sale = Command::NoSale {
+        let no_sale = Command::Drawer(DrawerCommand::NoSale {
             reason: "change for a customer".to_owned(),
-        };
+        });
         lane.execute(no_sale).await;
         wait_until("the drawer", || simulator.drawer_pulses() == 2).await;
 

@@ -12,7 +12,7 @@ use demo::robots::{
 };
 use demo::sample;
 use devices::nexo::{PaymentBehavior, Simulator};
-use sale::Command;
+use model::Command;
 
 use crate::common::{Lane, Store, TIMEOUT, runtime};
 

@@ -1,7 +1,7 @@
 //! Tests that a lane with a scale sells weighed items without manual weight entry.
 
 use devices::scale::{ScaleLoad, ScaleSimulator};
-use sale::{Event, Refusal};
+use model::{CartEvent, Event, Refusal};
 
 use crate::common::{Lane, Store, runtime, scan};
 
@@ -29,7 +29,7 @@ fn sells_the_weight_on_the_scale() {
         scale.set_load("0.455".parse::<ScaleLoad>().expect("a weight"));
         let done = lane.scan(WEIGHED).await;
         let weight = done.events.iter().find_map(|event| match event {
-            Event::LineAdded { line, .. } => Some(line.quantity.to_string()),
+            Event::Cart(CartEvent::LineAdded { line, .. }) => Some(line.quantity.to_string()),
             _ => None,
         });
         assert_eq!(weight.as_deref(), Some("1.003 lb"));

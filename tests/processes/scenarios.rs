@@ -6,7 +6,7 @@ use std::process::Command;
 
 use api::{LaneProblem, LaneView, Mode};
 use catalog::Settings;
-use sale::{Event, PriceCheck, Refusal, Register, Totals};
+use model::{CartEvent, Event, PriceCheck, Refusal, Register, Totals};
 use testkit::scenario::{SaleScript, ScenarioTarget, files, format_failure, run};
 use testkit::syntax::command;
 use tokio::runtime::Runtime;
@@ -85,10 +85,10 @@ impl ScenarioTarget for LaneRegister<'_> {
         let done = done.map_err(refusal)?;
         self.seq = done.seq;
         for event in &done.events {
-            if let Event::Tendered {
-                tender: sale::Tender::StoreCredit { number, .. },
+            if let Event::Cart(CartEvent::Tendered {
+                tender: model::Tender::StoreCredit { number, .. },
                 ..
-            } = event
+            }) = event
             {
                 self.secret = number[number.len() - 8..].to_owned();
             }
@@ -116,7 +116,7 @@ impl ScenarioTarget for LaneRegister<'_> {
 
 async fn import(lane: &Lane, kind: &str, text: &str) {
     let bytes = text.as_bytes().to_vec();
-    let manager = lane_http::Authorization::Manager("103".into(), sale::Pin("1111".to_owned()));
+    let manager = lane_http::Authorization::Manager("103".into(), model::Pin("1111".to_owned()));
     let client = lane.client.clone().authorized(manager);
     let report = client.import(Some(kind), bytes, &mut |_| ()).await;
     let report = report.expect("the store's data is imported");

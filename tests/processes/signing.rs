@@ -1,6 +1,6 @@
 //! Tests fiscal signatures on receipts: what the receipts show, and that the signature chain verifies.
 
-use sale::{Command, Signature, SignatureLink};
+use model::{CartCommand, Command, ReturnCommand, SessionCommand, Signature, SignatureLink};
 use serde_json::Value;
 
 use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime};
@@ -40,7 +40,8 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         let lane = &mut store.lanes[0];
         lane.sign_in().await;
         lane.sell(&item).await;
-        lane.execute(Command::SignOut).await;
+        lane.execute(Command::Session(SessionCommand::SignOut))
+            .await;
         lane.stop();
         let dir = lane.dir.clone();
         *lane = Lane::start_with(&dir, &["--fiscal"]).await;
@@ -60,15 +61,16 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         // A voided sale and a return are signed too.
         lane.scan(&item).await;
         let reason = "no money".to_owned();
-        lane.execute(Command::VoidCart { reason }).await;
-        lane.execute(Command::Return {
+        lane.execute(Command::Cart(CartCommand::VoidCart { reason }))
+            .await;
+        lane.execute(Command::Return(ReturnCommand::Return {
             receipt: id.clone(),
             line: 1,
             quantity: None,
             reason: "broken".to_owned(),
             restock: false,
             serial: None,
-        })
+        }))
         .await;
         lane.pay().await;
         let (_, refund) = signed(lane).await;

@@ -92,7 +92,7 @@ fn the_view_reflects_every_acknowledged_command() {
     });
 }
 
-fn offline_since(mode: &Mode) -> Option<sale::LocalTime> {
+fn offline_since(mode: &Mode) -> Option<model::LocalTime> {
     match mode {
         Mode::Offline { since, .. } => *since,
         _ => None,

@@ -1,7 +1,7 @@
 //! Tests through the API that nothing done in training mode counts anywhere.
 
 use api::LaneView;
-use sale::{Command, Event};
+use model::{Command, Event, SessionCommand, TrainingEvent};
 use serde_json::Value;
 
 use crate::common::{Lane, Store, plain_items, runtime};
@@ -27,9 +27,11 @@ fn training_affects_no_totals_and_survives_a_crash() {
         lane.wait_replicated().await;
         let before = snapshot_totals(lane, &item).await;
         let receipts = lane.status().await.receipts;
-        lane.execute(Command::BeginTraining).await;
+        lane.execute(Command::Session(SessionCommand::BeginTraining))
+            .await;
         let scanned = lane.scan(&item).await;
-        let marked = |event: &Event| matches!(event, Event::Training { .. });
+        let marked =
+            |event: &Event| matches!(event, Event::Training(TrainingEvent::Training { .. }));
         assert!(scanned.events.iter().all(marked), "{scanned:?}");
         lane.crash_and_restart().await;
         let is_training = |view: &LaneView| view.register.is_training && view.totals.is_some();
@@ -50,9 +52,14 @@ fn training_affects_no_totals_and_survives_a_crash() {
         let document = lane.client.text("/v1/reports/x?format=text").await;
         assert!(document.expect("paper").contains("*** TRAINING ***"));
         assert_eq!(lane.status().await.receipts, receipts);
-        assert!(lane.try_execute(Command::SignOut).await.is_err());
+        assert!(
+            lane.try_execute(Command::Session(SessionCommand::SignOut))
+                .await
+                .is_err()
+        );
         lane.scan(&item).await;
-        lane.execute(Command::EndTraining).await;
+        lane.execute(Command::Session(SessionCommand::EndTraining))
+            .await;
         let has_left_training = |view: &LaneView| !view.register.is_training;
         let view = lane
             .wait_for_view("the end of training", has_left_training)

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use api::{CommandRequest, LaneProblem};
 use catalog::Role;
 use lane_http::{Authorization, LaneClient};
-use sale::{Command, Pin, Refusal};
+use model::{Command, Pin, Refusal, SessionCommand};
 use serde_json::{Value, json};
 use testkit::syntax::command;
 
@@ -243,10 +243,10 @@ fn pins_badges_and_store_credits_cannot_be_guessed() {
             refusal(lane, &format!("in 102 {lost}")).await,
             Refusal::WrongPin
         );
-        lane.execute(Command::SignIn {
+        lane.execute(Command::Session(SessionCommand::SignIn {
             employee: "".into(),
             pin: Pin(badge.clone()),
-        })
+        }))
         .await;
         store.settle().await;
         let exceptions = lane.client.json("/v1/exceptions").await.unwrap();

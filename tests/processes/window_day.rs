@@ -15,7 +15,7 @@ use api::{LanePort, Query, RequestId, Update};
 use devices::nexo::{PaymentBehavior, Simulator};
 use egui_kittest::Harness;
 use egui_kittest::kittest::{NodeT, Queryable};
-use sale::Command;
+use model::Command;
 use serde_json::{Value, from_value, json};
 use ui::checkout::Checkout;
 use ui::{Event, Key, Modifiers};
@@ -141,7 +141,7 @@ fn record_barcodes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]
         *receipt_code = receipt.barcode();
         *gift = receipt.gift_code();
         for tender in &receipt.tenders {
-            if let sale::Tender::StoreCredit { number, .. } = tender {
+            if let model::Tender::StoreCredit { number, .. } = tender {
                 note.clone_from(number);
             }
         }
@@ -225,7 +225,7 @@ fn every_path_works_on_real_lanes() {
         "/../tests/processes/window_day.txt"
     ))
     .expect("the script");
-    let mut untried: BTreeSet<&str> = Command::NAMES.into_iter().chain(Query::NAMES).collect();
+    let mut untried: BTreeSet<&str> = Command::NAMES.iter().copied().chain(Query::NAMES).collect();
     let mut codes = <[String; 3]>::default();
     for (who, steps) in day
         .lines()

@@ -12,7 +12,7 @@ use std::{env, thread};
 
 use api::{HqStatus, Mode};
 use catalog::Language;
-use sale::LocalTime;
+use model::LocalTime;
 
 mod support;
 

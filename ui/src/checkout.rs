@@ -9,9 +9,9 @@ use egui::{Context, Ui, ViewportCommand};
 
 use crate::keys;
 use crate::message::{Effect, Message};
-use crate::model::{Appearance, Model, RETRY_MS, SLOW_MS};
 use crate::saved_state::SavedScreenState;
 use crate::sound::Speaker;
+use crate::state::{Appearance, Model, RETRY_MS, SLOW_MS};
 use crate::update::update;
 use crate::view::view;
 

@@ -3,7 +3,7 @@
 
 use egui::{Context, Vec2, vec2};
 
-use crate::model::{Appearance, TextScale};
+use crate::state::{Appearance, TextScale};
 
 /// The minimum size that the layout needs, in points.
 pub const LAYOUT_SIZE_MIN: Vec2 = vec2(1100.0, 740.0);
@@ -20,12 +20,13 @@ pub const POINT_MM: f32 = 0.275;
 
 /// Returns the zoom factor for a window whose `size` is given in points at zoom 1.
 pub fn zoom(size: Vec2, appearance: Appearance) -> f32 {
-    let (least, most) = match size.x >= size.y {
-        true => (LAYOUT_SIZE_MIN, LAYOUT_SIZE_MAX),
-        false => (
+    let (least, most) = if size.x >= size.y {
+        (LAYOUT_SIZE_MIN, LAYOUT_SIZE_MAX)
+    } else {
+        (
             PORTRAIT_SIZE_MIN,
             vec2(LAYOUT_SIZE_MAX.y, LAYOUT_SIZE_MAX.x),
-        ),
+        )
     };
     let largest = (size / least).min_elem();
     let preferred = match appearance.scale {
@@ -38,10 +39,11 @@ pub fn zoom(size: Vec2, appearance: Appearance) -> f32 {
             Some(width) => f32::from(width) / CARD_MM.x * POINT_MM,
             None => (size / most).min_elem().max(1.0),
         };
-    match largest.is_finite() && largest > 0.0 {
-        true => preferred.min(largest),
+    if largest.is_finite() && largest > 0.0 {
+        preferred.min(largest)
+    } else {
         // A minimized window has no size.
-        false => 1.0,
+        1.0
     }
 }
 

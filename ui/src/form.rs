@@ -5,8 +5,12 @@
 //! in place of the item tiles. The user picks a choice by typing its number or by touching it.
 
 use catalog::{CustomerField, CustomerId, Language};
+use model::{
+    CartCommand, Command, CountedCash, CustomerCommand, DocumentKind, DrawerCommand, LineCommand,
+    PaymentMethod, Pin, PricingCommand, ReturnCommand, SessionCommand, StockCommand,
+    StockOperation, TenderCommand,
+};
 use money::{Currency, Money};
-use sale::{Command, CountedCash, DocumentKind, PaymentMethod, Pin, StockOperation};
 
 use crate::numbers::{denominations, format_total, normalize_number, parse_date};
 use crate::texts::{localize, localize_with};
@@ -565,9 +569,10 @@ impl FormKind {
                 begin.into_iter().chain(tax).chain(person).collect()
             }
             FormKind::JoinStore => vec![f.text("first-code"), f.text("first-lane")],
-            FormKind::Email { has_customer, .. } => vec![match has_customer {
-                true => f.optional("ask-email-other", FieldKind::Text),
-                false => f.text("ask-email"),
+            FormKind::Email { has_customer, .. } => vec![if *has_customer {
+                f.optional("ask-email-other", FieldKind::Text)
+            } else {
+                f.text("ask-email")
             }],
             FormKind::NewItem { taxes, .. } => {
                 let mut fields = vec![f.text("ask-item-name"), f.number("ask-price")];
@@ -650,48 +655,50 @@ impl FormKind {
 
     fn sale_command(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
-            FormKind::Quantity { line } => Command::SetQuantity {
+            FormKind::Quantity { line } => Command::Line(LineCommand::SetQuantity {
                 line: *line,
                 quantity: text(values, 0),
                 reason: None,
-            },
-            FormKind::QuantityReason { line, quantity } => Command::SetQuantity {
-                line: *line,
-                quantity: quantity.clone(),
-                reason: Some(text(values, 0)),
-            },
+            }),
+            FormKind::QuantityReason { line, quantity } => {
+                Command::Line(LineCommand::SetQuantity {
+                    line: *line,
+                    quantity: quantity.clone(),
+                    reason: Some(text(values, 0)),
+                })
+            }
             FormKind::Price { line } => {
                 price(*line, &text(values, 0), &text(values, 1), text(values, 2))
             }
             FormKind::PriceReason { line, typed } => price(*line, "price", typed, text(values, 0)),
-            FormKind::Tax { line, .. } => Command::OverrideTax {
+            FormKind::Tax { line, .. } => Command::Line(LineCommand::OverrideTax {
                 line: *line,
                 tax: text(values, 0).as_str().into(),
                 reason: text(values, 1),
-            },
-            FormKind::Note { line } => Command::Note {
+            }),
+            FormKind::Note { line } => Command::Line(LineCommand::Note {
                 line: *line,
                 text: text(values, 0),
-            },
-            FormKind::Reference => Command::OpenCart {
+            }),
+            FormKind::Reference => Command::Cart(CartCommand::OpenCart {
                 reference: Some(text(values, 0)),
-            },
-            FormKind::VoidSale => Command::VoidCart {
+            }),
+            FormKind::VoidSale => Command::Cart(CartCommand::VoidCart {
                 reason: text(values, 0),
-            },
-            FormKind::VoidReceipt { receipt } => Command::VoidReceipt {
+            }),
+            FormKind::VoidReceipt { receipt } => Command::Return(ReturnCommand::VoidReceipt {
                 receipt: receipt.clone(),
                 reason: text(values, 0),
-            },
+            }),
             FormKind::BottleReturn => {
                 let (quantity, code) = split_quantity(&text(values, 0));
-                Command::BottleReturn { code, quantity }
+                Command::Return(ReturnCommand::BottleReturn { code, quantity })
             }
-            FormKind::SaveDocument { kind } => Command::SaveDocument {
+            FormKind::SaveDocument { kind } => Command::Cart(CartCommand::SaveDocument {
                 kind: *kind,
                 until: optional_value(values, 0)
-                    .map(|typed| sale::BusinessDay(parse_date(&typed, language).unwrap_or(typed))),
-            },
+                    .map(|typed| model::BusinessDay(parse_date(&typed, language).unwrap_or(typed))),
+            }),
             FormKind::Confirm { command, .. } => command.clone(),
             _ => return None,
         })
@@ -699,11 +706,11 @@ impl FormKind {
 
     fn money_command(&self, values: &[String]) -> Option<Command> {
         let number = || text(values, 0);
-        let tender = |with, amount| Command::Tender { with, amount };
+        let tender = |with, amount| Command::Tender(TenderCommand::Tender { with, amount });
         Some(match self {
-            FormKind::PayAccount => Command::PayAccount {
+            FormKind::PayAccount => Command::Tender(TenderCommand::PayAccount {
                 amount: optional_value(values, 0),
-            },
+            }),
             FormKind::GiftCard => tender(
                 PaymentMethod::GiftCard { number: number() },
                 optional_value(values, 1),
@@ -722,65 +729,77 @@ impl FormKind {
                 PaymentMethod::ForeignCash { currency: number() },
                 optional_value(values, 1),
             ),
-            FormKind::PriceForTender => Command::Quote {
+            FormKind::PriceForTender => Command::Pricing(PricingCommand::Quote {
                 tender: optional_value(values, 0),
-            },
-            FormKind::AtRisk { command } => Command::AtRisk {
+            }),
+            FormKind::AtRisk { command } => Command::Session(SessionCommand::AtRisk {
                 command: command.clone(),
                 reason: number(),
-            },
-            FormKind::RefundToOtherTender => Command::OverrideRefundMethod { reason: number() },
-            FormKind::AbandonCardPayment => Command::DeferCard { reason: number() },
-            FormKind::OpenDrawer => Command::OpenDrawer { float: number() },
-            FormKind::NoSale => Command::NoSale { reason: number() },
-            FormKind::CashDrop => Command::CashDrop {
+            }),
+            FormKind::RefundToOtherTender => {
+                Command::Return(ReturnCommand::OverrideRefundMethod { reason: number() })
+            }
+            FormKind::AbandonCardPayment => {
+                Command::Tender(TenderCommand::DeferCard { reason: number() })
+            }
+            FormKind::OpenDrawer => Command::Drawer(DrawerCommand::OpenDrawer { float: number() }),
+            FormKind::NoSale => Command::Drawer(DrawerCommand::NoSale { reason: number() }),
+            FormKind::CashDrop => Command::Drawer(DrawerCommand::CashDrop {
                 amount: number(),
                 kind: None,
-            },
-            FormKind::PayIn => Command::PayIn {
+            }),
+            FormKind::PayIn => Command::Drawer(DrawerCommand::PayIn {
                 amount: number(),
                 reason: text(values, 1),
-            },
-            FormKind::PayOut => Command::PayOut {
+            }),
+            FormKind::PayOut => Command::Drawer(DrawerCommand::PayOut {
                 amount: number(),
                 reason: text(values, 1),
-            },
-            FormKind::CountDrawer { currency, foreign } => Command::CountDrawer {
-                counted: drawer_counts(*currency, foreign, values),
-            },
+            }),
+            FormKind::CountDrawer { currency, foreign } => {
+                Command::Drawer(DrawerCommand::CountDrawer {
+                    counted: drawer_counts(*currency, foreign, values),
+                })
+            }
             _ => return None,
         })
     }
 
     fn other_command(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
-            FormKind::ConfirmDate => Command::ConfirmDate {
-                day: sale::BusinessDay(parse_date(&text(values, 0), language).unwrap_or_default()),
+            FormKind::ConfirmDate => Command::Session(SessionCommand::ConfirmDate {
+                day: model::BusinessDay(parse_date(&text(values, 0), language).unwrap_or_default()),
                 time: text(values, 1).replace(['.', ',', 'h'], ":"),
-            },
-            FormKind::AssignDrawer => Command::AssignDrawer {
+            }),
+            FormKind::AssignDrawer => Command::Drawer(DrawerCommand::AssignDrawer {
                 employee: text(values, 0).as_str().into(),
-            },
-            FormKind::NewCustomer => Command::CreateCustomer {
+            }),
+            FormKind::NewCustomer => Command::Customer(CustomerCommand::CreateCustomer {
                 customer: None,
                 fields: customer_fields(values),
-            },
-            FormKind::EditCustomer { customer } => Command::EditCustomer {
-                customer: customer.clone(),
-                fields: customer_fields(values),
-            },
-            FormKind::MergeCustomer { customer } => Command::MergeCustomers {
-                from: text(values, 0).as_str().into(),
-                into: customer.clone(),
-                reason: text(values, 1),
-            },
-            FormKind::EraseCustomer { customer } => Command::EraseCustomer {
-                customer: customer.clone(),
-                reason: text(values, 0),
-            },
+            }),
+            FormKind::EditCustomer { customer } => {
+                Command::Customer(CustomerCommand::EditCustomer {
+                    customer: customer.clone(),
+                    fields: customer_fields(values),
+                })
+            }
+            FormKind::MergeCustomer { customer } => {
+                Command::Customer(CustomerCommand::MergeCustomers {
+                    from: text(values, 0).as_str().into(),
+                    into: customer.clone(),
+                    reason: text(values, 1),
+                })
+            }
+            FormKind::EraseCustomer { customer } => {
+                Command::Customer(CustomerCommand::EraseCustomer {
+                    customer: customer.clone(),
+                    reason: text(values, 0),
+                })
+            }
             FormKind::ReturnWithoutReceipt => {
                 let reason = text(values, 3);
-                Command::ReturnUnreceipted {
+                Command::Return(ReturnCommand::ReturnUnreceipted {
                     code: text(values, 0),
                     quantity: optional_value(values, 1),
                     price: None,
@@ -788,17 +807,17 @@ impl FormKind {
                     document: optional_value(values, 2),
                     restock: can_restock(&reason, language),
                     reason,
-                }
+                })
             }
-            FormKind::Stock => Command::Stock {
+            FormKind::Stock => Command::Stock(StockCommand::Stock {
                 code: text(values, 0),
                 quantity: text(values, 2),
                 operation: stock_operation(&text(values, 1), text(values, 3)),
                 lot: None,
-            },
+            }),
             FormKind::Approval { command } => {
                 let by = if has_reason(command) { 0 } else { 1 };
-                Command::Approved {
+                Command::Session(SessionCommand::Approved {
                     employee: text(values, by).as_str().into(),
                     pin: Pin(text(values, by + 1)),
                     command: command.clone(),
@@ -807,7 +826,7 @@ impl FormKind {
                     } else {
                         text(values, 0)
                     },
-                }
+                })
             }
             _ => return None,
         })
@@ -932,19 +951,19 @@ fn price(line: u32, kind: &str, typed: &str, reason: String) -> Command {
         "sale-percent" => (None, Some(off), None),
         "sale-amount" => (None, None, Some(off)),
         _ => {
-            return Command::OverridePrice {
+            return Command::Line(LineCommand::OverridePrice {
                 line,
                 unit_price: off,
                 reason,
-            };
+            });
         }
     };
-    Command::Discount {
+    Command::Pricing(PricingCommand::Discount {
         line,
         percent,
         amount,
         reason,
-    }
+    })
 }
 
 fn return_commands(
@@ -954,13 +973,15 @@ fn return_commands(
     language: Language,
 ) -> Vec<Command> {
     let restock = can_restock(reason, language);
-    let back = lines.iter().map(|(line, quantity)| Command::Return {
-        receipt: receipt.to_owned(),
-        line: *line,
-        quantity: quantity.clone(),
-        reason: reason.to_owned(),
-        restock,
-        serial: None,
+    let back = lines.iter().map(|(line, quantity)| {
+        Command::Return(ReturnCommand::Return {
+            receipt: receipt.to_owned(),
+            line: *line,
+            quantity: quantity.clone(),
+            reason: reason.to_owned(),
+            restock,
+            serial: None,
+        })
     });
     back.collect()
 }

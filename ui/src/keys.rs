@@ -36,9 +36,10 @@ pub fn inputs(event: &Event) -> Vec<KeyInput> {
             modifiers,
             ..
         } if !modifiers.alt => {
-            let key = match modifiers.command {
-                true => control_key(*key),
-                false => plain_key(*key),
+            let key = if modifiers.command {
+                control_key(*key)
+            } else {
+                plain_key(*key)
             };
             let key = key.filter(|key| !*repeat || may_repeat(*key));
             key.map(KeyInput::Key).into_iter().collect()

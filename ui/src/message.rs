@@ -2,7 +2,7 @@
 //! egui.
 
 use api::{Query, RequestId, Update};
-use sale::Command;
+use model::Command;
 
 use crate::commands::Action;
 

@@ -1,8 +1,8 @@
 //! Parses and formats numbers and amounts for the user. This module does not depend on egui.
 
 use catalog::Language;
+use model::{Receipt, Tender};
 use money::{Currency, Money};
-use sale::{Receipt, Tender};
 
 /// The typographic minus sign, shown before amounts owed to the customer.
 const MINUS: char = '\u{2212}';
@@ -24,9 +24,10 @@ pub fn normalize_number(text: &str) -> Option<String> {
     let whole: String = text[..at].chars().filter(char::is_ascii_digit).collect();
     let part = &text[at + 1..];
     let whole = if whole.is_empty() { "0" } else { &whole };
-    match part.is_empty() {
-        true => Some(whole.to_owned()),
-        false => Some(format!("{whole}.{part}")),
+    if part.is_empty() {
+        Some(whole.to_owned())
+    } else {
+        Some(format!("{whole}.{part}"))
     }
 }
 

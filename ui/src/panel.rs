@@ -35,7 +35,7 @@ pub enum Panel {
 
 impl Panel {
     /// Returns the command awaiting approval, if this panel is an approval form.
-    pub fn approval(&self) -> Option<&sale::Command> {
+    pub fn approval(&self) -> Option<&model::Command> {
         match self {
             Panel::Form(Form {
                 kind: FormKind::Approval { command },
@@ -194,9 +194,10 @@ impl ReturnSelection {
             line.returnable_milli
         };
         let back = self.quantities.get(&line.line).copied().unwrap_or(0) + step;
-        match back > line.returnable_milli || line.returnable_milli == 0 {
-            true => self.quantities.remove(&line.line),
-            false => self.quantities.insert(line.line, back),
+        if back > line.returnable_milli || line.returnable_milli == 0 {
+            self.quantities.remove(&line.line)
+        } else {
+            self.quantities.insert(line.line, back)
         };
     }
 

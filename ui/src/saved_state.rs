@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Appearance, Model};
+use crate::state::{Appearance, Model};
 
 const FILE: &str = "screen.json";
 

@@ -1,7 +1,7 @@
 //! Describes the lane's status in terms that tell a cashier what to do. This module does not depend on egui.
 
 use api::{LaneView, Mode, PrinterStatus};
-use sale::ApprovalRequest;
+use model::ApprovalRequest;
 
 use crate::texts::{localize, localize_with};
 

@@ -6,7 +6,7 @@ use egui::style::ScrollAnimation;
 use egui::{Color32, Context, FontData, FontDefinitions, FontFamily, FontId, Visuals};
 use lucide_icons::LUCIDE_FONT_BYTES;
 
-use crate::model::ColorScheme;
+use crate::state::ColorScheme;
 
 const fn rgb(hex: u32) -> Color32 {
     Color32::from_rgb((hex >> 16) as u8, (hex >> 8) as u8, hex as u8)

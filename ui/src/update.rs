@@ -13,16 +13,16 @@ mod pay;
 mod replies;
 
 use api::{Query, RequestId};
-use sale::{Command, Refusal};
+use model::{Command, ItemCommand, Refusal, SessionCommand, TenderCommand};
 
 use crate::commands::{Action, ScreenState, info};
 use crate::form::{FieldKind, Form, FormKind};
 use crate::message::{Effect, Message, Sound};
-use crate::model::{
+use crate::panel::Panel;
+use crate::state::{
     InFlightCommand, Job, Model, Notice, NoticeKind, OUTBOX_MAX, QueuedJob, RECENT_EMPLOYEES_MAX,
     RETRY_MS,
 };
-use crate::panel::Panel;
 use crate::texts::localize_with;
 
 /// The number of rows that Page Up and Page Down move by.
@@ -140,7 +140,9 @@ fn waits_for_card(model: &Model) -> bool {
     let next = model.outbox.front().map(|queued| &queued.job);
     let is_scan = matches!(
         next,
-        Some(Job::Send(Command::Scan { .. } | Command::Sell { .. }))
+        Some(Job::Send(
+            Command::Item(ItemCommand::Scan { .. }) | Command::Item(ItemCommand::Sell { .. })
+        ))
     );
     is_scan && model.pending_card_request().is_some()
 }
@@ -148,8 +150,12 @@ fn waits_for_card(model: &Model) -> bool {
 /// Returns whether a command ends a card payment. Such commands skip ahead of the queued scans.
 fn ends_card_payment(command: &Command) -> bool {
     match command {
-        Command::Approved { command, .. } => ends_card_payment(command),
-        _ => matches!(command, Command::CancelCard | Command::DeferCard { .. }),
+        Command::Session(SessionCommand::Approved { command, .. }) => ends_card_payment(command),
+        _ => matches!(
+            command,
+            Command::Tender(TenderCommand::CancelCard)
+                | Command::Tender(TenderCommand::DeferCard { .. })
+        ),
     }
 }
 
@@ -209,7 +215,9 @@ fn run_queued_press(model: &mut Model, action: Action, typed: &str) {
 fn submit(model: &mut Model, command: Command, input_seq: u64) {
     let ticket = allocate_ticket(model);
     match (&mut model.pending_approval, &command) {
-        (Some(pending), Command::Approved { command, .. }) if **command == pending.command => {
+        (Some(pending), Command::Session(SessionCommand::Approved { command, .. }))
+            if **command == pending.command =>
+        {
             pending.approved_locally = true;
         }
         (Some(pending), _) => pending.needs_resend = true,

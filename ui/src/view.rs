@@ -24,7 +24,7 @@ use egui::{Align2, Ui};
 
 use crate::commands::ScreenState;
 use crate::message::Message;
-use crate::model::Model;
+use crate::state::Model;
 use crate::theme;
 use canvas::Canvas;
 use layout::ScreenLayout;

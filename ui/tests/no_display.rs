@@ -5,7 +5,7 @@
 use std::process::{self, ExitCode};
 
 use api::{LanePort, Query, RequestId, Update};
-use sale::Command;
+use model::Command;
 use ui::{WindowError, WindowOptions};
 
 /// A lane that does nothing. It is never called, because no window opens.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog::Language;
-use sale::{Command, Event, Refusal};
+use model::{Command, Event, Refusal};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId, EmployeeId, Language};
-use money::{Money, Unit};
-use sale::{
+use model::{
     ApprovalRequest, BusinessDay, CartId, Command, DocumentKind, LocalTime, Pin, PriceCheck,
     PromotionVerdict, Receipt,
 };
+use money::{Money, Unit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -406,8 +406,8 @@ pub struct TenderBalance {
 impl ReceiptLookup {
     /// Adjusts the result for the code that was presented. A gift receipt is refunded as store credit.
     pub fn for_presented_code(mut self, code: &str) -> ReceiptLookup {
-        if sale::ReceiptCode::is_gift(code) {
-            self.name = sale::ReceiptCode::gift_name(&self.name);
+        if model::ReceiptCode::is_gift(code) {
+            self.name = model::ReceiptCode::gift_name(&self.name);
             for refund in &mut self.refunds {
                 "store-credit".clone_into(&mut refund.refund_kind);
             }
@@ -416,8 +416,8 @@ impl ReceiptLookup {
     }
 }
 
-impl From<&sale::SoldReceipt> for ReceiptLookup {
-    fn from(sold: &sale::SoldReceipt) -> ReceiptLookup {
+impl From<&model::SoldReceipt> for ReceiptLookup {
+    fn from(sold: &model::SoldReceipt) -> ReceiptLookup {
         let receipt = &sold.receipt;
         let lines = receipt.lines.iter();
         let returns = lines.filter(|line| line.detail.returned.is_none());
@@ -455,8 +455,10 @@ fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
     };
     for tender in &mut receipt.tenders {
         match tender {
-            sale::Tender::StoreCredit { number, .. } => *number = sale::store_credit_label(number),
-            sale::Tender::GiftCard { number, .. } => *number = last_four(number),
+            model::Tender::StoreCredit { number, .. } => {
+                *number = model::store_credit_label(number)
+            }
+            model::Tender::GiftCard { number, .. } => *number = last_four(number),
             _ => {}
         }
     }
@@ -498,7 +500,7 @@ pub struct OpenSaleLocation {
 }
 
 impl SuspendedSaleSummary {
-    pub fn of(ticket: String, cart: &sale::Cart) -> SuspendedSaleSummary {
+    pub fn of(ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
         let (document, customer) = (cart.document.as_ref(), cart.customer.as_ref());
         SuspendedSaleSummary {
             ticket,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sale::{LaneId, LocalTime};
+use model::{LaneId, LocalTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -3,7 +3,7 @@
 use catalog::Language;
 use money::{Currency, Money};
 
-use sale::{
+use model::{
     ApprovalRequest, Hint, LaneId, LocalTime, Register, StoreId, Totals, UnavailablePromotion,
 };
 use schemars::JsonSchema;

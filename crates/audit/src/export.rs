@@ -17,8 +17,12 @@ use clap::{Args, ValueEnum};
 use jiff::Timestamp;
 use lane::{Identity, LANE_FILE};
 use ledger::{Entry, Fact, Hlc, LaneId, Seq, StoreView};
+use model::{
+    BusinessDay, Cart, DrawerEvent, Event, FiscalEvent, LineTotal, LocalTime, Register, SaleEvent,
+    SessionEvent, SigningEvent,
+};
 use money::{Money, Quantity};
-use sale::{BusinessDay, Cart, Event, LineTotal, LocalTime, Register, SigningEvent, evolve};
+use sale::evolve;
 use serde_json::{Value, json};
 use storage::{OfflineJournal, OfflineState};
 
@@ -182,9 +186,10 @@ fn day(args: &ExportArgs) -> anyhow::Result<Option<BusinessDay>> {
         bail!("--day requires --format csv or --format poslog");
     }
     let day = BusinessDay(text.clone());
-    match day.is_date() {
-        true => Ok(Some(day)),
-        false => bail!("'{text}' is not a valid date: use the format 2026-11-27"),
+    if day.is_date() {
+        Ok(Some(day))
+    } else {
+        bail!("'{text}' is not a valid date: use the format 2026-11-27")
     }
 }
 
@@ -226,16 +231,21 @@ impl RegisterEvent<'_> {
         let cashier = self.before.cashier.as_ref();
         let cashier = cashier.map(|cashier| &cashier.employee);
         match self.event {
-            Event::Completed { receipt, .. } => Some((receipt.priced_at, Some(&receipt.cashier))),
-            Event::SignedIn { employee, at, .. } => Some((*at, Some(employee))),
-            Event::SignedOut { at } | Event::Signing { at, .. } => Some((*at, None)),
-            Event::CartVoided { at, .. } => Some((*at, cashier)),
-            Event::NoSale { by, at, .. }
-            | Event::Suspended { by, at, .. }
-            | Event::CashMoved { by, at, .. }
-            | Event::TenderDropped { by, at, .. }
-            | Event::DrawerCounted { by, at, .. }
-            | Event::DrawerOpened { by, at, .. } => Some((*at, Some(by))),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                Some((receipt.priced_at, Some(&receipt.cashier)))
+            }
+            Event::Session(SessionEvent::SignedIn { employee, at, .. }) => {
+                Some((*at, Some(employee)))
+            }
+            Event::Session(SessionEvent::SignedOut { at })
+            | Event::Fiscal(FiscalEvent::Signing { at, .. }) => Some((*at, None)),
+            Event::Sale(SaleEvent::CartVoided { at, .. }) => Some((*at, cashier)),
+            Event::Drawer(DrawerEvent::NoSale { by, at, .. })
+            | Event::Sale(SaleEvent::Suspended { by, at, .. })
+            | Event::Drawer(DrawerEvent::CashMoved { by, at, .. })
+            | Event::Drawer(DrawerEvent::TenderDropped { by, at, .. })
+            | Event::Drawer(DrawerEvent::DrawerCounted { by, at, .. })
+            | Event::Drawer(DrawerEvent::DrawerOpened { by, at, .. }) => Some((*at, Some(by))),
             _ => None,
         }
     }
@@ -244,13 +254,15 @@ impl RegisterEvent<'_> {
     fn day(&self) -> Option<BusinessDay> {
         let (at, _) = self.time_and_employee()?;
         let of_sale = match self.event {
-            Event::Completed { receipt, .. } => Some(&receipt.day),
-            Event::Suspended { open, .. } => Some(&open.day),
-            Event::CartVoided { .. } => self.before.cart.as_ref().map(|cart| &cart.day),
-            Event::Signing {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(&receipt.day),
+            Event::Sale(SaleEvent::Suspended { open, .. }) => Some(&open.day),
+            Event::Sale(SaleEvent::CartVoided { .. }) => {
+                self.before.cart.as_ref().map(|cart| &cart.day)
+            }
+            Event::Fiscal(FiscalEvent::Signing {
                 event: SigningEvent::Signed { link },
                 ..
-            } => {
+            }) => {
                 let last = self.before.last_receipt.as_ref();
                 let last = last.filter(|last| Some(&last.id) == link.receipt.as_ref());
                 last.map(|last| &last.day)
@@ -262,13 +274,13 @@ impl RegisterEvent<'_> {
 
     /// Returns the count of each tender in the drawer. Empty unless the event is a drawer count.
     fn tender_counts(&self) -> Vec<TenderCount<'_>> {
-        let Event::DrawerCounted {
+        let Event::Drawer(DrawerEvent::DrawerCounted {
             pieces,
             counted,
             expected,
             others,
             ..
-        } = self.event
+        }) = self.event
         else {
             return Vec::new();
         };
@@ -290,12 +302,12 @@ impl RegisterEvent<'_> {
     /// Returns the sale that this event suspended or voided, if any.
     fn unpaid(&self) -> Option<UnpaidSale<'_>> {
         match self.event {
-            Event::Suspended { ticket, open, .. } => Some(UnpaidSale {
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => Some(UnpaidSale {
                 cart: open,
                 ticket: Some(ticket),
                 reason: None,
             }),
-            Event::CartVoided { cart, reason, .. } => {
+            Event::Sale(SaleEvent::CartVoided { cart, reason, .. }) => {
                 let open = self.before.cart.as_ref();
                 Some(UnpaidSale {
                     cart: open.filter(|open| open.id == *cart)?,

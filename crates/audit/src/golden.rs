@@ -2,7 +2,7 @@
 //! no event is missing.
 
 use ledger::{Entry, Fact, LaneId, Seq};
-use sale::Event;
+use model::Event;
 
 const ENTRIES: &str = include_str!("../../ledger/tests/golden/entries.txt");
 

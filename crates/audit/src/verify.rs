@@ -73,9 +73,10 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     audit.note_unreplicated();
     audit.note_missing_lane_dirs();
     if let Some(hq) = &hq {
-        let store = match lanes.iter().any(LaneDataDir::may_be_running) {
-            true => StoreActivity::Running,
-            false => StoreActivity::Stopped,
+        let store = if lanes.iter().any(LaneDataDir::may_be_running) {
+            StoreActivity::Running
+        } else {
+            StoreActivity::Stopped
         };
         try_head_office(&mut audit, hq, |audit, hq| union::check(audit, hq, store));
     }

@@ -58,9 +58,10 @@ impl fmt::Display for FileProblem {
 /// Reads the baskets in a file, interpreting amounts in `currency`. On failure, returns at most 20 problems.
 pub fn read_baskets(bytes: &[u8], currency: Currency) -> Result<BasketFile, Vec<FileProblem>> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
-    match bytes.starts_with(&GZIP) {
-        true => read(MultiGzDecoder::new(bytes), currency),
-        false => read(bytes, currency),
+    if bytes.starts_with(&GZIP) {
+        read(MultiGzDecoder::new(bytes), currency)
+    } else {
+        read(bytes, currency)
     }
 }
 
@@ -105,16 +106,17 @@ fn read(reader: impl Read, currency: Currency) -> Result<BasketFile, Vec<FilePro
             message: "the file contains no baskets".to_owned(),
         });
     }
-    match problems.is_empty() {
-        true => Ok(BasketFile {
+    if problems.is_empty() {
+        Ok(BasketFile {
             expected_total: baskets
                 .iter()
                 .filter_map(ShoppingTrip::expected_total)
                 .fold(Money::zero(currency), |sum, amount| sum + amount),
             lines: baskets.iter().map(|basket| basket.lines.len()).sum(),
             baskets,
-        }),
-        false => Err(problems),
+        })
+    } else {
+        Err(problems)
     }
 }
 

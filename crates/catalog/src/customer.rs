@@ -330,9 +330,10 @@ pub fn is_email(text: &str) -> bool {
 /// Parses a space-separated list of words.
 fn words(text: &str) -> Result<BTreeSet<String>, &'static str> {
     let words: BTreeSet<String> = text.split_whitespace().map(str::to_owned).collect();
-    match words.len() <= WORDS_MAX {
-        true => Ok(words),
-        false => Err("write at most 20"),
+    if words.len() <= WORDS_MAX {
+        Ok(words)
+    } else {
+        Err("write at most 20")
     }
 }
 

@@ -199,9 +199,10 @@ fn identifier(text: &str) -> Result<(&str, &str), CodeError> {
         .and_then(identifier_digits)
         .ok_or_else(unknown)?;
     let (ai, rest) = text.split_at_checked(digits).ok_or_else(unknown)?;
-    match ai.bytes().all(|b| b.is_ascii_digit()) {
-        true => Ok((ai, rest)),
-        false => Err(unknown()),
+    if ai.bytes().all(|b| b.is_ascii_digit()) {
+        Ok((ai, rest))
+    } else {
+        Err(unknown())
     }
 }
 
@@ -453,9 +454,10 @@ pub fn elements(text: &str) -> Option<Result<Vec<Element>, CodeError>> {
         return Some(Err(CodeError::TooLong));
     }
     if let Some(rest) = GS1_SYMBOLOGIES.iter().find_map(|id| text.strip_prefix(id)) {
-        return Some(match rest.starts_with("http") {
-            true => digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned()))),
-            false => parse_with_repair(rest),
+        return Some(if rest.starts_with("http") {
+            digital_link(rest).unwrap_or_else(|| Err(CodeError::NotACode(text.to_owned())))
+        } else {
+            parse_with_repair(rest)
         });
     }
     if text.starts_with('(') {
@@ -523,9 +525,10 @@ pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
     };
     let days = days_in_month(year, month).ok_or(())?;
     let day = if day == 0 { days } else { day };
-    match day <= days {
-        true => Ok(format!("{year:04}-{month:02}-{day:02}")),
-        false => Err(()),
+    if day <= days {
+        Ok(format!("{year:04}-{month:02}-{day:02}"))
+    } else {
+        Err(())
     }
 }
 

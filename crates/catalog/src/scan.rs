@@ -68,9 +68,10 @@ impl CouponCode {
     /// Returns the name by which promotions refer to the coupon: the company prefix and offer code
     /// (`0614141-123456`), or the 13 digits of a Global Coupon Number.
     pub fn name(&self) -> String {
-        match self.funder == self.offer {
-            true => self.offer.clone(),
-            false => format!("{}-{}", self.funder, self.offer),
+        if self.funder == self.offer {
+            self.offer.clone()
+        } else {
+            format!("{}-{}", self.funder, self.offer)
         }
     }
 }
@@ -135,9 +136,10 @@ impl ScannedCode {
         if let Some(item) = book_or_magazine(text)? {
             return Ok(item.into());
         }
-        let code = match ean_8 {
-            true => ItemCode::Gtin(Gtin::parse_ean_8(text)?),
-            false => ItemCode::parse_bare(text)?,
+        let code = if ean_8 {
+            ItemCode::Gtin(Gtin::parse_ean_8(text)?)
+        } else {
+            ItemCode::parse_bare(text)?
         };
         match embedded(&code, text, rules)? {
             Some(item) => Ok(item.into()),
@@ -195,9 +197,10 @@ fn embedded(
 fn book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> {
     let gtin = |gtin| Ok(Some(ScannedItem::plain(ItemCode::Gtin(gtin))));
     let hyphens = text.contains(['-', ' ']);
-    let joined = match hyphens {
-        true => Cow::Owned(text.replace(['-', ' '], "")),
-        false => Cow::Borrowed(text),
+    let joined = if hyphens {
+        Cow::Owned(text.replace(['-', ' '], ""))
+    } else {
+        Cow::Borrowed(text)
     };
     if let Some(found) = isbn_10(&joined) {
         return gtin(found);

@@ -103,19 +103,18 @@ fn render(result: Result<Record, ImportProblem>) -> String {
                 .chain(&d.contracts)
                 .map(String::as_str)
                 .collect();
-            let detail = match d.is_empty() {
-                true => String::new(),
-                false => {
-                    let certificate = d.exemption.as_ref().map(|own| format!(" {own}"));
-                    let certificate = certificate.unwrap_or_default();
-                    let email = d.email.as_ref().map(|email| format!(" <{email}>"));
-                    let email = email.unwrap_or_default();
-                    let account = if d.on_account { " on account" } else { "" };
-                    format!(
-                        " {groups:?} {} {:?}{certificate}{email}{account}",
-                        d.employee, d.birthday
-                    )
-                }
+            let detail = if d.is_empty() {
+                String::new()
+            } else {
+                let certificate = d.exemption.as_ref().map(|own| format!(" {own}"));
+                let certificate = certificate.unwrap_or_default();
+                let email = d.email.as_ref().map(|email| format!(" <{email}>"));
+                let email = email.unwrap_or_default();
+                let account = if d.on_account { " on account" } else { "" };
+                format!(
+                    " {groups:?} {} {:?}{certificate}{email}{account}",
+                    d.employee, d.birthday
+                )
             };
             format!(
                 "customer {} {} {:?} {:?}{detail}",

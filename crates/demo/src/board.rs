@@ -208,13 +208,13 @@ fn justify(left: &str, right: &str) -> String {
 
 /// Truncates text to at most `columns` characters.
 fn truncate(text: &str, columns: usize) -> String {
-    match text.chars().count() > columns {
-        false => text.to_owned(),
-        true => text
-            .chars()
+    if text.chars().count() > columns {
+        text.chars()
             .take(columns.saturating_sub(1))
             .chain(['…'])
-            .collect(),
+            .collect()
+    } else {
+        text.to_owned()
     }
 }
 

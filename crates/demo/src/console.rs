@@ -31,9 +31,10 @@ pub struct DemoConsole {
 
 impl DemoConsole {
     pub fn new(json: bool) -> DemoConsole {
-        let terminal = match json {
-            true => std::io::stderr().is_terminal(),
-            false => std::io::stdout().is_terminal(),
+        let terminal = if json {
+            std::io::stderr().is_terminal()
+        } else {
+            std::io::stdout().is_terminal()
         };
         let use_color = terminal && std::env::var_os("NO_COLOR").is_none();
         DemoConsole {
@@ -53,12 +54,11 @@ impl DemoConsole {
     }
 
     fn write(&self, text: &str) {
-        let _ = match self.json {
-            true => std::io::stderr().write_all(text.as_bytes()),
-            false => {
-                let mut out = std::io::stdout();
-                out.write_all(text.as_bytes()).and_then(|()| out.flush())
-            }
+        let _ = if self.json {
+            std::io::stderr().write_all(text.as_bytes())
+        } else {
+            let mut out = std::io::stdout();
+            out.write_all(text.as_bytes()).and_then(|()| out.flush())
         };
     }
 

@@ -44,9 +44,10 @@ impl DemoDir {
     /// contains unrelated files.
     pub fn open(dir: &Path, fresh: bool) -> anyhow::Result<(DemoDir, Option<PathBuf>)> {
         let dir = std::path::absolute(dir)?;
-        let moved = match fresh && dir.exists() {
-            true => Some(archive(&dir)?),
-            false => None,
+        let moved = if fresh && dir.exists() {
+            Some(archive(&dir)?)
+        } else {
+            None
         };
         std::fs::create_dir_all(&dir)
             .with_context(|| format!("cannot create the directory {}", dir.display()))?;

@@ -128,9 +128,10 @@ impl FleetMember {
         self.failures += 1;
         self.died = Some(Instant::now());
         let title = &self.process.title;
-        match self.failures < FAILURES_MAX {
-            true => format!("{title} exited: {why}"),
-            false => format!("{title} keeps failing and will not be restarted: {why}"),
+        if self.failures < FAILURES_MAX {
+            format!("{title} exited: {why}")
+        } else {
+            format!("{title} keeps failing and will not be restarted: {why}")
         }
     }
 

@@ -288,9 +288,10 @@ impl RunningDemo<'_> {
         if self.args.robots == 0 {
             return Ok(None);
         }
-        let items = match self.folder.has_custom_catalog() {
-            true => sample::items_of_file(&self.folder.catalog()?),
-            false => sample::items(sample::text_of("items").as_bytes()),
+        let items = if self.folder.has_custom_catalog() {
+            sample::items_of_file(&self.folder.catalog()?)
+        } else {
+            sample::items(sample::text_of("items").as_bytes())
         };
         let shoppers = Shoppers::new(items, sample::customers(), SEED)
             .context("the catalog has no item that robots could buy")?;
@@ -384,9 +385,10 @@ impl RunningDemo<'_> {
         let mut news = self.fleet.supervise();
         for warning in self.watch.warnings() {
             if self.warned.insert(warning.to_owned()) {
-                let note = match warning.contains("multicast") {
-                    true => NO_MULTICAST,
-                    false => warning,
+                let note = if warning.contains("multicast") {
+                    NO_MULTICAST
+                } else {
+                    warning
                 };
                 self.fleet.note(note.to_owned());
                 news.push(note.to_owned());

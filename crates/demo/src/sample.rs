@@ -73,7 +73,7 @@ pub fn manager() -> Authorization {
         .into_iter()
         .find(|person| person.role == Role::Manager);
     found.map_or(Authorization::None, |person| {
-        Authorization::Manager(person.number.as_str().into(), sale::Pin(person.pin))
+        Authorization::Manager(person.number.as_str().into(), model::Pin(person.pin))
     })
 }
 

@@ -17,9 +17,12 @@ pub struct DemoTerminal {
 impl DemoTerminal {
     /// Starts a terminal on a free port. Returns `None` if no port is available.
     pub fn start(lane: u32) -> Option<DemoTerminal> {
-        let script = |before: u64| match (before + 1).is_multiple_of(DECLINED_ONE_IN) {
-            true => PaymentBehavior::Decline,
-            false => PaymentBehavior::Approve,
+        let script = |before: u64| {
+            if (before + 1).is_multiple_of(DECLINED_ONE_IN) {
+                PaymentBehavior::Decline
+            } else {
+                PaymentBehavior::Approve
+            }
         };
         let simulator = Simulator::start(0, Box::new(script)).ok()?;
         Some(DemoTerminal { simulator, lane })

@@ -1,7 +1,7 @@
 //! Documents that accompany a receipt: gift receipts, card slips and store credit vouchers.
 
+use model::{CardPayment, Line, Receipt, Tender};
 use money::Money;
-use sale::{CardPayment, Line, Receipt, Tender};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -114,9 +114,10 @@ fn card_slip(receipt: &Receipt, style: &ReceiptStyle) -> Document {
             doc.columns(Emphasis::Plain, label, &localizer.money(tip));
         }
         write_terminal_text(&mut doc, &approval.slip);
-        let label = match amount.is_negative() {
-            true => paper::CARD_REFUNDED,
-            false => paper::CHARGED,
+        let label = if amount.is_negative() {
+            paper::CARD_REFUNDED
+        } else {
+            paper::CHARGED
         };
         let charged = localizer.money(approval.amount);
         doc.columns(Emphasis::Bold, localizer.text(label), &charged);

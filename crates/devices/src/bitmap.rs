@@ -218,12 +218,11 @@ impl GrayImage {
             for x in 0..self.width {
                 let index = x as usize + 1;
                 let shade = i32::from(self.at(x, y)) + errors[index] / 16;
-                let error = match shade < 128 {
-                    true => {
-                        bitmap.blacken(x, y);
-                        shade
-                    }
-                    false => shade - 255,
+                let error = if shade < 128 {
+                    bitmap.blacken(x, y);
+                    shade
+                } else {
+                    shade - 255
                 };
                 errors[index + 1] += 7 * error;
                 next_errors[index - 1] += 3 * error;

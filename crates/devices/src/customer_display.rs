@@ -1,7 +1,7 @@
 //! The text that the card terminal shows to the customer during a sale.
 
 use catalog::Language;
-use sale::Totals;
+use model::Totals;
 
 use crate::localizer::Localizer;
 use i18n::paper;

@@ -298,10 +298,7 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
     let pad = " ".repeat((left.len() - text.len()).min(columns / 4));
     let available = columns.saturating_sub(right.width() + 1 + pad.len());
     let fits = available >= text.width().min(TEXT_COLUMNS_MIN);
-    let width = match fits {
-        true => available,
-        false => columns - pad.len(),
-    };
+    let width = if fits { available } else { columns - pad.len() };
     let rows = wrap(text, width.max(1));
     let mut rows: Vec<TextRow> = rows
         .into_iter()
@@ -343,9 +340,10 @@ pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut row = String::new();
     for word in text.split_whitespace() {
         if !row.is_empty() {
-            match row.width() + 1 + word.width() <= width {
-                true => row.push(' '),
-                false => rows.push(std::mem::take(&mut row)),
+            if row.width() + 1 + word.width() <= width {
+                row.push(' ')
+            } else {
+                rows.push(std::mem::take(&mut row))
             }
         }
         let mut used = row.width();

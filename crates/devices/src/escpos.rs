@@ -133,9 +133,10 @@ pub(crate) fn render(document: &Document, roll: Roll) -> Vec<u8> {
             }
         }
     }
-    match roll.has_cutter {
-        true => out.extend(FEED_AND_CUT),
-        false => out.extend(FEED_TO_EDGE),
+    if roll.has_cutter {
+        out.extend(FEED_AND_CUT)
+    } else {
+        out.extend(FEED_TO_EDGE)
     }
     out
 }

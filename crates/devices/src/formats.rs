@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use catalog::Language;
 use i18n::{Text, paper};
-use sale::BusinessDay;
+use model::BusinessDay;
 
 use crate::{COLUMNS, Document, ReceiptAttachment, escpos, html, pdf, text};
 

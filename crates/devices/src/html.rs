@@ -126,9 +126,10 @@ fn qr(out: &mut String, text: &str) {
         "<svg class=\"qr\" viewBox=\"0 0 {width} {width}\" role=\"img\" aria-label=\"{label}\" \
          shape-rendering=\"crispEdges\"><path d=\"{path}\"/></svg>"
     );
-    match text.starts_with("https://") {
-        true => writeln!(out, "<a href=\"{label}\">{svg}</a>"),
-        false => writeln!(out, "{svg}"),
+    if text.starts_with("https://") {
+        writeln!(out, "<a href=\"{label}\">{svg}</a>")
+    } else {
+        writeln!(out, "{svg}")
     }
     .expect("writing to a String cannot fail");
 }

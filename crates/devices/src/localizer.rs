@@ -2,8 +2,8 @@
 
 use catalog::Language;
 use i18n::Text;
+use model::{LocalTime, Tender, tender_name};
 use money::{Money, Quantity, Rate};
-use sale::{LocalTime, Tender, tender_name};
 
 /// Formats values for a document in one language.
 #[derive(Clone, Copy, Debug)]

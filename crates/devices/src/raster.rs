@@ -57,9 +57,10 @@ fn add_coverage(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
 }
 
 fn add_crossings(crossings: &mut [Vec<(f32, i32)>], from: Point, to: Point) {
-    let (top, bottom, direction) = match from.1 < to.1 {
-        true => (from, to, 1),
-        false => (to, from, -1),
+    let (top, bottom, direction) = if from.1 < to.1 {
+        (from, to, 1)
+    } else {
+        (to, from, -1)
     };
     let middle = |row: usize| (row as f32 + 0.5) / SCANLINES_PER_DOT as f32;
     let first = (top.1 * SCANLINES_PER_DOT as f32 - 0.5).ceil().max(0.0) as usize;

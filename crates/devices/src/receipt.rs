@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use catalog::{Language, TaxId};
-use money::{Money, Rate, Unit};
-use sale::{
+use model::{
     CardApproval, CardPayment, Line, Receipt, Returner, Signature, TaxTotal, Tender, Totals,
 };
+use money::{Money, Rate, Unit};
 
 use crate::localizer::Localizer;
 use crate::{Align, Bitmap, Block, Document, Emphasis};
@@ -256,15 +256,12 @@ impl ReceiptWriter {
         let localizer = self.localizer;
         self.amount(Emphasis::Plain, localizer.text(paper::ITEMS), totals.gross);
         // If the lines already show their discounts, only the total discount is needed here.
-        match totals.lines.iter().any(|line| !line.promotions.is_empty()) {
-            true => {
-                let label = localizer.text(paper::DISCOUNTS);
-                self.amount(Emphasis::Plain, label, -totals.discount);
-            }
-            false => {
-                for promotion in &totals.promotions {
-                    self.amount(Emphasis::Plain, &promotion.name, -promotion.amount);
-                }
+        if totals.lines.iter().any(|line| !line.promotions.is_empty()) {
+            let label = localizer.text(paper::DISCOUNTS);
+            self.amount(Emphasis::Plain, label, -totals.discount);
+        } else {
+            for promotion in &totals.promotions {
+                self.amount(Emphasis::Plain, &promotion.name, -promotion.amount);
             }
         }
         for (phrase, amount) in [
@@ -423,9 +420,10 @@ impl ReceiptWriter {
                 .qr(&style.qr.replace("{receipt}", &receipt.barcode()));
         }
         self.doc.push(Block::Blank);
-        match receipt.detail.training {
-            true => self.write_training_banner(),
-            false => self.doc.push(Block::Barcode(receipt.barcode())),
+        if receipt.detail.training {
+            self.write_training_banner()
+        } else {
+            self.doc.push(Block::Barcode(receipt.barcode()))
         }
     }
 
@@ -547,7 +545,7 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         Tender::Ebt { .. } => None,
         Tender::Check { number, .. } => Some(number.clone()),
         Tender::StoreCredit { number, .. } => {
-            let number = sale::store_credit_label(number);
+            let number = model::store_credit_label(number);
             Some(paper::StoreCredit { number }.localize(localizer.0))
         }
         Tender::GiftCard {
@@ -563,17 +561,18 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
             points, balance, ..
         } => {
             let (given, points) = (*points < 0, points.unsigned_abs());
-            Some(match given {
-                true => paper::PointsCredited {
+            Some(if given {
+                paper::PointsCredited {
                     points,
                     left: balance,
                 }
-                .localize(localizer.0),
-                false => paper::PointsRedeemed {
+                .localize(localizer.0)
+            } else {
+                paper::PointsRedeemed {
                     points,
                     left: balance,
                 }
-                .localize(localizer.0),
+                .localize(localizer.0)
             })
         }
         Tender::Account { customer, .. } => {
@@ -599,9 +598,10 @@ pub(crate) fn approval_text(approval: &CardApproval, localizer: Localizer) -> Op
         return Some(localizer.text(paper::CHARGED_LATER).to_owned());
     }
     let code = approval.approval_code.as_deref()?;
-    Some(match approval.offline {
-        true => paper::ApprovalOffline { code }.localize(localizer.0),
-        false => paper::Approval { code }.localize(localizer.0),
+    Some(if approval.offline {
+        paper::ApprovalOffline { code }.localize(localizer.0)
+    } else {
+        paper::Approval { code }.localize(localizer.0)
     })
 }
 

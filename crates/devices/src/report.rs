@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use catalog::Language;
+use model::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
 use money::{Currency, Money};
-use sale::{DrawerCountTotals, LocalTime, Sum, Sums, Tally};
 
 use crate::localizer::Localizer;
 use crate::{Align, Block, Document, Emphasis};

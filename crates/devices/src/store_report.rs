@@ -1,8 +1,8 @@
 //! The layout of the store-wide report for a business day.
 
 use catalog::{EmployeeId, Language};
+use model::{BusinessDay, LaneDayStatus, LocalTime, Sum, Tally};
 use money::Currency;
-use sale::{BusinessDay, LaneDayStatus, LocalTime, Sum, Tally};
 
 use crate::localizer::Localizer;
 use crate::report::{ReportNames, ReportWriter};

@@ -2,8 +2,8 @@
 //! sale. Quotes and orders also show prices.
 
 use catalog::Language;
+use model::{Cart, DocumentKind, LocalTime, SavedDocument};
 use money::Money;
-use sale::{Cart, DocumentKind, LocalTime, SavedDocument};
 
 use crate::localizer::Localizer;
 use crate::receipt::ReceiptWriter;

@@ -31,9 +31,10 @@ fn fonts() -> MutexGuard<'static, Fonts> {
 /// system font.
 pub fn missing_characters(text: &str) -> String {
     let others: Vec<char> = text.chars().filter(|c| encode_char(*c).is_none()).collect();
-    match others.is_empty() {
-        true => String::new(),
-        false => fonts().missing(&others),
+    if others.is_empty() {
+        String::new()
+    } else {
+        fonts().missing(&others)
     }
 }
 
@@ -53,9 +54,10 @@ pub(crate) fn render_row(row: TextRow, columns: usize, han: HanVariant) -> Rende
     }
     let mut fonts = fonts();
     let row = fonts.substitute_missing(&row, han);
-    match is_in_code_page(&row) {
-        true => RenderedRow::Text(row),
-        false => RenderedRow::Outlines(fonts.draw(&row, columns, han)),
+    if is_in_code_page(&row) {
+        RenderedRow::Text(row)
+    } else {
+        RenderedRow::Outlines(fonts.draw(&row, columns, han))
     }
 }
 
@@ -206,9 +208,10 @@ impl Fonts {
             self.shape_text(&row.left, han),
             self.shape_text(&row.right, han),
         );
-        let reserved = match row.right.is_empty() {
-            true => 0.0,
-            false => right.width + 1.0,
+        let reserved = if row.right.is_empty() {
+            0.0
+        } else {
+            right.width + 1.0
         };
         let squeeze = ((columns - reserved) / left.width.max(1.0)).min(1.0);
         let from = match row.align {
@@ -231,12 +234,11 @@ impl Fonts {
         for run in runs {
             let is_rtl = levels[run.start].is_rtl();
             let mut pieces = self.split_runs(&text[run], han);
-            let direction = match is_rtl {
-                true => {
-                    pieces.reverse();
-                    Direction::RightToLeft
-                }
-                false => Direction::LeftToRight,
+            let direction = if is_rtl {
+                pieces.reverse();
+                Direction::RightToLeft
+            } else {
+                Direction::LeftToRight
             };
             for piece in pieces {
                 self.shape(&mut shaped, &piece, direction, han);

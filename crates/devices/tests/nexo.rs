@@ -6,11 +6,11 @@ use devices::nexo::{
     PaymentBehavior, PaymentNumber, PaymentOutcome, PaymentScript, Simulator, Terminal,
     TerminalPreferences, TerminalSettings,
 };
-use money::{Currency, Money};
-use sale::{
+use model::{
     CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef, CardTransaction, CartId,
     LaneId, LocalTime, OfflineCardPayment,
 };
+use money::{Currency, Money};
 
 const TIME: &str = "2026-11-27T09:00:00Z";
 

@@ -13,13 +13,16 @@ use catalog::{
 use devices::nexo::{
     Charge, PaymentBehavior, PaymentScript, Simulator, Terminal, TerminalSettings,
 };
+use model::{
+    CardEvent, CardOperation, CardRequest, CardResponse, CartPhase, Command, Event, ItemCommand,
+    LaneId, LocalTime, OfflineCardPayment, PaymentMethod, PendingCardRequest, Pin, Receipt,
+    Refusal, Register, SaleEvent, SessionCommand, StoreId, Tender, TenderCommand,
+};
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    CardOperation, CardRequest, CardResponse, CartPhase, Command, Context, DecideError, Event,
-    LaneId, LocalTime, NoOtherLanes, OfflineCardPayment, PaymentMethod, PendingCardRequest, Pin,
-    Receipt, Refusal, Register, Reservations, StoreId, Tender, decide, evolve,
-    handle_card_response, handle_offline_charge,
+    Context, DecideError, NoOtherLanes, Reservations, decide, evolve, handle_card_response,
+    handle_offline_charge,
 };
 use testkit::totals::assert_balances;
 
@@ -217,9 +220,10 @@ impl TestLane {
 
     /// Executes a request that has never been sent. Otherwise, queries its outcome.
     fn send(&mut self, request: &CardRequest) -> CardResponse {
-        match self.maybe_sent.insert(request.number) {
-            true => self.terminal.execute(request, TIME, "0.1.0"),
-            false => self.terminal.recover_outcome(request),
+        if self.maybe_sent.insert(request.number) {
+            self.terminal.execute(request, TIME, "0.1.0")
+        } else {
+            self.terminal.recover_outcome(request)
         }
     }
 
@@ -231,23 +235,22 @@ impl TestLane {
     fn advance_request(&mut self, open: &PendingCardRequest) {
         let number = open.request.number;
         if open.unknown_reason.is_some() {
-            match self.rng.percent(50) {
-                true => self.restore_network(),
-                false => {
-                    let left = Command::DeferCard {
-                        reason: "the customer has to go".to_owned(),
-                    };
-                    self.submit_ok(&Command::Approved {
-                        employee: "102".into(),
-                        pin: Pin("1111".to_owned()),
-                        command: Box::new(left),
-                        reason: "asked for".to_owned(),
-                    });
-                    return;
-                }
+            if self.rng.percent(50) {
+                self.restore_network()
+            } else {
+                let left = Command::Tender(TenderCommand::DeferCard {
+                    reason: "the customer has to go".to_owned(),
+                });
+                self.submit_ok(&Command::Session(SessionCommand::Approved {
+                    employee: "102".into(),
+                    pin: Pin("1111".to_owned()),
+                    command: Box::new(left),
+                    reason: "asked for".to_owned(),
+                }));
+                return;
             }
         } else if !open.canceled && self.rng.percent(2) {
-            self.submit_ok(&Command::CancelCard);
+            self.submit_ok(&Command::Tender(TenderCommand::CancelCard));
         } else if self.rng.percent(1) {
             self.crash();
         }
@@ -300,10 +303,10 @@ impl TestLane {
             self.restore_network();
         }
         let pieces = 1 + self.rng.below(9);
-        self.submit_ok(&Command::Scan {
+        self.submit_ok(&Command::Item(ItemCommand::Scan {
             code: "soup".to_owned(),
             quantity: Some(pieces.to_string()),
-        });
+        }));
         let mut tried = 0;
         while let Some(cart) = self.register.cart.clone() {
             if let Some(open) = self.register.cards.in_flight.clone() {
@@ -312,26 +315,26 @@ impl TestLane {
             }
             let by_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
             if cart.tenders.iter().any(by_card) && self.rng.percent(20) {
-                self.submit_ok(&Command::VoidTender { number: 1 });
+                self.submit_ok(&Command::Tender(TenderCommand::VoidTender { number: 1 }));
                 continue;
             }
             if tried == CARDS_TRIED_MAX {
-                self.submit_ok(&Command::TenderCash { amount: None });
+                self.submit_ok(&Command::Tender(TenderCommand::TenderCash { amount: None }));
                 continue;
             }
             tried += 1;
             let is_first = matches!(cart.phase, CartPhase::Selling);
             let part = is_first && pieces > 1 && self.rng.percent(20);
-            self.submit_ok(&Command::Tender {
+            self.submit_ok(&Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: part.then(|| "1.37".to_owned()),
-            });
+            }));
         }
     }
 
     fn payments(&self) -> u64 {
         let asked = self.journal.iter().filter(|event| match event {
-            Event::CardRequested { request } => {
+            Event::Card(CardEvent::CardRequested { request }) => {
                 matches!(request.operation, CardOperation::Pay { .. })
             }
             _ => false,
@@ -454,10 +457,10 @@ fn run_lane(seed: u64) -> Counts {
         rng: Rng(seed ^ 2),
         crashes: 0,
     };
-    lane.submit_ok(&Command::SignIn {
+    lane.submit_ok(&Command::Session(SessionCommand::SignIn {
         employee: "101".into(),
         pin: Pin("1111".to_owned()),
-    });
+    }));
     while lane.payments() < PAYMENTS {
         lane.sell();
         if lane.rng.percent(3) || lane.register.cards.deferred.len() > ABANDONED_MAX {
@@ -482,9 +485,9 @@ fn run_lane(seed: u64) -> Counts {
 fn charged_later(journal: &[Event]) -> BTreeMap<(&str, u32), Option<String>> {
     let mut later = BTreeMap::new();
     for event in journal {
-        let Event::CardCharged {
+        let Event::Card(CardEvent::CardCharged {
             payment, response, ..
-        } = event
+        }) = event
         else {
             continue;
         };
@@ -512,7 +515,7 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
         .journal
         .iter()
         .filter_map(|event| match event {
-            Event::CardDeferred { request, .. } => match &request.operation {
+            Event::Card(CardEvent::CardDeferred { request, .. }) => match &request.operation {
                 CardOperation::Reverse { original, .. } => Some(original.terminal_id()),
                 _ => None,
             },
@@ -523,7 +526,7 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
         .journal
         .iter()
         .filter_map(|event| match event {
-            Event::Completed { receipt, .. } => Some(receipt.as_ref()),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
             _ => None,
         })
         .collect();
@@ -573,14 +576,19 @@ fn check(lane: &TestLane, simulator: &Simulator) -> Counts {
         receipts: receipts.len(),
         crashes: lane.crashes,
         in_doubt: count(&lane.journal, |event| match event {
-            Event::CardResponded { response, .. } => {
+            Event::Card(CardEvent::CardResponded { response, .. }) => {
                 matches!(response, CardResponse::Unknown { .. })
             }
             _ => false,
         }),
-        abandoned: count(&lane.journal, |e| matches!(e, Event::CardDeferred { .. })),
+        abandoned: count(&lane.journal, |e| {
+            matches!(e, Event::Card(CardEvent::CardDeferred { .. }))
+        }),
         resolved_late: count(&lane.journal, |event| {
-            matches!(event, Event::CardResponded { late: true, .. })
+            matches!(
+                event,
+                Event::Card(CardEvent::CardResponded { late: true, .. })
+            )
         }),
         flagged: flagged.len(),
         offline: later.len(),

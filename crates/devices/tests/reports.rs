@@ -5,11 +5,11 @@ use devices::{
     Document, ReportHeader, ReportKind, ReportNames, StoreReportHeader, StoreReportLane,
     render_text, report, store_report,
 };
-use money::Currency;
-use sale::{
+use model::{
     Breakdown, BusinessDay, DrawerCountTotals, LaneDayStatus, LocalTime, ReturnTotals, Sum, Sums,
     Tally,
 };
+use money::Currency;
 
 const AT: LocalTime = LocalTime {
     unix_ms: 1_795_773_600_000,

@@ -33,9 +33,10 @@ mod enabled {
     /// Returns a different number on each call, as a clock or hash map order would, or 0 if the named bug is
     /// not enabled.
     pub fn noise(name: &str) -> u64 {
-        match is(name) {
-            true => COUNT.fetch_add(1, Ordering::Relaxed),
-            false => 0,
+        if is(name) {
+            COUNT.fetch_add(1, Ordering::Relaxed)
+        } else {
+            0
         }
     }
 }

@@ -131,9 +131,10 @@ impl HttpHqLink {
             });
         }
         let problem = problem(status, &bytes);
-        Err(match status.is_client_error() {
-            true => HqLinkError::Refused(problem),
-            false => HqLinkError::Unreachable(problem),
+        Err(if status.is_client_error() {
+            HqLinkError::Refused(problem)
+        } else {
+            HqLinkError::Unreachable(problem)
         })
     }
 }

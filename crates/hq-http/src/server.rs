@@ -20,8 +20,8 @@ use axum::routing::{get, post};
 use axum::{Extension, Router};
 use hq::{ENTRIES_PAGE_MAX, HqError, HqStore, OpenedStore, SqliteStore, TotalsFilter};
 use ledger::{LaneId, StoreId};
+use model::BusinessDay;
 use providers::{DiskError, SharedDisk, WorkerHandle};
-use sale::BusinessDay;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storage::{FileDisk, QuarantinedFile, StorageError};
@@ -472,9 +472,9 @@ fn bad_query(rejection: &QueryRejection) -> Problem {
     Problem(rejection.status(), rejection.body_text())
 }
 
-fn id<T: std::str::FromStr<Err = sale::IdError>>(text: &str) -> Result<T, Problem> {
+fn id<T: std::str::FromStr<Err = model::IdError>>(text: &str) -> Result<T, Problem> {
     text.parse()
-        .map_err(|error: sale::IdError| Problem::bad(error.to_string()))
+        .map_err(|error: model::IdError| Problem::bad(error.to_string()))
 }
 
 /// An error response.

@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use ledger::{DayTotal, Entry, EntryHash, LaneId, Seq, StoreId};
-use sale::BusinessDay;
+use model::BusinessDay;
 use serde::{Deserialize, Serialize};
 use wire::{
     HoldReturn, HoldReturnResponse, HqAck, HqBatch, HqPublication, HqPublish, HqReceipt,

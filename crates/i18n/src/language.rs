@@ -64,9 +64,10 @@ impl Language {
             let mut parts = [whole, part].into_iter();
             parts.all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()))
         });
-        match is_number {
-            true => self.format_decimal(text),
-            false => self.format_date(text),
+        if is_number {
+            self.format_decimal(text)
+        } else {
+            self.format_date(text)
         }
     }
 

@@ -129,11 +129,12 @@ fn every_message_is_used() {
     let mut unused = Vec::new();
     for dir in crates() {
         // The lane's messages can be used from any crate.
-        let source_dirs = match dir.ends_with("i18n") {
-            true => ["..", "../../node", "../../ui"]
+        let source_dirs = if dir.ends_with("i18n") {
+            ["..", "../../node", "../../ui"]
                 .map(|all| own.join(all))
-                .to_vec(),
-            false => vec![dir.join("src")],
+                .to_vec()
+        } else {
+            vec![dir.join("src")]
         };
         let mut sources = String::new();
         for dir in source_dirs {

@@ -11,8 +11,8 @@ use catalog::EmployeeId;
 use futures::StreamExt;
 use lane::{Authorization, RedirectedJobs};
 use ledger::LaneId;
+use model::{ApprovalRequest, Command, Pin, PriceCheck};
 use reqwest::{Method, RequestBuilder, Response, StatusCode};
-use sale::{ApprovalRequest, Command, Pin, PriceCheck};
 use schemars::JsonSchema;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -250,9 +250,10 @@ impl LaneClient {
         body: &serde_json::Value,
     ) -> Result<(), ClientError> {
         let response = send(self.request(Method::POST, path).json(body)).await?;
-        match response.status().is_success() {
-            true => Ok(()),
-            false => Err(failed(response).await),
+        if response.status().is_success() {
+            Ok(())
+        } else {
+            Err(failed(response).await)
         }
     }
 
@@ -365,9 +366,10 @@ async fn send(request: RequestBuilder) -> Result<Response, ClientError> {
 }
 
 async fn read<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
-    match response.status().is_success() {
-        true => body(response).await,
-        false => Err(failed(response).await),
+    if response.status().is_success() {
+        body(response).await
+    } else {
+        Err(failed(response).await)
     }
 }
 

@@ -7,7 +7,7 @@ use api::LaneProblem;
 use catalog::{Employee, EmployeeId, Record, Role};
 use lane::Lane;
 use ledger::{Outcome, Proposal, StoreView};
-use sale::{Pin, Refusal};
+use model::{Pin, Refusal};
 
 use crate::pins;
 

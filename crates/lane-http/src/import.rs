@@ -151,11 +151,12 @@ impl<R: Read> Read for Bounded<R> {
 fn open(bytes: &Bytes) -> Box<dyn Read + Send> {
     const GZIP: [u8; 2] = [0x1f, 0x8b];
     let reader = Cursor::new(bytes.clone());
-    match bytes.starts_with(&GZIP) {
-        true => Box::new(Bounded(
+    if bytes.starts_with(&GZIP) {
+        Box::new(Bounded(
             MultiGzDecoder::new(reader).take(UNPACKED_BYTES_MAX),
-        )),
-        false => Box::new(reader),
+        ))
+    } else {
+        Box::new(reader)
     }
 }
 
@@ -286,12 +287,13 @@ async fn commit_batch(
         records.iter().filter(is_row).count() as u64,
         source.author.clone(),
     );
-    match source.dry_run {
-        true => match lane.read(|tables| StoreView::new(tables).last_manager_refusal(&records)) {
+    if source.dry_run {
+        match lane.read(|tables| StoreView::new(tables).last_manager_refusal(&records)) {
             Ok(Some(reason)) => (rows, Ok(Outcome::Refused { reason })),
             _ => (rows, Ok(Outcome::Done)),
-        },
-        false => (
+        }
+    } else {
+        (
             rows,
             lane.commit(&Proposal::Reference {
                 author,
@@ -299,16 +301,17 @@ async fn commit_batch(
                 records,
             })
             .await,
-        ),
+        )
     }
 }
 
 fn read_text(source: &ImportSource) -> Result<String, ImportError> {
     let mut text = String::new();
     Bounded(open(&source.bytes).take(TEXT_BYTES_MAX)).read_to_string(&mut text)?;
-    match text.trim().is_empty() {
-        true => Err(std::io::Error::other("it is empty, so nothing was changed").into()),
-        false => Ok(text),
+    if text.trim().is_empty() {
+        Err(std::io::Error::other("it is empty, so nothing was changed").into())
+    } else {
+        Ok(text)
     }
 }
 

@@ -3,8 +3,8 @@
 use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
 use argon2::{Algorithm, Argon2, Params, Version};
 use catalog::Employee;
+use model::Pin;
 use providers::Random;
-use sale::Pin;
 
 /// Uses the parameters from the OWASP password storage cheat sheet: 19 MiB, two passes and a parallelism of
 /// one.

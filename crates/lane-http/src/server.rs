@@ -43,7 +43,7 @@ use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent};
 use ledger::{DayTotal, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
-use sale::{BusinessDay, Pin, Refusal};
+use model::{BusinessDay, Pin, Refusal};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

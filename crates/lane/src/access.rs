@@ -9,7 +9,7 @@ use ledger::{
     AuditAction, Credential, CredentialHolder, DepartureReason, LaneId, Outcome, Proposal, Seq,
     StoreView, TokenScope,
 };
-use sale::{Pin, Refusal};
+use model::{Pin, Refusal};
 
 use crate::register::authority::{Authority, NO_MANAGER};
 use crate::replies::unavailable;

@@ -17,8 +17,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ledger::{Fact, LaneId};
+use model::LocalTime;
 use providers::{Clock, SharedClock};
-use sale::LocalTime;
 use storage::{Journal, StorageError};
 
 const HOUR_MS: i64 = 3_600_000;

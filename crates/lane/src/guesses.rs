@@ -4,7 +4,7 @@
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use sale::{Command, PaymentMethod, Refusal};
+use model::{Command, ItemCommand, PaymentMethod, Refusal, SessionCommand, TenderCommand};
 
 /// This many misses are allowed in any [`WINDOW`]. A hit does not reset the count.
 const MISSES_MAX: usize = 5;
@@ -38,19 +38,18 @@ impl GuessLimit {
 /// Whether a command contains a code that is subject to the guess limit.
 pub fn has_guessable_code(command: &Command) -> bool {
     match command {
-        Command::Scan { code, .. } => sale::is_bearer_code(code),
-        Command::Approved { command, .. } | Command::AtRisk { command, .. } => {
-            has_guessable_code(command)
-        }
-        Command::Tender {
+        Command::Item(ItemCommand::Scan { code, .. }) => model::is_bearer_code(code),
+        Command::Session(SessionCommand::Approved { command, .. })
+        | Command::Session(SessionCommand::AtRisk { command, .. }) => has_guessable_code(command),
+        Command::Tender(TenderCommand::Tender {
             with: PaymentMethod::GiftCard { .. },
             ..
-        } => true,
+        }) => true,
         // A refund to new store credit has no number yet.
-        Command::Tender {
+        Command::Tender(TenderCommand::Tender {
             with: PaymentMethod::StoreCredit { number },
             ..
-        } => number.contains(char::is_numeric),
+        }) => number.contains(char::is_numeric),
         _ => false,
     }
 }

@@ -1,8 +1,8 @@
 //! A lane's identity, stored in its data directory.
 
 use ledger::Epoch;
+use model::{LaneId, StoreId};
 use providers::{DiskError, SharedDisk};
-use sale::{LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
 /// The file whose presence marks a directory as a lane's data directory.
@@ -57,9 +57,10 @@ impl Identity {
     /// Returns the name of the Raft group. It includes the epoch, so lanes from different epochs never form a
     /// quorum together.
     pub fn group(&self) -> String {
-        match self.epoch.is_first() {
-            true => self.store.to_string(),
-            false => format!("{}/{}", self.store, self.epoch),
+        if self.epoch.is_first() {
+            self.store.to_string()
+        } else {
+            format!("{}/{}", self.store, self.epoch)
         }
     }
 

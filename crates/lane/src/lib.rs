@@ -31,8 +31,8 @@ use catalog::Customer;
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
 use ledger::{AuditAction, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
+use model::Refusal;
 use providers::{DiskError, Providers, Random, SharedClock, SharedDisk, SharedNetwork, timeout};
-use sale::Refusal;
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::{broadcast, watch};
 
@@ -235,7 +235,7 @@ impl Lane {
             |balance: Option<money::Money>| balance.is_none_or(|holds| holds.minor() <= 0);
         let (chain, card) = (
             &self.shared.register.sources.chain,
-            sale::LimitedResource::GiftCard(number.to_owned()),
+            model::LimitedResource::GiftCard(number.to_owned()),
         );
         chain.fetch(card.clone(), is_empty(here()?)).await;
         let balance = here()?;
@@ -296,7 +296,7 @@ impl Lane {
 
     /// Returns the current durable state of the register, or of the training register in training mode. The
     /// view may lag slightly behind it.
-    pub fn working_register(&self) -> sale::Register {
+    pub fn working_register(&self) -> model::Register {
         let state = self.shared.register.state.borrow();
         state.register.active().clone()
     }

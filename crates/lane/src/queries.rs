@@ -4,13 +4,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use catalog::{CustomerId, ItemId};
+use catalog::{Customer, CustomerId, ItemId, Reference};
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
-use providers::PeerId;
-use sale::{
+use model::{
     BusinessDay, Cart, CartId, LaneAtClose, LimitedResource, OpenSale, PromotionUses,
-    PurchaseHistory, SoldReceipt, StoreQueries,
+    PurchaseHistory, SoldReceipt,
 };
+use providers::PeerId;
+use sale::StoreQueries;
 
 use crate::register::needs::NeedSources;
 use crate::tentative::LaneTables;
@@ -101,7 +102,7 @@ impl StoreQueries for LaneQueries<'_> {
         self.store.taken_over_by(cart)
     }
 
-    fn is_card_shared(&self, ask: &sale::CardRequest) -> bool {
+    fn is_card_shared(&self, ask: &model::CardRequest) -> bool {
         StoreQueries::is_card_shared(&self.store, ask)
     }
 
@@ -191,5 +192,9 @@ impl StoreQueries for LaneQueries<'_> {
 
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
         StoreQueries::lot_milli(&self.store, item, lot)
+    }
+
+    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
+        reference.customer(id)
     }
 }

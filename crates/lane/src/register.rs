@@ -27,10 +27,14 @@ use api::{CommandOutput, CommandResult, LaneProblem};
 use catalog::Employee;
 use consensus::RaftStatus;
 use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Seq, StoreId, StoreView, TableError};
+use model::{
+    CardEvent, CardResponse, CartEvent, Event, Pin, Register, SaleEvent, SessionEvent, Totals,
+    UnavailablePromotion,
+};
 use money::Money;
 use promotions::Hint;
 use providers::DiskError;
-use sale::{CardResponse, Event, Pin, Register, Totals, UnavailablePromotion, evolve};
+use sale::evolve;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
@@ -355,11 +359,11 @@ impl RegisterTask {
         let is_approval = |event: &Event| {
             matches!(
                 event,
-                Event::CardResponded {
+                Event::Card(CardEvent::CardResponded {
                     response: CardResponse::Approved { .. },
                     late: false,
                     ..
-                }
+                })
             )
         };
         if decided
@@ -454,7 +458,7 @@ impl RegisterTask {
     fn announce(&self, done: &CommandOutput) {
         let first = done.seq + 1 - done.events.len() as Seq;
         for (seq, event) in (first..).zip(&done.events) {
-            if let Event::Completed { receipt, .. } = event {
+            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                 let at = receipt.priced_at;
                 let _ = self.receipts.send(ReceiptMark { seq, at });
                 self.parts.flush_signal.flush(seq);
@@ -462,11 +466,13 @@ impl RegisterTask {
             // Other lanes may be waiting for the sale or for the resources it held.
             if matches!(
                 event,
-                Event::Suspended { .. } | Event::Resumed { .. } | Event::CartVoided { .. }
+                Event::Sale(SaleEvent::Suspended { .. })
+                    | Event::Sale(SaleEvent::Resumed { .. })
+                    | Event::Sale(SaleEvent::CartVoided { .. })
             ) {
                 self.parts.flush_signal.flush(seq);
             }
-            if let Event::DateConfirmed { at, .. } = event {
+            if let Event::Session(SessionEvent::DateConfirmed { at, .. }) = event {
                 self.parts.core.time.confirm(at.unix_ms);
             }
             let event = event.clone();
@@ -511,7 +517,9 @@ impl RegisterTask {
     ) -> CommandOutput {
         for event in events {
             evolve(&mut self.current.register, event);
-            if matches!(event, Event::LineVoided { .. }) && failpoints::is("void-not-journaled") {
+            if matches!(event, Event::Cart(CartEvent::LineVoided { .. }))
+                && failpoints::is("void-not-journaled")
+            {
                 continue;
             }
             entries.push(self.seal(Fact::Register {
@@ -532,13 +540,15 @@ impl RegisterTask {
             hlc.wall_ms = self.parts.core.time.machine().wall_ms();
         }
         let entry = Entry::seal(&EntryBody {
-            v: match failpoints::is("cluster-version-ignored") {
-                true => CLUSTER_VERSION,
-                false => self.cluster_version,
+            v: if failpoints::is("cluster-version-ignored") {
+                CLUSTER_VERSION
+            } else {
+                self.cluster_version
             },
-            store: match failpoints::every(9, "entry-of-another-store") {
-                true => StoreId([9; 16]),
-                false => self.parts.core.identity.store,
+            store: if failpoints::every(9, "entry-of-another-store") {
+                StoreId([9; 16])
+            } else {
+                self.parts.core.identity.store
             },
             lane: self.parts.core.identity.lane,
             seq: now.head.next_seq,

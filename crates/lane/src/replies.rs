@@ -13,8 +13,8 @@ use catalog::{
 use devices::{ReceiptAttachment, ReportHeader, ReportKind, render_text};
 use i18n::missing;
 use ledger::{Outcome, StoreView};
+use model::{Cashier, Command, Refusal, account_key, points_key};
 use money::{Money, Unit};
-use sale::{Cashier, Command, Refusal, account_key, points_key};
 
 use crate::register::search::{PAGE, describe};
 use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError, report_names};
@@ -107,7 +107,7 @@ impl Lane {
     async fn unlock(
         &self,
         employee: catalog::EmployeeId,
-        pin: &sale::Pin,
+        pin: &model::Pin,
     ) -> Result<QueryReply, LaneProblem> {
         let holder = self.read(|tables| Ok(StoreView::new(tables).badge_holder(&pin.0)));
         let employee = holder
@@ -396,9 +396,10 @@ impl Lane {
         let view = self.shared.view.borrow().clone();
         let head = ReportHeader {
             store_name: view.store_name.clone(),
-            kind: match register.is_training {
-                true => ReportKind::TrainingX,
-                false => ReportKind::X,
+            kind: if register.is_training {
+                ReportKind::TrainingX
+            } else {
+                ReportKind::X
             },
             lane_name: view.lane_name.clone(),
             at: view.now,

@@ -265,9 +265,10 @@ fn refuse_lost_journal(
 /// lanes count.
 fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
     let store = state.read(|tables| StoreView::new(tables).cluster_version())??;
-    match supports < store {
-        true => Err(LaneError::Outdated { supports, store }),
-        false => Ok(()),
+    if supports < store {
+        Err(LaneError::Outdated { supports, store })
+    } else {
+        Ok(())
     }
 }
 

@@ -8,8 +8,8 @@ use api::{HqStatus, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus};
 use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
+use model::{ApprovalRequest, LocalTime};
 use providers::{PeerId, SharedClock, SharedNetwork};
-use sale::{ApprovalRequest, LocalTime};
 use storage::StateReader;
 use sync::UploadStatus;
 use tokio::sync::{mpsc, watch};
@@ -387,9 +387,10 @@ impl ViewBuilder {
     ) -> Mode {
         let reachable = lanes.iter().filter(|lane| lane.reachable).count();
         let alone = lanes.len() > 1 && reachable <= 1;
-        match alone {
-            true => self.offline_since = self.offline_since.or(Some(now)),
-            false => self.offline_since = None,
+        if alone {
+            self.offline_since = self.offline_since.or(Some(now))
+        } else {
+            self.offline_since = None
         }
         if let Some(reason) = &register.stopped {
             return Mode::Stopped {

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use sale::LocalTime;
+use model::LocalTime;
 
 /// Converts times to the store's time zone, caching the most recent zone lookup.
 #[derive(Default)]

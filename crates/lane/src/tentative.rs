@@ -18,8 +18,8 @@ use futures::channel::oneshot;
 use ledger::{
     Entry, Journals, LaneId, Row, Seq, Table, TableError, Tables, TentativeState, TentativeTables,
 };
+use model::BusinessDay;
 use providers::{SharedClock, SharedDisk, timeout};
-use sale::BusinessDay;
 use storage::{Journal, StateReader, StorageError};
 
 use crate::LaneError;
@@ -293,9 +293,10 @@ impl LaneTables<'_> {
 
 impl Tables for LaneTables<'_> {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        match table.is_reference() {
-            true => self.applied.get(table, key),
-            false => self.tentative(|tables| tables.get(table, key)),
+        if table.is_reference() {
+            self.applied.get(table, key)
+        } else {
+            self.tentative(|tables| tables.get(table, key))
         }
     }
 
@@ -307,9 +308,10 @@ impl Tables for LaneTables<'_> {
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
-        match table.is_reference() {
-            true => self.applied.scan(table, from, limit),
-            false => self.tentative(|tables| tables.scan(table, from, limit)),
+        if table.is_reference() {
+            self.applied.scan(table, from, limit)
+        } else {
+            self.tentative(|tables| tables.scan(table, from, limit))
         }
     }
 }
@@ -331,6 +333,7 @@ async fn run_worker(reader: Weak<Shared>, mut closed: oneshot::Receiver<()>, clo
 
 #[cfg(test)]
 mod tests {
+    use model::StockEvent;
     use std::collections::BTreeMap;
 
     use futures::executor::block_on;
@@ -338,8 +341,8 @@ mod tests {
     use ledger::{
         CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, StoreView, apply,
     };
+    use model::{Event, LocalTime, StockOperation};
     use providers::Clock;
-    use sale::{Event, LocalTime, StockOperation};
     use storage::{FileDisk, StateDb};
     use tempfile::TempDir;
 
@@ -438,7 +441,7 @@ mod tests {
                     unix_ms: 0,
                     offset_minutes: 0,
                 };
-                let event = Event::StockMoved {
+                let event = Event::Stock(StockEvent::StockMoved {
                     item: "tv".into(),
                     code: "tv".to_owned(),
                     operation: StockOperation::Receive { reference: None },
@@ -447,7 +450,7 @@ mod tests {
                     lot: None,
                     by: "103".into(),
                     at,
-                };
+                });
                 let entry = Entry::seal(&EntryBody {
                     v: CLUSTER_VERSION,
                     store: STORE,
@@ -469,9 +472,10 @@ mod tests {
         /// Builds `count` stock entries and writes them to the local journal.
         fn write(&mut self, lane: LaneId, count: u64) -> Vec<Entry> {
             let entries = self.stock_entries(lane, count);
-            match lane == OWN {
-                true => block_on(self.journal.append(entries.clone())).unwrap(),
-                false => drop(block_on(self.journal.store_replicas(entries.clone())).unwrap()),
+            if lane == OWN {
+                block_on(self.journal.append(entries.clone())).unwrap()
+            } else {
+                drop(block_on(self.journal.store_replicas(entries.clone())).unwrap())
             }
             entries
         }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{BookVersion, EmployeeId};
 use i18n::exception;
-use sale::{BusinessDay, LocalTime, WrongPins};
+use model::{BusinessDay, LocalTime, WrongPins};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,7 +1,7 @@
 //! Membership rules: admitting and retiring lanes, recovering the store, and fencing cloned lanes.
 
 use i18n::exception;
-use sale::LaneId;
+use model::LaneId;
 
 use crate::apply::{FOUNDER_NODE, Rules, refused};
 use crate::store::{LANES, STORE, row};

@@ -6,7 +6,7 @@ use catalog::{
     BookVersion, Employee, Item, ItemCode, ItemId, PriceSince, Recall, Record, Settings,
 };
 use i18n::exception;
-use sale::{Event, LaneId, Receipt};
+use model::{Event, FiscalEvent, LaneId, Receipt, SaleEvent, SessionEvent, StockEvent};
 
 use crate::store::{
     BOOK, ENTRIES, HQ_CURSOR, ITEMS, SETTINGS, STORE, counter, day_key, encode, row, salvaged_key,
@@ -110,20 +110,6 @@ impl Rules<'_, '_> {
                 by,
                 now_ms,
             } => self.recover(*epoch, *survivor, by, *now_ms),
-            Proposal::Claim { .. }
-            | Proposal::Transfer { .. }
-            | Proposal::LaneUnreachable { .. }
-            | Proposal::Settle { .. } => self.apply_reservation_command(command),
-            Proposal::Fence {
-                lane,
-                active,
-                fenced,
-            } => self.fence(*lane, *active, *fenced),
-        }
-    }
-
-    fn apply_reservation_command(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
-        match command {
             Proposal::Claim {
                 lane,
                 entries,
@@ -142,13 +128,17 @@ impl Rules<'_, '_> {
                 settlement,
                 accept_published,
             } => self.settle(*number, settlement, *accept_published),
-            _ => unreachable!("`apply` handles all other commands"),
+            Proposal::Fence {
+                lane,
+                active,
+                fenced,
+            } => self.fence(*lane, *active, *fenced),
         }
     }
 
     fn create(
         &mut self,
-        store: sale::StoreId,
+        store: model::StoreId,
         name: &str,
         cluster_version: u16,
     ) -> Result<(), TableError> {
@@ -325,18 +315,22 @@ impl Rules<'_, '_> {
 
     fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
         match event {
-            Event::Completed { receipt, .. } => {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.record_sale(entry, receipt)?;
                 self.apply_receipt(entry, global, receipt)?;
                 self.check_offers(entry, receipt)?;
                 self.track_serials(entry, receipt)?;
             }
-            Event::StockMoved { item, .. } => {
+            Event::Stock(StockEvent::StockMoved { item, .. }) => {
                 self.clear_last_unit(item)?;
                 self.move_stock(&event.stock_moves())?;
             }
-            Event::Signing { event: what, .. } => self.record_signature(global, what)?,
-            Event::SignInFailed { employee, at } => self.record_wrong_pin(entry, employee, *at)?,
+            Event::Fiscal(FiscalEvent::Signing { event: what, .. }) => {
+                self.record_signature(global, what)?
+            }
+            Event::Session(SessionEvent::SignInFailed { employee, at }) => {
+                self.record_wrong_pin(entry, employee, *at)?
+            }
             _ => {}
         }
         self.apply_card_event(entry, event)?;
@@ -356,7 +350,7 @@ impl Rules<'_, '_> {
         self.put(Table::Meta, &key, &entry.lane)?;
         let receipt = match original.body().map(|body| body.fact) {
             Ok(Fact::Register {
-                event: Event::Completed { receipt, .. },
+                event: Event::Sale(SaleEvent::Completed { receipt, .. }),
                 ..
             }) => receipt,
             _ => return Ok(()),
@@ -490,9 +484,10 @@ impl Rules<'_, '_> {
 
     fn apply_recall(&mut self, recall: &Recall) -> Result<(), TableError> {
         let key = recall.item.0.as_bytes();
-        match recall.all_lots || !recall.lots.is_empty() {
-            true => self.put(Table::Recall, key, recall),
-            false => self.tables.set(Table::Recall, key, None),
+        if recall.all_lots || !recall.lots.is_empty() {
+            self.put(Table::Recall, key, recall)
+        } else {
+            self.tables.set(Table::Recall, key, None)
         }
     }
 

@@ -4,7 +4,9 @@
 //! for review.
 
 use i18n::{Note, exception};
-use sale::{CardOperation, CardPayment, CardRequest, CardResponse, Event, OfflineCardPayment};
+use model::{
+    CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Event, OfflineCardPayment,
+};
 
 use crate::apply::Rules;
 use crate::store::{offline_card_key, row};
@@ -17,13 +19,13 @@ impl Rules<'_, '_> {
         event: &Event,
     ) -> Result<(), TableError> {
         match event {
-            Event::CardDeferred {
+            Event::Card(CardEvent::CardDeferred {
                 request,
                 unknown_reason,
                 reason,
                 by,
                 ..
-            } => {
+            }) => {
                 let left = exception::CardLeft {
                     doubt: unknown_reason,
                     by,
@@ -35,12 +37,12 @@ impl Rules<'_, '_> {
                 let message = in_doubt_note(request).and(left.note());
                 self.raise_for_entry(ExceptionKind::CardInDoubt, Some(entry), message)
             }
-            Event::CardResponded {
+            Event::Card(CardEvent::CardResponded {
                 request,
                 response,
                 late: true,
                 at,
-            } => {
+            }) => {
                 if self.record_reversal_response(entry.lane, request, response, *at)? {
                     return Ok(());
                 }
@@ -56,10 +58,12 @@ impl Rules<'_, '_> {
                 let message = in_doubt_note(request).and(answered.note()).and(found);
                 self.raise_for_entry(ExceptionKind::CardResolved, Some(entry), message)
             }
-            Event::CardRequested { request } => self.record_reversal_request(entry.lane, request),
-            Event::CardCharged {
+            Event::Card(CardEvent::CardRequested { request }) => {
+                self.record_reversal_request(entry.lane, request)
+            }
+            Event::Card(CardEvent::CardCharged {
                 payment, response, ..
-            } => self.record_offline_charge(entry, payment, response),
+            }) => self.record_offline_charge(entry, payment, response),
             _ => Ok(()),
         }
     }

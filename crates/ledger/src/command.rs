@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{BookVersion, Record};
-use sale::{LaneId, StoreId};
+use model::{LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

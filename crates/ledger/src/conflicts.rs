@@ -7,7 +7,7 @@
 
 use catalog::{BookVersion, ConflictRule, Record, RecordKind, Reference};
 use i18n::{Note, exception, record};
-use sale::LocalTime;
+use model::LocalTime;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
@@ -121,9 +121,10 @@ impl Conflict {
 
     fn outcome(&self) -> Note {
         let rule = self.rule.name();
-        match self.is_held_back {
-            true => exception::OursStays { rule }.note(),
-            false => exception::TheirsStands { rule }.note(),
+        if self.is_held_back {
+            exception::OursStays { rule }.note()
+        } else {
+            exception::TheirsStands { rule }.note()
         }
     }
 }

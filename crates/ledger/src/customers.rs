@@ -25,7 +25,7 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerField, CustomerId};
 use i18n::{Note, exception};
-use sale::{Event, LaneId, PurchaseHistory, Receipt, account_key, points_key};
+use model::{CustomerEvent, Event, LaneId, PurchaseHistory, Receipt, account_key, points_key};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
@@ -113,15 +113,19 @@ impl Customers<'_> {
     /// Applies a customer event. Other events are ignored.
     fn apply(&mut self, event: &Event, version: WriteVersion) -> Result<Conflict, TableError> {
         match event {
-            Event::CustomerSaved {
+            Event::Customer(CustomerEvent::CustomerSaved {
                 customer,
                 created,
                 fields,
                 base,
                 ..
-            } => self.save(customer, *created, (base, fields), version),
-            Event::CustomersMerged { from, into, .. } => self.merge(from, into),
-            Event::CustomerErased { customer, .. } => self.erase(customer, version).map(|()| None),
+            }) => self.save(customer, *created, (base, fields), version),
+            Event::Customer(CustomerEvent::CustomersMerged { from, into, .. }) => {
+                self.merge(from, into)
+            }
+            Event::Customer(CustomerEvent::CustomerErased { customer, .. }) => {
+                self.erase(customer, version).map(|()| None)
+            }
             _ => Ok(None),
         }
     }
@@ -358,7 +362,7 @@ impl Rules<'_, '_> {
             lane: entry.lane,
         };
         let conflict = Customers(self.tables).apply(event, version)?;
-        if let Event::CustomerSaved { customer, by, .. } = event
+        if let Event::Customer(CustomerEvent::CustomerSaved { customer, by, .. }) = event
             && let Some(changed) = StoreView::new(self.tables).customer_of(customer)?
         {
             self.record_local_change(
@@ -366,7 +370,7 @@ impl Rules<'_, '_> {
                 (&by.0, version.at.wall_ms),
             )?;
         }
-        if let Event::CustomersMerged { .. } = event {
+        if let Event::Customer(CustomerEvent::CustomersMerged { .. }) = event {
             self.merge_escrows()?;
         }
         match conflict {

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use catalog::Reference;
 use i18n::exception;
-use sale::{BusinessDay, Cart, Event, LaneDayStatus, LaneId, LocalTime, Receipt, Tally};
+use model::{
+    BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneDayStatus,
+    LaneId, LocalTime, Receipt, SaleEvent, SessionEvent, StockEvent, Tally, TrainingEvent,
+};
 
 use crate::apply::Rules;
 use crate::store::{day_key, row};
@@ -29,14 +32,18 @@ impl Rules<'_, '_> {
             self.put(Table::Tally, &key, &tally)?;
         }
         match event {
-            Event::Suspended { ticket, open, .. } => self.suspend_sale(ticket, open),
-            Event::Resumed {
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
+                self.suspend_sale(ticket, open)
+            }
+            Event::Sale(SaleEvent::Resumed {
                 ticket, from: None, ..
-            } => self.resume_sale(entry, ticket),
-            Event::Completed { receipt, .. } => self.record_late_receipt(entry, receipt),
-            Event::StoreClosed {
+            }) => self.resume_sale(entry, ticket),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.record_late_receipt(entry, receipt)
+            }
+            Event::Drawer(DrawerEvent::StoreClosed {
                 day, lanes, by, at, ..
-            } => {
+            }) => {
                 let record = StoreDayRecord {
                     closed_on: entry.lane,
                     by: by.clone(),
@@ -97,13 +104,13 @@ impl Rules<'_, '_> {
         let before: LaneDayRecord = row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default();
         let mut after = before.clone();
         let day = match event {
-            Event::CartOpened { day, .. } => Some(day.clone()),
-            Event::Completed { receipt, .. } => Some(receipt.day.clone()),
-            Event::DayOpened { day, .. } => {
+            Event::Sale(SaleEvent::CartOpened { day, .. }) => Some(day.clone()),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.day.clone()),
+            Event::Drawer(DrawerEvent::DayOpened { day, .. }) => {
                 after.open = Some(day.clone());
                 Some(day.clone())
             }
-            Event::DayClosed { day, .. } => {
+            Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
                 after.open = None;
                 after.closed = Some(day.clone());
                 Some(day.clone())
@@ -171,38 +178,38 @@ impl StoreView<'_> {
 /// Returns the time of an event, if it has one.
 pub fn event_time(event: &Event) -> Option<LocalTime> {
     match event {
-        Event::SignedIn { at, .. }
-        | Event::SignedOut { at }
-        | Event::CartOpened { at, .. }
-        | Event::TenderStarted { at, .. }
-        | Event::CartVoided { at, .. }
-        | Event::Approved { at, .. }
-        | Event::ApprovedRemotely { at, .. }
-        | Event::Suspended { at, .. }
-        | Event::Surrendered { at, .. }
-        | Event::Resumed { at, .. }
-        | Event::DayOpened { at, .. }
-        | Event::DayClosed { at, .. }
-        | Event::StoreClosed { at, .. }
-        | Event::DrawerOpened { at, .. }
-        | Event::DrawerAssigned { at, .. }
-        | Event::NoSale { at, .. }
-        | Event::DateConfirmed { at, .. }
-        | Event::CashMoved { at, .. }
-        | Event::TenderDropped { at, .. }
-        | Event::DrawerCounted { at, .. }
-        | Event::ReportedZ { at, .. }
-        | Event::StockMoved { at, .. }
-        | Event::CustomerSaved { at, .. }
-        | Event::CustomersMerged { at, .. }
-        | Event::CustomerErased { at, .. }
-        | Event::TrainingStarted { at, .. }
-        | Event::TrainingEnded { at, .. }
-        | Event::CardCanceled { at, .. }
-        | Event::CardResponded { at, .. }
-        | Event::CardCharged { at, .. }
-        | Event::CardDeferred { at, .. } => Some(*at),
-        Event::CardRequested { request } => Some(request.at),
+        Event::Session(SessionEvent::SignedIn { at, .. })
+        | Event::Session(SessionEvent::SignedOut { at })
+        | Event::Sale(SaleEvent::CartOpened { at, .. })
+        | Event::Cart(CartEvent::TenderStarted { at, .. })
+        | Event::Sale(SaleEvent::CartVoided { at, .. })
+        | Event::Session(SessionEvent::Approved { at, .. })
+        | Event::Session(SessionEvent::ApprovedRemotely { at, .. })
+        | Event::Sale(SaleEvent::Suspended { at, .. })
+        | Event::Sale(SaleEvent::Surrendered { at, .. })
+        | Event::Sale(SaleEvent::Resumed { at, .. })
+        | Event::Drawer(DrawerEvent::DayOpened { at, .. })
+        | Event::Drawer(DrawerEvent::DayClosed { at, .. })
+        | Event::Drawer(DrawerEvent::StoreClosed { at, .. })
+        | Event::Drawer(DrawerEvent::DrawerOpened { at, .. })
+        | Event::Drawer(DrawerEvent::DrawerAssigned { at, .. })
+        | Event::Drawer(DrawerEvent::NoSale { at, .. })
+        | Event::Session(SessionEvent::DateConfirmed { at, .. })
+        | Event::Drawer(DrawerEvent::CashMoved { at, .. })
+        | Event::Drawer(DrawerEvent::TenderDropped { at, .. })
+        | Event::Drawer(DrawerEvent::DrawerCounted { at, .. })
+        | Event::Drawer(DrawerEvent::ReportedZ { at, .. })
+        | Event::Stock(StockEvent::StockMoved { at, .. })
+        | Event::Customer(CustomerEvent::CustomerSaved { at, .. })
+        | Event::Customer(CustomerEvent::CustomersMerged { at, .. })
+        | Event::Customer(CustomerEvent::CustomerErased { at, .. })
+        | Event::Training(TrainingEvent::TrainingStarted { at, .. })
+        | Event::Training(TrainingEvent::TrainingEnded { at, .. })
+        | Event::Card(CardEvent::CardCanceled { at, .. })
+        | Event::Card(CardEvent::CardResponded { at, .. })
+        | Event::Card(CardEvent::CardCharged { at, .. })
+        | Event::Card(CardEvent::CardDeferred { at, .. }) => Some(*at),
+        Event::Card(CardEvent::CardRequested { request }) => Some(request.at),
         _ => None,
     }
 }

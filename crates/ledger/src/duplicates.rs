@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use sale::{DuplicateReceipt, LaneId, Receipt, Tender, store_credit_label};
+use model::{DuplicateReceipt, LaneId, Receipt, Tender, store_credit_label};
 
 use crate::apply::Rules;
 use crate::store::row;

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use sale::{Event, LaneId, StoreId};
+use model::{Event, LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
 use crate::{CLUSTER_VERSION, Fact};
@@ -78,9 +78,10 @@ impl Hlc {
     /// Returns the later of `self` and a peer's timestamp `seen`. Ignores `seen` if it is more than
     /// [`Hlc::AHEAD_MS_MAX`] ahead of `wall_ms`.
     pub fn merge(self, seen: Hlc, wall_ms: u64) -> Hlc {
-        match seen.is_ahead_of(wall_ms) {
-            true => self,
-            false => self.max(seen),
+        if seen.is_ahead_of(wall_ms) {
+            self
+        } else {
+            self.max(seen)
         }
     }
 

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use catalog::{CustomerId, Reference, ResourceKind};
-use sale::{
+use model::{
     LaneId, LimitedResource, Reservation, Risk, Share, ShareId, Shortage, account_key,
     gift_card_key, points_key, voucher_key,
 };

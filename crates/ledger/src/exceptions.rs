@@ -1,7 +1,7 @@
 //! The exception inbox. Problems that no rule can resolve stay here until a manager settles them.
 
 use i18n::{Note, Text, headline};
-use sale::{LaneId, LocalTime};
+use model::{LaneId, LocalTime};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +22,7 @@ pub struct Settlement {
 }
 
 impl Settlement {
-    pub const BY_RULE: &str = sale::SYSTEM_EMPLOYEE;
+    pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE;
 }
 
 impl ExceptionKind {
@@ -158,9 +158,10 @@ impl Rules<'_, '_> {
         accept_published: bool,
     ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
-        let taken = match accept_published {
-            true => store.held_back(number)?,
-            false => Vec::new(),
+        let taken = if accept_published {
+            store.held_back(number)?
+        } else {
+            Vec::new()
         };
         if accept_published && taken.is_empty() && store.is_open(number)? {
             return refused(format!(

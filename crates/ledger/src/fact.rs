@@ -1,7 +1,7 @@
 //! The facts that a lane records in its journal.
 
 use catalog::CustomerId;
-use sale::{Event, ShareId};
+use model::{Event, ShareId};
 use serde::{Deserialize, Serialize};
 
 use crate::{Entry, Seq};

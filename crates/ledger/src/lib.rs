@@ -49,6 +49,7 @@ pub use exceptions::Settlement;
 pub use fact::{AuditAction, AuditedChange, Fact};
 pub use limits::REDEMPTION_DAYS_KEPT;
 pub use membership::{Departure, DepartureReason, Epoch, FENCED_INCARNATIONS_KEPT, Incarnation};
+pub use model::{CartId, LaneId, StoreId};
 pub use publish::PUBLICATIONS_KEPT;
 pub use purchases::ReceiptPosition;
 pub use records::{
@@ -56,7 +57,6 @@ pub use records::{
     LaneDayRecord, LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord,
     StoreDayRecord, StoreRecord, SuspendedRecord, TotalError,
 };
-pub use sale::{CartId, LaneId, StoreId};
 pub use signing::text_to_sign;
 pub use store::StoreView;
 pub use tables::{

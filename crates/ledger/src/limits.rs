@@ -11,7 +11,7 @@
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
-use sale::{BusinessDay, PurchaseHistory, Receipt};
+use model::{BusinessDay, PurchaseHistory, Receipt};
 
 use crate::apply::Rules;
 use crate::store::row;
@@ -156,7 +156,7 @@ fn freed<'r>(receipt: &'r Receipt, returned_milli: &BTreeMap<u32, i64>) -> BTree
         let is_gift = receipt.totals.gifts.contains_key(promotion);
         let lines = receipt.lines.iter().filter(|line| {
             let total = receipt.totals.lines.iter().find(|t| t.line == line.number);
-            let has = |total: &sale::LineTotal| {
+            let has = |total: &model::LineTotal| {
                 let mut parts = total.promotions.iter();
                 parts.any(|part| part.promotion == promotion)
             };

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use sale::LaneId;
+use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 /// Identifies an epoch of a store. The first epoch starts when the store is created. A new one starts

@@ -2,11 +2,13 @@
 
 use catalog::Reference;
 use i18n::exception;
-use money::Money;
-use sale::{
-    CardOperation, CardResponse, CardTransaction, Cart, CartId, Event, LaneId, OpenSale, Receipt,
-    Register, Reservation, StrayCharge, TakeoverSource, Tender, evolve,
+use model::{
+    CardEvent, CardOperation, CardResponse, CardTransaction, Cart, CartEvent, CartId, Event,
+    LaneId, OpenSale, Receipt, Register, Reservation, SaleEvent, StrayCharge, TakeoverSource,
+    Tender,
 };
+use money::Money;
+use sale::evolve;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
@@ -20,7 +22,7 @@ pub(crate) struct OpenSaleRecord {
     /// The global sequence numbers of the sale's events.
     pub entries: Vec<u64>,
     pub reservations: Vec<Reservation>,
-    /// See [`sale::Risk::seen`].
+    /// See [`model::Risk::seen`].
     pub seen: Vec<(LaneId, Seq)>,
     pub is_taken_over: bool,
 }
@@ -114,7 +116,7 @@ impl StoreView<'_> {
 
     /// Returns whether two lanes have queried the terminal about this request, so that either may have
     /// recorded the payment.
-    pub fn is_card_shared(&self, request: &sale::CardRequest) -> Result<bool, TableError> {
+    pub fn is_card_shared(&self, request: &model::CardRequest) -> Result<bool, TableError> {
         let first = self.handover(&request.cart.takeover_id(0))?;
         Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
     }
@@ -164,26 +166,26 @@ impl Rules<'_, '_> {
         let mut open = StoreView::new(self.tables).open_sale_record(entry.lane)?;
         let before = open.as_ref().map(|open| open.reservations.clone());
         match event {
-            Event::CartOpened { cart, .. } => {
+            Event::Sale(SaleEvent::CartOpened { cart, .. }) => {
                 open = Some(self.new_open_sale(cart.takeover_id(0), &[])?)
             }
-            Event::Resumed {
+            Event::Sale(SaleEvent::Resumed {
                 ticket,
                 open: cart,
                 from,
                 ..
-            } => {
+            }) => {
                 if let Some(from) = from {
                     self.record_takeover(entry, ticket, cart, from)?;
                 }
                 open = Some(self.new_open_sale(cart.takeover_id(), &cart.reservations)?);
             }
-            Event::ReservationsHeld {
+            Event::Cart(CartEvent::ReservationsHeld {
                 reservations,
                 drawn,
                 risk,
                 ..
-            } => {
+            }) => {
                 self.draw(entry.lane, drawn, risk.as_deref())?;
                 if let Some(open) = &mut open {
                     open.reservations.clone_from(reservations);
@@ -192,27 +194,31 @@ impl Rules<'_, '_> {
                     }
                 }
             }
-            Event::CardResponded {
+            Event::Card(CardEvent::CardResponded {
                 request, response, ..
-            } => self.inherited_card(entry, request, Some(response))?,
-            Event::CardDeferred { request, .. } => self.inherited_card(entry, request, None)?,
-            Event::Completed { receipt, .. } => {
+            }) => self.inherited_card(entry, request, Some(response))?,
+            Event::Card(CardEvent::CardDeferred { request, .. }) => {
+                self.inherited_card(entry, request, None)?
+            }
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.record_finished_sale(entry, receipt)?;
                 open = None;
             }
-            Event::Surrendered { open: cart, .. } => {
+            Event::Sale(SaleEvent::Surrendered { open: cart, .. }) => {
                 self.reconcile_payments(entry, &cart.takeover_id(), |record| {
                     record.old_tenders = Some(cart.tenders.clone())
                 })?;
                 open = None;
             }
-            Event::CartVoided { cart, .. } => match open.take().filter(|open| open.is_taken_over) {
-                Some(old) => self.reconcile_payments(entry, &old.handover, |record| {
-                    record.old_tenders = Some(Vec::new())
-                })?,
-                None => self.record_voided_sale(entry, *cart)?,
-            },
-            Event::Suspended { .. } => open = None,
+            Event::Sale(SaleEvent::CartVoided { cart, .. }) => {
+                match open.take().filter(|open| open.is_taken_over) {
+                    Some(old) => self.reconcile_payments(entry, &old.handover, |record| {
+                        record.old_tenders = Some(Vec::new())
+                    })?,
+                    None => self.record_voided_sale(entry, *cart)?,
+                }
+            }
+            Event::Sale(SaleEvent::Suspended { .. }) => open = None,
             _ => {}
         }
         self.put_open_sale(entry.lane, before, open, global)
@@ -310,7 +316,7 @@ impl Rules<'_, '_> {
     fn inherited_card(
         &mut self,
         entry: &Entry,
-        request: &sale::CardRequest,
+        request: &model::CardRequest,
         response: Option<&CardResponse>,
     ) -> Result<(), TableError> {
         let Some(inherited) = &request.inherited else {

@@ -5,8 +5,8 @@
 //! reported only after the store has applied every entry that the lane had seen.
 
 use i18n::{Note, exception};
+use model::{Event, LaneId, LimitedResource, Receipt, ReceiptCode, SaleEvent};
 use money::Money;
-use sale::{Event, LaneId, LimitedResource, Receipt, ReceiptCode};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;
@@ -86,7 +86,7 @@ impl Rules<'_, '_> {
         let store = StoreView::new(self.tables);
         // A duplicate receipt repeats the spending of the original, and voiding the duplicate reverses that.
         if let Ok(Fact::Register {
-            event: Event::Completed { receipt, .. },
+            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
             ..
         }) = entry.body().map(|body| body.fact)
             && store.original_of_duplicate(&receipt)?.is_some()
@@ -206,17 +206,18 @@ impl Rules<'_, '_> {
             // A return against one of this store's receipts may be applied before the sale. For any other
             // return, no sale will follow.
             let may_be_early = of.is_some_and(|of| !ReceiptCode::is_from_other_store(of));
-            let after = match is_sold {
-                true => SerialRecord {
+            let after = if is_sold {
+                SerialRecord {
                     sold: before.sold + 1,
                     receipt: receipt.id.clone(),
                     is_refunded: false,
-                },
-                false => SerialRecord {
+                }
+            } else {
+                SerialRecord {
                     sold: before.sold - i64::from(before.sold > 0 || may_be_early),
                     receipt: before.receipt.clone(),
                     is_refunded: before.is_refunded || of == Some(&before.receipt),
-                },
+                }
             };
             self.put(Table::Serial, &resource_key(&resource), &after)?;
             if let LimitedResource::Serial { serial, item } = &resource

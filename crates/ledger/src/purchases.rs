@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use catalog::CustomerId;
-use sale::Receipt;
+use model::Receipt;
 
 use crate::apply::Rules;
 use crate::store::decode;

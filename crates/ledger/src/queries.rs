@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CustomerId, ItemId};
-use sale::{
-    BusinessDay, CardTransaction, Cart, Event, LaneAtClose, LaneDayStatus, LimitedResource,
-    OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, Signature,
-    SigningEvent, SoldReceipt, Tender,
+use catalog::{Customer, CustomerId, ItemId, Reference};
+use model::{
+    BusinessDay, CardTransaction, Cart, CartId, Event, FiscalEvent, LaneAtClose, LaneDayStatus,
+    LaneId, LimitedResource, OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt,
+    ReceiptCode, SaleEvent, Signature, SigningEvent, SoldReceipt, Tender,
 };
 
 use crate::{LaneRecord, ReceiptPosition, StoreView, TableError};
@@ -26,7 +26,7 @@ impl StoreView<'_> {
     /// Returns the receipt in the entry with this global sequence number.
     pub(crate) fn receipt_in(&self, global: u64) -> Result<Option<Receipt>, TableError> {
         Ok(match self.event(global)? {
-            Some(Event::Completed { receipt, .. }) => Some(*receipt),
+            Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(*receipt),
             _ => None,
         })
     }
@@ -47,7 +47,7 @@ impl StoreView<'_> {
             return Ok(None);
         };
         if let Some(global) = record.signed
-            && let Some(Event::Signing { event, .. }) = self.event(global)?
+            && let Some(Event::Fiscal(FiscalEvent::Signing { event, .. })) = self.event(global)?
             && let SigningEvent::Signed { link } = event
         {
             receipt.detail.signature = Some(Signature::Signed(link));
@@ -182,7 +182,7 @@ impl sale::StoreQueries for StoreView<'_> {
         self.defer_error(self.takeover_lane(&cart.takeover_id()))?
     }
 
-    fn is_card_shared(&self, request: &sale::CardRequest) -> bool {
+    fn is_card_shared(&self, request: &model::CardRequest) -> bool {
         self.defer_error(StoreView::is_card_shared(self, request))
             .unwrap_or(true)
     }
@@ -258,5 +258,37 @@ impl sale::StoreQueries for StoreView<'_> {
     fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
         self.defer_error(StoreView::lot_milli(self, item, lot))
             .flatten()
+    }
+
+    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
+        reference.customer(id)
+    }
+
+    fn is_date_uncertain(&self) -> bool {
+        false
+    }
+
+    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn is_unconfirmed(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
+    }
+
+    fn is_unanswered(&self, _receipt: &str) -> bool {
+        false
+    }
+
+    fn reserved_return_milli(&self, _cart: CartId, _receipt: &str, _line: u32) -> Option<i64> {
+        None
     }
 }

@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{BookVersion, EmployeeId};
 use i18n::Note;
-use money::Currency;
-use sale::{
+use model::{
     BusinessDay, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, OfflineCardPayment,
     Receipt, StoreId, Sum,
 };
+use money::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
-use money::Money;
-use sale::{
+use model::{
     LimitedResource, PostVoid, PurchaseHistory, Receipt, SigningEvent, Tender, account_key,
     customer_of_points, gift_card_of, points_key, voucher_of,
 };
+use money::Money;
 
 use crate::apply::Rules;
 use crate::customers::attributed_customer;
@@ -139,7 +139,7 @@ impl Rules<'_, '_> {
         let key = customer.0.as_bytes();
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
-        history.add(receipt);
+        sale::add_to_history(&mut history, receipt);
         self.put(Table::History, key, &history)?;
         self.update_bought(&customer, receipt.bought())
     }
@@ -161,7 +161,7 @@ impl Rules<'_, '_> {
         let key = customer.0.as_bytes();
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
-        history.deduct_returns(receipt, before, after);
+        sale::deduct_returns(&mut history, receipt, before, after);
         self.put(Table::History, key, &history)?;
         self.update_bought(&customer, receipt.bought_change(before, after))
     }
@@ -250,9 +250,10 @@ impl Rules<'_, '_> {
         let over = record.over_returned_lines().contains(&line);
         self.put(Table::Receipt, id.as_bytes(), &record)?;
         self.reverse_benefits(&before, &record)?;
-        match over {
-            true => self.report_over_return(entry, (id, line), Some(refund)),
-            false => Ok(()),
+        if over {
+            self.report_over_return(entry, (id, line), Some(refund))
+        } else {
+            Ok(())
         }
     }
 

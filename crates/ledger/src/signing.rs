@@ -24,7 +24,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
-use sale::{Event, Receipt, SignatureLink};
+use model::{Event, Receipt, SignatureLink};
 
 use crate::Entry;
 

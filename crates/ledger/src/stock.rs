@@ -3,7 +3,7 @@
 
 use catalog::ItemId;
 use i18n::exception;
-use sale::{BusinessDay, Line, Receipt, StockMove};
+use model::{BusinessDay, Line, Receipt, StockMove};
 
 use crate::apply::Rules;
 use crate::store::{lot_key, row};

@@ -8,7 +8,7 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
     ItemCode, ItemId, Recall, Reference, Settings, TaxCategory, TaxId,
 };
-use sale::{BusinessDay, CardTenderRef, Cart, LaneId, PurchaseHistory, Tally};
+use model::{BusinessDay, CardTenderRef, Cart, LaneId, PurchaseHistory, Tally};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -321,14 +321,14 @@ impl<'a> StoreView<'a> {
     }
 
     /// Returns the amount refunded to a person without a receipt on a business day, in minor units. `person`
-    /// is a [`sale::Returner`] key.
+    /// is a [`model::Returner`] key.
     pub fn unreceipted_minor(&self, day: &BusinessDay, person: &str) -> Result<i64, TableError> {
         let key = unreceipted_key(day, person);
         Ok(row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0))
     }
 
     /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
-    /// [`sale::voucher_key`].
+    /// [`model::voucher_key`].
     pub fn coupon_used(&self, single: &str) -> Result<Option<String>, TableError> {
         row(self.tables, Table::Coupon, single.as_bytes())
     }

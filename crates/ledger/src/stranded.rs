@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 use catalog::Reference;
 use i18n::{Note, exception, scarce};
+use model::{LaneId, LocalTime};
 use money::Money;
-use sale::{LaneId, LocalTime};
 
 use crate::apply::Rules;
 use crate::store::row;

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use sale::{CardOperation, CardRequest, CardResponse, LaneId, LocalTime, StrayCharge};
+use model::{CardOperation, CardRequest, CardResponse, LaneId, LocalTime, StrayCharge};
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;

@@ -57,10 +57,10 @@ pub enum Table {
     LaneDay = 20,
     /// Receipts by number, with their entries and returned quantities.
     Receipt = 21,
-    /// Balances in minor units: store credit by number, and gift cards by [`sale::gift_card_key`].
+    /// Balances in minor units: store credit by number, and gift cards by [`model::gift_card_key`].
     Credit = 22,
     /// The receipt on which each single-use coupon or voucher was used. Vouchers are keyed by
-    /// [`sale::voucher_key`].
+    /// [`model::voucher_key`].
     Coupon = 23,
     /// Purchase history by customer.
     History = 24,

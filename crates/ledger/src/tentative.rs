@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use sale::{BusinessDay, LaneId};
+use model::{BusinessDay, LaneId};
 
 use crate::apply::Rules;
 use crate::overlay::{ChangedRows, Overlay};

@@ -7,10 +7,10 @@
 //! neither create nor destroy value.
 
 use catalog::{CustomerId, Reference};
-use money::Currency;
-use sale::{
+use model::{
     LimitedResource, Receipt, StoreId, customer_of_points, gift_card_key, gift_card_of, points_key,
 };
+use money::Currency;
 use serde::{Deserialize, Serialize};
 
 use crate::apply::Rules;

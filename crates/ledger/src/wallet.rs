@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ResourceKind;
-use sale::{LaneId, LimitedResource, Reservation, Share, ShareId};
+use model::{LaneId, LimitedResource, Reservation, Share, ShareId};
 
 use crate::{Grant, Holder, Seq, ShareRequest, StoreView, TableError};
 

@@ -55,9 +55,10 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
         for (place, &at) in order.iter().enumerate() {
             let (share, own) = (&shares[at], bases[at].0 as i64);
             let all_to_one = rule != RemainderRule::LargestRemainder && place == 0;
-            parts[at] = match all_to_one {
-                true => give_remainder_to_one(share, own, &mut rest),
-                false => spread_remainder(share, own, &mut rest),
+            parts[at] = if all_to_one {
+                give_remainder_to_one(share, own, &mut rest)
+            } else {
+                spread_remainder(share, own, &mut rest)
             };
         }
         // Give any remainder to units that still have headroom.
@@ -96,9 +97,10 @@ fn order(
 
 /// Adds one minor unit to each unit's discount, while both the remainder and headroom last.
 fn spread_remainder(share: &Share, own: i64, rest: &mut i128) -> Allocation {
-    let more = match own < share.headroom {
-        true => i128::from(share.count).min(*rest).max(0) as i64,
-        false => 0,
+    let more = if own < share.headroom {
+        i128::from(share.count).min(*rest).max(0) as i64
+    } else {
+        0
     };
     *rest -= i128::from(more);
     pieces([(own + 1, more), (own, share.count - more)])

@@ -345,9 +345,10 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
         ),
     ];
     let unnamed = named.iter().all(|(empty, _)| *empty);
-    let named = match selector.all {
-        true => named.iter().all(|(empty, has)| *empty || *has),
-        false => named.iter().any(|(_, has)| *has),
+    let named = if selector.all {
+        named.iter().all(|(empty, has)| *empty || *has)
+    } else {
+        named.iter().any(|(_, has)| *has)
     };
     let mut required = selector.attributes.iter();
     let known = required.all(|(name, values)| {

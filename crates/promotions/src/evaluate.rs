@@ -248,12 +248,13 @@ fn run_stage(
     for &promotion in candidates.iter().filter(giving) {
         let summary = book.summary(promotion);
         let compiled = book.promotion(promotion);
-        let ((times_max, coupons), allowance) = match summary.conditional {
-            true => (
+        let ((times_max, coupons), allowance) = if summary.conditional {
+            (
                 times(compiled, state, basket, customer),
                 compiled.allowance_left(customer, at),
-            ),
-            false => ((None, 1), i64::MAX),
+            )
+        } else {
+            ((None, 1), i64::MAX)
         };
         if times_max == Some(0) {
             continue;
@@ -280,11 +281,12 @@ fn run_stage(
     for layer in 0..=book.layers.len() {
         // Usually there is only one layer.
         let is_of_layer = |entrant: &Entrant<'_>| entrant.summary.layer as usize == layer;
-        let of_layer = match units.iter().all(is_of_layer) {
-            true => std::mem::take(&mut units),
-            false => units
+        let of_layer = if units.iter().all(is_of_layer) {
+            std::mem::take(&mut units)
+        } else {
+            units
                 .extract_if(.., |entrant| is_of_layer(entrant))
-                .collect(),
+                .collect()
         };
         if !of_layer.is_empty() {
             run_layer(book, state, of_layer, layer);

@@ -418,9 +418,10 @@ impl Explainer<'_> {
             return self.explain_deficit(short);
         }
         *tries += 1;
-        match *tries <= REPRICED_MAX {
-            true => self.explain_loss(index),
-            false => Explanation::NotChosen,
+        if *tries <= REPRICED_MAX {
+            self.explain_loss(index)
+        } else {
+            Explanation::NotChosen
         }
     }
 
@@ -505,13 +506,14 @@ impl Explainer<'_> {
             of_book.flat_map(|(_, lines)| lines.values()).sum()
         };
         let gain = off(&self.by_promotion) - off(&instead.by_promotion());
-        Some(match gain < 0 {
+        Some(if gain < 0 {
             // This promotion would save more, but another comes first in the group.
-            true => Explanation::Blocked { by: first },
-            false => Explanation::Beaten {
+            Explanation::Blocked { by: first }
+        } else {
+            Explanation::Beaten {
                 by,
                 gain: self.money(gain),
-            },
+            }
         })
     }
 }

@@ -53,9 +53,10 @@ impl PromotionFile {
         let file = match tree::read(text) {
             Ok(root) => document(&mut reader, &root),
             Err(problems) => {
-                let hint = match text.trim_start().starts_with('{') {
-                    true => "this is not valid JSON",
-                    false => "this is not valid TOML",
+                let hint = if text.trim_start().starts_with('{') {
+                    "this is not valid JSON"
+                } else {
+                    "this is not valid TOML"
                 };
                 let mut quoted = None;
                 for (at, message) in problems {

@@ -60,9 +60,10 @@ impl Entrant<'_> {
             _ => self.compiled.cap?,
         };
         // A promotion with a single action cannot have given any discount yet.
-        let taken = match self.summary.has_one_action {
-            true => 0,
-            false => state.discount_by(self.promotion),
+        let taken = if self.summary.has_one_action {
+            0
+        } else {
+            state.discount_by(self.promotion)
         };
         Some((cap.min(self.allowance) - taken).max(0))
     }
@@ -494,9 +495,10 @@ fn best_standalone(
             single = (now.0, now.1.min(cell.headroom()));
         }
     }
-    let mut best = match single.1 > 0 {
-        true => StandaloneDiscount::One(single),
-        false => StandaloneDiscount::Nothing,
+    let mut best = if single.1 > 0 {
+        StandaloneDiscount::One(single)
+    } else {
+        StandaloneDiscount::Nothing
     };
     grouped.sort_unstable();
     for members in grouped.chunk_by(|one, other| one.0 == other.0) {
@@ -736,9 +738,10 @@ fn apply_set(
         .enumerate()
         .map(|(at, &(cell, _))| Share {
             weight: priced[at].0,
-            headroom: match entrant.compiled.spread_over == SpreadOver::Set || receives(at) {
-                true => state.cells[cell].headroom(),
-                false => 0,
+            headroom: if entrant.compiled.spread_over == SpreadOver::Set || receives(at) {
+                state.cells[cell].headroom()
+            } else {
+                0
             },
             count: 1,
             rewarded: receives(at),

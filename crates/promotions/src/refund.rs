@@ -92,8 +92,9 @@ pub fn reprice(
         },
     );
     let due = paid - evaluate(book, &left, customer, at).paid() - refunded;
-    match due.is_negative() {
-        true => Money::zero(basket.currency),
-        false => due,
+    if due.is_negative() {
+        Money::zero(basket.currency)
+    } else {
+        due
     }
 }

@@ -218,9 +218,12 @@ impl<'b> State<'b> {
             return false;
         }
         // A price range refers to the price per piece or kilogram.
-        let price = || match cell.is_piece {
-            true => cell.list,
-            false => self.line(cell).unit_price.minor(),
+        let price = || {
+            if cell.is_piece {
+                cell.list
+            } else {
+                self.line(cell).unit_price.minor()
+            }
         };
         select.matches(self.keys(cell), price)
     }

@@ -345,9 +345,10 @@ impl Validity {
     fn next_start(&self, local: i64) -> Option<WallTime> {
         let today = local.div_euclid(SECONDS_PER_DAY);
         let first = self.from.map_or(today, |from| from.0.max(today));
-        let starts: Vec<i64> = match self.times.is_empty() {
-            true => vec![0],
-            false => self.times.iter().map(|span| span.from).collect(),
+        let starts: Vec<i64> = if self.times.is_empty() {
+            vec![0]
+        } else {
+            self.times.iter().map(|span| span.from).collect()
         };
         let of_days = (first..=first + DAYS_AHEAD_MAX).flat_map(|day| {
             starts

@@ -93,12 +93,13 @@ fn json(text: &str) -> Result<Node, Problem> {
     let mut reader = JsonParser { text, at: 0 };
     let node = reader.node(0)?;
     reader.skip_whitespace();
-    match reader.at == text.len() {
-        true => Ok(node),
-        false => Err((
+    if reader.at == text.len() {
+        Ok(node)
+    } else {
+        Err((
             reader.at,
             "unexpected text after the end of the document".to_owned(),
-        )),
+        ))
     }
 }
 

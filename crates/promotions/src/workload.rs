@@ -177,9 +177,12 @@ pub fn random_book(products: &[&Product], bought: &[&Product], count: usize, see
 }
 
 fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> String {
-    let pick = |rng: &mut SplitMix| match !bought.is_empty() && rng.next_below(3) == 0 {
-        true => bought[rng.next_below(bought.len())],
-        false => products[rng.next_below(products.len())],
+    let pick = |rng: &mut SplitMix| {
+        if !bought.is_empty() && rng.next_below(3) == 0 {
+            bought[rng.next_below(bought.len())]
+        } else {
+            products[rng.next_below(products.len())]
+        }
     };
     let (item, other) = (pick(rng), pick(rng));
     let category = item.select_category();

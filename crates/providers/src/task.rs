@@ -100,9 +100,10 @@ impl<T> ResultSender<T> {
 
 impl<T> Drop for ResultSender<T> {
     fn drop(&mut self) {
-        let error = match std::thread::panicking() {
-            true => TaskError::Panicked,
-            false => TaskError::Aborted,
+        let error = if std::thread::panicking() {
+            TaskError::Panicked
+        } else {
+            TaskError::Aborted
         };
         if let Some(sender) = self.0.take() {
             let _ = sender.send(Err(error));
@@ -135,14 +136,13 @@ impl<T> Future for JoinHandle<T> {
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
         match &mut self.0 {
-            Handle::Tokio(handle) => {
-                Pin::new(handle)
-                    .poll(cx)
-                    .map_err(|error| match error.is_panic() {
-                        true => TaskError::Panicked,
-                        false => TaskError::Aborted,
-                    })
-            }
+            Handle::Tokio(handle) => Pin::new(handle).poll(cx).map_err(|error| {
+                if error.is_panic() {
+                    TaskError::Panicked
+                } else {
+                    TaskError::Aborted
+                }
+            }),
             Handle::Other { outcome, .. } => Pin::new(outcome)
                 .poll(cx)
                 .map(|result| result.unwrap_or(Err(TaskError::Aborted))),

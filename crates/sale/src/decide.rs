@@ -1,57 +1,26 @@
 //! Turns a command into events or a refusal, without changing any state.
 
-use catalog::{Employee, Permission, Reference};
-use money::{Money, Quantity, Unit};
-use promotions::CompiledBook;
-
-use crate::needs::finish_decision;
-use crate::people::Operator;
-use crate::returns::ReturnArgs;
-use crate::{
-    Cart, CartId, CartPhase, CashMovement, Cashier, Command, DecideError, Event, LaneId, Line,
-    LocalTime, Lookups, Pin, PostVoid, Reason, Refusal, Register, Reservations, SaleSite, StoreId,
-    StoreQueries, accounts, card, counting, customers, drawer, empties, limits, lines, people,
-    receipt_code, refunds, requote, returns, rights, scan, stock, suspend, take_over, tender,
-    terms, training, unreceipted, voids,
+use catalog::Permission;
+use model::{
+    CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand, Event,
+    ItemCommand, Pin, PricingCommand, Refusal, Register, ReturnCommand, SaleEvent, SessionCommand,
+    SessionEvent, StockCommand, TenderCommand, is_ticket,
 };
 
-/// All inputs to a decision other than the register and the command.
-pub struct Context<'a> {
-    pub reference: &'a dyn Reference,
-    /// The promotions pinned by the open cart, or the latest ones if no cart is open.
-    pub book: &'a CompiledBook,
-    /// The latest promotions.
-    pub latest_book: &'a CompiledBook,
-    /// Whether the register is in training mode. Refunds may then use any tender, because no real money
-    /// moves.
-    pub in_training: bool,
-    pub now: LocalTime,
-    pub store: StoreId,
-    pub lane: LaneId,
-    /// The lane's number within its store. Numbers are never reused.
-    pub lane_number: u32,
-    pub lane_name: &'a str,
-    pub queries: &'a dyn StoreQueries,
-    /// The data fetched for this command. `None` if fetching is not possible, in which case the decision uses
-    /// local data only.
-    pub lookups: Option<&'a Lookups>,
-    pub reservations: Reservations<'a>,
-    /// The name of this lane's card terminal, if it has one.
-    pub terminal: Option<&'a str>,
-    /// Hashes a string with a key private to this process, which makes the result unpredictable.
-    pub keyed_hash: &'a dyn Fn(&str) -> u64,
-    /// Verifies a PIN against an employee's PIN hash.
-    pub pin_matches: &'a dyn Fn(&Employee, &Pin) -> bool,
-}
-
-/// The maximum length of a stored reason or reference, in bytes.
-const TEXT_BYTES_MAX: usize = 200;
-
-/// The maximum for a line's price and, separately, its deposit, in minor units. This keeps cart totals from
-/// overflowing.
-const LINE_MINOR_MAX: i128 = 1_000_000_000_000;
-
-pub(crate) type Decision = Result<Vec<Event>, Refusal>;
+use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
+use crate::cart::{lines, scan, suspend, takeover};
+use crate::context::Decision;
+use crate::input::reject_card_data;
+use crate::needs::finish_decision;
+use crate::office::{counting, customers, drawer, stock};
+use crate::payment::{accounts, card, tender};
+use crate::pricing::{limits, reprice, terms};
+use crate::reservations::gate;
+use crate::returns::receipted::ReturnArgs;
+use crate::returns::{bottles, lookup, receipted, refunds, unreceipted, voids};
+use crate::session::employees::Operator;
+use crate::session::{employees, training};
+use crate::{Context, DecideError, Reservations};
 
 /// Decides a command. On success, returns a nonempty list of events to journal in order.
 pub fn decide(
@@ -63,38 +32,23 @@ pub fn decide(
     finish_decision(reject_card_data(command, decision), ctx)
 }
 
-/// Refuses input that contains card data. All free text passes through here. An existing refusal takes
-/// precedence unless it would echo the card data.
-pub(crate) fn reject_card_data<T>(
-    input: &impl serde::Serialize,
-    decision: Result<T, Refusal>,
-) -> Result<T, Refusal> {
-    if !catalog::any_card_data(input) {
-        return decision;
-    }
-    match decision {
-        Err(refusal) if !catalog::any_card_data(&refusal) => Err(refusal),
-        _ => Err(Refusal::CardData),
-    }
-}
-
 fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context<'_>) -> Decision {
-    if let Command::SignIn { employee, pin } = command {
+    if let Command::Session(SessionCommand::SignIn { employee, pin }) = command {
         return sign_in(register, employee, pin, ctx);
     }
     let cashier = match command {
-        Command::SignOut => register.cashier.as_ref(),
-        _ => people::active_cashier(register, ctx),
+        Command::Session(SessionCommand::SignOut) => register.cashier.as_ref(),
+        _ => employees::active_cashier(register, ctx),
     };
     let cashier = cashier.ok_or(Refusal::NotSignedIn)?;
-    if let Command::Approved {
+    if let Command::Session(SessionCommand::Approved {
         employee,
         pin,
         command,
         reason,
-    } = command
+    }) = command
     {
-        return people::decide_with_approval(
+        return employees::decide_with_approval(
             register,
             cashier,
             (employee, pin),
@@ -119,18 +73,24 @@ pub(crate) fn decide_as(
     if let Some(refusal) = card::refuse_while_in_flight(register, command) {
         return Err(refusal);
     }
-    if let Some(lane) = take_over::taken_over_by(register, ctx)
+    if let Some(lane) = takeover::taken_over_by(register, ctx)
         && register.cards.in_flight.is_none()
     {
         return Err(Refusal::TakenOver { lane });
     }
     match (command, &register.training) {
-        (Command::ConfirmDate { day, time }, _) => crate::date::confirm(operator, day, time, ctx),
-        (Command::AtRisk { command, reason }, _) => {
-            rights::at_risk(register, operator, command, reason, ctx)
+        (Command::Session(SessionCommand::ConfirmDate { day, time }), _) => {
+            crate::session::date::confirm(operator, day, time, ctx)
         }
-        (Command::BeginTraining, _) => training::begin(register, operator, ctx),
-        (Command::EndTraining, _) => training::end(register, operator, ctx),
+        (Command::Session(SessionCommand::AtRisk { command, reason }), _) => {
+            gate::at_risk(register, operator, command, reason, ctx)
+        }
+        (Command::Session(SessionCommand::BeginTraining), _) => {
+            training::begin(register, operator, ctx)
+        }
+        (Command::Session(SessionCommand::EndTraining), _) => {
+            training::end(register, operator, ctx)
+        }
         (_, Some(training)) => training::decide(training, operator, command, ctx),
         (_, None) => decide_on_register(register, operator, command, ctx),
     }
@@ -148,9 +108,9 @@ pub(crate) fn decide_on_register(
         ..*ctx
     };
     let events = dispatch(register, operator, command, ctx)?;
-    crate::date::check(&events, ctx)?;
-    let events = crate::free_gifts::with_gifts(register, events, ctx);
-    rights::gate(register, limits::with_limits(register, events, ctx), ctx)
+    crate::session::date::check(&events, ctx)?;
+    let events = crate::cart::free_gifts::with_gifts(register, events, ctx);
+    gate::gate(register, limits::with_limits(register, events, ctx), ctx)
 }
 
 fn dispatch(
@@ -160,58 +120,65 @@ fn dispatch(
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::SignIn { .. } | Command::Approved { .. } => Err(Refusal::NotApprovable),
-        Command::SignOut => match register.cart {
+        Command::Session(SessionCommand::SignOut) => match register.cart {
             Some(_) => Err(Refusal::SaleOpen),
-            None => Ok(vec![Event::SignedOut { at: ctx.now }]),
+            None => Ok(vec![Event::Session(SessionEvent::SignedOut {
+                at: ctx.now,
+            })]),
         },
-        Command::OpenCart { reference } => match register.cart {
+        // These commands are decided earlier. They only get here when nested in another command.
+        Command::Session(
+            SessionCommand::SignIn { .. }
+            | SessionCommand::Approved { .. }
+            | SessionCommand::AtRisk { .. }
+            | SessionCommand::ConfirmDate { .. }
+            | SessionCommand::BeginTraining
+            | SessionCommand::EndTraining,
+        ) => Err(Refusal::NotApprovable),
+        Command::Cart(command) => decide_cart_command(register, operator, command, ctx),
+        Command::Item(command) => decide_item_command(register, operator, command, ctx),
+        Command::Pricing(command) => decide_pricing_command(register, operator, command, ctx),
+        Command::Tender(command) => decide_tender_command(register, operator, command, ctx),
+        Command::Return(command) => decide_return_command(register, operator, command, ctx),
+        Command::Drawer(command) => decide_drawer_command(register, operator, command, ctx),
+        Command::Line(command) => lines::decide(register, operator, command, ctx),
+        Command::Customer(command) => customers::decide(register, operator, command, ctx),
+        Command::Stock(StockCommand::Stock {
+            code,
+            quantity,
+            operation,
+            lot,
+        }) => {
+            let request = stock::StockArgs {
+                code,
+                quantity,
+                lot: lot.as_deref(),
+            };
+            stock::move_stock(operator, &request, operation, ctx)
+        }
+    }
+}
+
+fn decide_cart_command(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &CartCommand,
+    ctx: &Context<'_>,
+) -> Decision {
+    match command {
+        CartCommand::OpenCart { reference } => match register.cart {
             Some(_) => Err(Refusal::SaleOpen),
             None => Ok(vec![open_cart(register, reference.as_deref(), None, ctx)]),
         },
-        Command::Scan { .. }
-        | Command::Sell { .. }
-        | Command::ConfirmAge { .. }
-        | Command::ConfirmBirthDate { .. } => decide_item_command(register, operator, command, ctx),
-        Command::SetCustomer { .. }
-        | Command::UnsetCustomer
-        | Command::CreateCustomer { .. }
-        | Command::EditCustomer { .. }
-        | Command::MergeCustomers { .. }
-        | Command::EraseCustomer { .. } => customers::decide(register, operator, command, ctx),
-        Command::SetQuantity { .. }
-        | Command::VoidLine { .. }
-        | Command::OverridePrice { .. }
-        | Command::OverrideTax { .. }
-        | Command::Note { .. } => lines::decide(register, operator, command, ctx),
-        Command::TenderCash { .. }
-        | Command::Tender { .. }
-        | Command::PayAccount { .. }
-        | Command::VoidTender { .. }
-        | Command::CancelTender
-        | Command::CancelCard
-        | Command::DeferCard { .. } => decide_tender_command(register, operator, command, ctx),
-        Command::Return { .. }
-        | Command::ReturnUnreceipted { .. }
-        | Command::BottleReturn { .. }
-        | Command::OverrideRefundMethod { .. }
-        | Command::VoidReceipt { .. } => decide_return_command(register, operator, command, ctx),
-        Command::VoidCart { reason } => void_cart(register, operator, reason, ctx),
-        Command::TakeOver { lane, cart } => {
-            take_over::take_over(register, operator, (*lane, *cart), ctx)
+        CartCommand::VoidCart { reason } => void_cart(register, operator, reason, ctx),
+        CartCommand::TakeOver { lane, cart } => {
+            takeover::take_over(register, operator, (*lane, *cart), ctx)
         }
-        Command::Suspend => suspend::suspend(register, operator, ctx),
-        Command::SaveDocument { kind, until } => {
+        CartCommand::Suspend => suspend::suspend(register, operator, ctx),
+        CartCommand::SaveDocument { kind, until } => {
             suspend::save_document(register, operator, *kind, until.as_ref(), ctx)
         }
-        Command::Resume { ticket } => suspend::resume(register, operator, ticket, ctx),
-        Command::Discount { .. }
-        | Command::VoidDiscount { .. }
-        | Command::Coupon { .. }
-        | Command::VoidCoupon { .. }
-        | Command::Quote { .. }
-        | Command::Reprice => decide_pricing_command(register, operator, command, ctx),
-        _ => decide_drawer_command(register, operator, command, ctx),
+        CartCommand::Resume { ticket } => suspend::resume(register, operator, ticket, ctx),
     }
 }
 
@@ -219,16 +186,14 @@ fn dispatch(
 fn decide_item_command(
     register: &Register,
     operator: &Operator<'_>,
-    command: &Command,
+    command: &ItemCommand,
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::Scan { code, quantity }
-            if quantity.is_none() && suspend::is_ticket(code.trim()) =>
-        {
+        ItemCommand::Scan { code, quantity } if quantity.is_none() && is_ticket(code.trim()) => {
             suspend::resume_scanned(register, operator, code, ctx)
         }
-        Command::Scan { code, quantity } => {
+        ItemCommand::Scan { code, quantity } => {
             let details = scan::ScanDetails {
                 quantity: quantity.as_deref(),
                 ..scan::ScanDetails::default()
@@ -241,9 +206,9 @@ fn decide_item_command(
                 }
                 decision => decision,
             };
-            scanned.map_err(|refusal| receipt_code::refine_refusal(refusal, code, ctx))
+            scanned.map_err(|refusal| lookup::refine_refusal(refusal, code, ctx))
         }
-        Command::Sell {
+        ItemCommand::Sell {
             code,
             quantity,
             price,
@@ -260,15 +225,14 @@ fn decide_item_command(
             };
             scan::scan(register, code, &details, ctx)
         }
-        Command::ConfirmAge { years } => confirm_age(register, operator.cashier, *years, ctx),
-        Command::ConfirmBirthDate { born } => {
+        ItemCommand::ConfirmAge { years } => confirm_age(register, operator.cashier, *years, ctx),
+        ItemCommand::ConfirmBirthDate { born } => {
             let years = ctx.now.years_since(born.trim());
             let years = years.ok_or_else(|| Refusal::BadBirthDate {
                 born: born.chars().take(40).collect(),
             })?;
             confirm_age(register, operator.cashier, years, ctx)
         }
-        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
@@ -276,35 +240,40 @@ fn decide_item_command(
 fn decide_tender_command(
     register: &Register,
     operator: &Operator<'_>,
-    command: &Command,
+    command: &TenderCommand,
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::TenderCash { amount } => tender::cash(register, operator, amount.as_deref(), ctx),
-        Command::Tender { with, amount } => {
+        TenderCommand::TenderCash { amount } => {
+            tender::cash(register, operator, amount.as_deref(), ctx)
+        }
+        TenderCommand::Tender { with, amount } => {
             tender::pay_with(register, operator, with, amount.as_deref(), ctx)
         }
-        Command::PayAccount { amount } => accounts::add_payment(register, amount.as_deref(), ctx),
-        Command::VoidTender { number } => match card::void(register, operator, *number, ctx) {
-            Some(decision) => decision,
-            None => tender::void(register, *number, ctx),
-        },
-        Command::CancelTender => {
+        TenderCommand::PayAccount { amount } => {
+            accounts::add_payment(register, amount.as_deref(), ctx)
+        }
+        TenderCommand::VoidTender { number } => {
+            match card::void(register, operator, *number, ctx) {
+                Some(decision) => decision,
+                None => tender::void(register, *number, ctx),
+            }
+        }
+        TenderCommand::CancelTender => {
             let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
             match cart.phase {
                 CartPhase::Paying { .. } => {
                     card::check_no_card_payments(cart)?;
                     Ok(vec![match &cart.voids {
-                        Some(voids) => voids.abandon(cart.id, ctx),
-                        None => Event::TendersCanceled { cart: cart.id },
+                        Some(void) => voids::abandon(void, cart.id, ctx),
+                        None => Event::Cart(CartEvent::TendersCanceled { cart: cart.id }),
                     }])
                 }
                 CartPhase::Selling => Err(Refusal::NotPaying),
             }
         }
-        Command::CancelCard => card::cancel(register, operator, ctx),
-        Command::DeferCard { reason } => card::defer(register, operator, reason, ctx),
-        _ => unreachable!("`dispatch` handles every other command"),
+        TenderCommand::CancelCard => card::cancel(register, operator, ctx),
+        TenderCommand::DeferCard { reason } => card::defer(register, operator, reason, ctx),
     }
 }
 
@@ -312,11 +281,11 @@ fn decide_tender_command(
 fn decide_return_command(
     register: &Register,
     operator: &Operator<'_>,
-    command: &Command,
+    command: &ReturnCommand,
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::Return {
+        ReturnCommand::Return {
             receipt,
             line,
             quantity,
@@ -332,9 +301,9 @@ fn decide_return_command(
                 reason,
                 restock: *restock,
             };
-            returns::add_return(register, operator, &request, ctx)
+            receipted::add_return(register, operator, &request, ctx)
         }
-        Command::ReturnUnreceipted {
+        ReturnCommand::ReturnUnreceipted {
             code,
             quantity,
             price,
@@ -358,16 +327,15 @@ fn decide_return_command(
             };
             unreceipted::add_return(register, operator, &request, ctx)
         }
-        Command::BottleReturn { code, quantity } => {
-            empties::refund_deposit(register, operator, code, quantity.as_deref(), ctx)
+        ReturnCommand::BottleReturn { code, quantity } => {
+            bottles::refund_deposit(register, operator, code, quantity.as_deref(), ctx)
         }
-        Command::OverrideRefundMethod { reason } => {
+        ReturnCommand::OverrideRefundMethod { reason } => {
             refunds::override_method(register, operator, reason, ctx)
         }
-        Command::VoidReceipt { receipt, reason } => {
+        ReturnCommand::VoidReceipt { receipt, reason } => {
             voids::void(register, operator, receipt, reason, ctx)
         }
-        _ => unreachable!("`dispatch` handles every other command"),
     }
 }
 
@@ -379,12 +347,13 @@ pub fn refusal_events(
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     match command {
-        _ if matches!(refusal, Refusal::TakenOver { .. }) => take_over::surrender(register, ctx),
-        // The signed-in employee no longer works at the store. See `people::active_cashier`.
+        _ if matches!(refusal, Refusal::TakenOver { .. }) => takeover::surrender(register, ctx),
+        // The signed-in employee no longer works at the store. See `employees::active_cashier`.
         _ if *refusal == Refusal::NotSignedIn && register.cashier.is_some() => {
-            vec![Event::SignedOut { at: ctx.now }]
+            vec![Event::Session(SessionEvent::SignedOut { at: ctx.now })]
         }
-        Command::SignIn { employee, .. } | Command::Approved { employee, .. } => {
+        Command::Session(SessionCommand::SignIn { employee, .. })
+        | Command::Session(SessionCommand::Approved { employee, .. }) => {
             wrong_pin_events(employee, refusal, ctx)
         }
         _ => Vec::new(),
@@ -398,10 +367,10 @@ pub fn wrong_pin_events(
     ctx: &Context<'_>,
 ) -> Vec<Event> {
     match refusal {
-        Refusal::WrongPin => vec![Event::SignInFailed {
-            employee: people::attempt_counter_id(employee, ctx),
+        Refusal::WrongPin => vec![Event::Session(SessionEvent::SignInFailed {
+            employee: employees::attempt_counter_id(employee, ctx),
             at: ctx.now,
-        }],
+        })],
         _ => Vec::new(),
     }
 }
@@ -410,11 +379,11 @@ pub fn wrong_pin_events(
 fn decide_pricing_command(
     register: &Register,
     operator: &Operator<'_>,
-    command: &Command,
+    command: &PricingCommand,
     ctx: &Context<'_>,
 ) -> Decision {
     match command {
-        Command::Discount {
+        PricingCommand::Discount {
             line,
             percent,
             amount,
@@ -428,53 +397,42 @@ fn decide_pricing_command(
             };
             terms::apply_discount(register, operator, &request, ctx)
         }
-        Command::VoidDiscount { number } => terms::void_discount(register, *number),
-        Command::Coupon { code } => scan::coupon(register, code, ctx),
-        Command::VoidCoupon { number } => terms::remove_coupon(register, *number),
-        Command::Quote { tender } => terms::quote(register, tender.as_deref(), ctx),
-        Command::Reprice => requote::reprice(register, ctx),
-        _ => unreachable!("`dispatch` handles every other command"),
+        PricingCommand::VoidDiscount { number } => terms::void_discount(register, *number),
+        PricingCommand::Coupon { code } => scan::coupon(register, code, ctx),
+        PricingCommand::VoidCoupon { number } => terms::remove_coupon(register, *number),
+        PricingCommand::Quote { tender } => terms::quote(register, tender.as_deref(), ctx),
+        PricingCommand::Reprice => reprice::reprice(register, ctx),
     }
 }
 
-/// Decides drawer, business day and stock commands.
+/// Decides drawer and business day commands.
 fn decide_drawer_command(
     register: &Register,
     operator: &Operator<'_>,
-    command: &Command,
+    command: &DrawerCommand,
     ctx: &Context<'_>,
 ) -> Decision {
     let move_cash = |movement, amount: &str, reason: &str| {
         drawer::move_cash(register, operator, movement, amount, reason, ctx)
     };
     match command {
-        Command::OpenDay { day } => drawer::open_day(register, operator, day.as_ref(), ctx),
-        Command::CloseDay => drawer::close_day(register, operator, ctx),
-        Command::CloseStore { day } => drawer::close_store(register, operator, day.as_ref(), ctx),
-        Command::OpenDrawer { float } => drawer::open_drawer(register, operator, float, ctx),
-        Command::AssignDrawer { employee } => drawer::assign(register, operator, employee, ctx),
-        Command::NoSale { reason } => drawer::no_sale(register, operator, reason, ctx),
-        Command::CashDrop { amount, kind } => {
+        DrawerCommand::OpenDay { day } => drawer::open_day(register, operator, day.as_ref(), ctx),
+        DrawerCommand::CloseDay => drawer::close_day(register, operator, ctx),
+        DrawerCommand::CloseStore { day } => {
+            drawer::close_store(register, operator, day.as_ref(), ctx)
+        }
+        DrawerCommand::OpenDrawer { float } => drawer::open_drawer(register, operator, float, ctx),
+        DrawerCommand::AssignDrawer { employee } => {
+            drawer::assign(register, operator, employee, ctx)
+        }
+        DrawerCommand::NoSale { reason } => drawer::no_sale(register, operator, reason, ctx),
+        DrawerCommand::CashDrop { amount, kind } => {
             drawer::drop_to_safe(register, operator, amount, kind.as_deref(), ctx)
         }
-        Command::PayIn { amount, reason } => move_cash(CashMovement::PayIn, amount, reason),
-        Command::PayOut { amount, reason } => move_cash(CashMovement::PayOut, amount, reason),
-        Command::CountDrawer { counted } => counting::count(register, operator, counted, ctx),
-        Command::ReportZ => drawer::report_z(register, operator, ctx),
-        Command::Stock {
-            code,
-            quantity,
-            operation,
-            lot,
-        } => {
-            let request = stock::StockArgs {
-                code,
-                quantity,
-                lot: lot.as_deref(),
-            };
-            stock::move_stock(operator, &request, operation, ctx)
-        }
-        _ => unreachable!("`dispatch` handles every other command"),
+        DrawerCommand::PayIn { amount, reason } => move_cash(CashMovement::PayIn, amount, reason),
+        DrawerCommand::PayOut { amount, reason } => move_cash(CashMovement::PayOut, amount, reason),
+        DrawerCommand::CountDrawer { counted } => counting::count(register, operator, counted, ctx),
+        DrawerCommand::ReportZ => drawer::report_z(register, operator, ctx),
     }
 }
 
@@ -489,11 +447,11 @@ fn void_cart(
         return Err(refusal);
     }
     operator.require(Permission::VoidSale, ctx)?;
-    Ok(vec![Event::CartVoided {
+    Ok(vec![Event::Sale(SaleEvent::CartVoided {
         cart: cart.id,
-        reason: people::require_reason(reason)?,
+        reason: employees::require_reason(reason)?,
         at: ctx.now,
-    }])
+    })])
 }
 
 fn sign_in(
@@ -507,132 +465,18 @@ fn sign_in(
             name: cashier.name.clone(),
         });
     }
-    let found = people::authenticate(register, employee, pin, ctx)?;
-    Ok(vec![Event::SignedIn {
+    let found = employees::authenticate(register, employee, pin, ctx)?;
+    Ok(vec![Event::Session(SessionEvent::SignedIn {
         employee: found.employee,
         name: found.name,
         role: found.role,
         at: ctx.now,
-    }])
-}
-
-/// Returns the event that opens a cart, either for a sale or for voiding a receipt.
-pub(crate) fn open_cart(
-    register: &Register,
-    reference: Option<&str>,
-    voids: Option<Box<PostVoid>>,
-    ctx: &Context<'_>,
-) -> Event {
-    Event::CartOpened {
-        cart: CartId {
-            lane: ctx.lane,
-            number: register.carts + 1,
-        },
-        book: ctx.reference.version(),
-        day: drawer::day(register, ctx),
-        at: ctx.now,
-        reference: reference.map(truncate_text),
-        place: SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
-        voids,
-    }
-}
-
-/// Builds an event for the open cart, opening a cart first if necessary.
-pub(crate) fn with_cart(
-    register: &Register,
-    ctx: &Context<'_>,
-    event: impl FnOnce(CartId) -> Event,
-) -> Decision {
-    with_cart_all(register, ctx, |cart| vec![event(cart)])
-}
-
-/// Like [`with_cart`], but builds several events.
-pub(crate) fn with_cart_all(
-    register: &Register,
-    ctx: &Context<'_>,
-    events: impl FnOnce(CartId) -> Vec<Event>,
-) -> Decision {
-    match &register.cart {
-        Some(cart) => match refuse_if_paying(cart) {
-            Some(refusal) => Err(refusal),
-            None => Ok(events(cart.id)),
-        },
-        None => {
-            let opened = open_cart(register, None, None, ctx);
-            let events = events(CartId {
-                lane: ctx.lane,
-                number: register.carts + 1,
-            });
-            Ok([opened].into_iter().chain(events).collect())
-        }
-    }
+    })])
 }
 
 fn confirm_age(register: &Register, cashier: &Cashier, years: u8, ctx: &Context<'_>) -> Decision {
     let by = cashier.employee.clone();
-    with_cart(register, ctx, |cart| Event::AgeConfirmed {
-        cart,
-        years,
-        by,
+    with_cart(register, ctx, |cart| {
+        Event::Cart(CartEvent::AgeConfirmed { cart, years, by })
     })
-}
-
-pub(crate) fn editable_cart(register: &Register) -> Result<&Cart, Refusal> {
-    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
-    match refuse_if_paying(cart) {
-        Some(refusal) => Err(refusal),
-        None => Ok(cart),
-    }
-}
-
-pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
-    match cart.phase {
-        CartPhase::Selling => None,
-        CartPhase::Paying { due, .. } => Some(Refusal::Paying {
-            paid: cart.paid().unwrap_or(Money::zero(due.currency())),
-            due,
-        }),
-    }
-}
-
-pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
-    cart.line(line).ok_or(Refusal::NoSuchLine { line })
-}
-
-pub(crate) fn parse_quantity(text: &str, unit: Unit) -> Result<Quantity, Refusal> {
-    Quantity::parse_with_unit(text, unit).map_err(Refusal::quantity)
-}
-
-/// Checks that a line's cost is small enough for cart totals not to overflow.
-pub(crate) fn check_line_cost(
-    quantity: Quantity,
-    unit_price: Money,
-    deposit: Option<Money>,
-) -> Result<(), Reason> {
-    let deposit = deposit.map_or(0, Money::minor);
-    let larger = i128::from(unit_price.minor().abs().max(deposit.abs()));
-    if larger * i128::from(quantity.milli()) / 1000 > LINE_MINOR_MAX {
-        return Err(Reason::LineTooExpensive {
-            quantity,
-            price: unit_price,
-        });
-    }
-    Ok(())
-}
-
-/// Parses a non-negative amount in the same currency as `like`.
-pub(crate) fn parse_amount(text: &str, like: Money) -> Result<Money, Refusal> {
-    let amount = Money::parse(text, like.currency()).map_err(Refusal::amount)?;
-    if amount.is_negative() {
-        return Err(Refusal::amount(Reason::Negative(amount)));
-    }
-    Ok(amount)
-}
-
-pub(crate) fn truncate_text(text: &str) -> String {
-    let mut end = text.len().min(TEXT_BYTES_MAX);
-    while !text.is_char_boundary(end) {
-        end -= 1;
-    }
-    text[..end].to_owned()
 }

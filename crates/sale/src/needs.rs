@@ -10,13 +10,13 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
-use money::Quantity;
-use serde::{Deserialize, Serialize};
-
-use crate::{
-    Cart, CartId, CartPhase, Context, Event, LimitedResource, Line, Receipt, ReceiptCode, Refusal,
-    Register, Reservation, Shortage,
+use model::{
+    Cart, CartId, CartPhase, Event, LimitedResource, Line, Receipt, ReceiptCode, Refusal, Register,
+    Reservation, ReturnedQuantity, Shortage,
 };
+use money::Quantity;
+
+use crate::Context;
 
 /// The maximum number of fetch rounds per command. After that, the command is decided with the data
 /// available.
@@ -46,16 +46,6 @@ pub enum Need {
         cart: CartId,
         items: Vec<ReturnedQuantity>,
     },
-}
-
-/// A quantity being returned from one line of a receipt.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReturnedQuantity {
-    /// The receipt's code. See [`ReceiptCode::full`].
-    pub receipt: String,
-    pub line: u32,
-    /// The quantity in thousandths, or `i64::MAX` for everything not yet returned.
-    pub milli: i64,
 }
 
 /// The reason a command did not produce events.
@@ -258,7 +248,7 @@ impl Context<'_> {
         if !matches!(cart.phase, CartPhase::Selling) {
             return;
         }
-        for name in crate::history::returns_in(cart).keys() {
+        for name in crate::returns::history::returns_in(cart).keys() {
             if let Some(sold) = self.queries.receipt(name) {
                 self.needs_points_of(&sold.receipt);
             }

@@ -34,12 +34,13 @@ pub(crate) fn check(
         }
         ValueRef::Null | ValueRef::Real(_) | ValueRef::Text(_) | ValueRef::Blob(_) => false,
     };
-    match is_valid {
-        true => Ok(()),
-        false => Err(damage(format!(
+    if is_valid {
+        Ok(())
+    } else {
+        Err(damage(format!(
             "the row at {} fails its checksum",
             describe_key(table, key)
-        ))),
+        )))
     }
 }
 

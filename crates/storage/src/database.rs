@@ -238,9 +238,12 @@ impl Database {
         let verdict = connection.query_row("PRAGMA integrity_check(1)", [], |row| {
             row.get::<_, String>(0)
         });
-        let damage = verdict.and_then(|verdict| match verdict == "ok" {
-            true => (self.kind.verify)(connection),
-            false => Ok(Some(verdict)),
+        let damage = verdict.and_then(|verdict| {
+            if verdict == "ok" {
+                (self.kind.verify)(connection)
+            } else {
+                Ok(Some(verdict))
+            }
         });
         match damage {
             Ok(None) => {

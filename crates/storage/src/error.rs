@@ -57,17 +57,19 @@ pub enum StorageError {
 
 /// Returns the part of the damage message that says which data is safe.
 fn safety_note(file: &str) -> &'static str {
-    match file.ends_with(STATE.file) {
-        true => ", and no sales were lost",
-        false => "",
+    if file.ends_with(STATE.file) {
+        ", and no sales were lost"
+    } else {
+        ""
     }
 }
 
 /// Returns the part of the damage message that says how the file is rebuilt.
 fn recovery_note(file: &str) -> &'static str {
-    match file.ends_with(STATE.file) {
-        true => " and rebuild it from local data and its peers",
-        false => "",
+    if file.ends_with(STATE.file) {
+        " and rebuild it from local data and its peers"
+    } else {
+        ""
     }
 }
 

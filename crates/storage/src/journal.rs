@@ -14,9 +14,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use ledger::{ENTRY_BYTES_MAX, Entry, EntryError, Head, Seq};
+use model::{LaneId, StoreId};
 use providers::SharedDisk;
 use rusqlite::{Connection, OptionalExtension, params};
-use sale::{LaneId, StoreId};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::database::{
@@ -251,9 +251,10 @@ impl Shared {
     ) -> rusqlite::Result<Option<String>> {
         let missing = |from: Seq| Ok(Some(format!("entry {from} of lane {lane} is missing")));
         let Some(last) = entries.last() else {
-            return match self.is_missing(reader, lane, from)? {
-                true => missing(from),
-                false => Ok(None),
+            return if self.is_missing(reader, lane, from)? {
+                missing(from)
+            } else {
+                Ok(None)
             };
         };
         if !is_gapless(entries, from) {
@@ -447,9 +448,10 @@ impl Writer {
             return Ok(false);
         }
         let mut heads = self.heads.clone();
-        match keep == Head::default() {
-            true => heads.remove(&lane),
-            false => heads.insert(lane, keep),
+        if keep == Head::default() {
+            heads.remove(&lane)
+        } else {
+            heads.insert(lane, keep)
         };
         // Update the heads first, so that they never refer to entries missing from the file. See
         // `Shared::is_missing`.

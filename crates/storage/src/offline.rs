@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use ledger::{Entry, Head, Row, Seq, Table, TableError, Tables};
+use model::LaneId;
 use providers::SqliteLocation;
 use rusqlite::{Connection, OpenFlags};
-use sale::LaneId;
 
 use crate::StorageError;
 use crate::database::{DatabaseKind, connect, is_damage};
@@ -25,9 +25,10 @@ pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError
             let checked = ReadOnly::open(dir, kind).and_then(|database| {
                 database.check()?;
                 // Skip the journal's chains. Journal verification checks them and reports each broken entry.
-                match kind.file == JOURNAL.file {
-                    true => Ok(()),
-                    false => database.verify(kind),
+                if kind.file == JOURNAL.file {
+                    Ok(())
+                } else {
+                    database.verify(kind)
                 }
             });
             (kind.file, checked)

@@ -130,9 +130,12 @@ impl Snapshots {
             .map_err(|error| slot.bad(error))?;
         // The copy includes the row checksums, so corruption in the state is caught here instead of
         // spreading.
-        let seal = computed_seal(&connection).map_err(|error| match is_damage(&error) {
-            true => state.database().damaged(error.to_string()),
-            false => slot.bad(error),
+        let seal = computed_seal(&connection).map_err(|error| {
+            if is_damage(&error) {
+                state.database().damaged(error.to_string())
+            } else {
+                slot.bad(error)
+            }
         })?;
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
         let file = SnapshotFile { slot, seal };
@@ -326,9 +329,10 @@ impl SnapshotRows {
             last.0 = table;
             last.1.clear();
             last.1.extend_from_slice(key);
-            Ok(match chunk.bytes.len() < SNAPSHOT_CHUNK_BYTES {
-                true => ControlFlow::Continue(()),
-                false => ControlFlow::Break(()),
+            Ok(if chunk.bytes.len() < SNAPSHOT_CHUNK_BYTES {
+                ControlFlow::Continue(())
+            } else {
+                ControlFlow::Break(())
             })
         })
         .map_err(|error: rusqlite::Error| self.file.slot.bad(error))?;

@@ -235,9 +235,10 @@ impl Downloader {
                 self.failures = 0;
                 // A publication announced while the request was in flight may be newer than the response.
                 let is_newer = self.upload_status.borrow().published > self.announced;
-                match is_newer {
-                    true => self.request_next(),
-                    false => self.pause(POLL_INTERVAL),
+                if is_newer {
+                    self.request_next()
+                } else {
+                    self.pause(POLL_INTERVAL)
                 }
             }
             Err(error) => self.on_failure(&error.to_string()),

@@ -18,8 +18,9 @@
 use std::path::PathBuf;
 
 use catalog::Settings;
-use sale::{
-    DrawerCountTotals, Event, PriceCheck, Receipt, Refusal, Register, Tally, Tender, Totals,
+use model::{
+    CartEvent, DrawerCountTotals, Event, PriceCheck, Receipt, Refusal, Register, Tally, Tender,
+    Totals,
 };
 use serde::Deserialize;
 
@@ -188,7 +189,7 @@ pub fn run(scenario: &SaleScript, target: &mut dyn ScenarioTarget) -> Vec<String
 fn format_events(events: &[Event]) -> Vec<String> {
     events
         .iter()
-        .filter(|event| !matches!(event, Event::ReservationsHeld { .. }))
+        .filter(|event| !matches!(event, Event::Cart(CartEvent::ReservationsHeld { .. })))
         .map(show)
         .collect()
 }

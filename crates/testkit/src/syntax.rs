@@ -39,12 +39,15 @@
 use std::collections::BTreeMap;
 
 use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
-use money::{Currency, Money};
-use sale::{
-    BusinessDay, CardApproval, CardOperation, CardResponse, CardTransaction, Command, CountedCash,
-    DiscountValue, DocumentKind, Event, OfflineCardPayment, PaymentMethod, Pin, Register,
-    SigningEvent, StockOperation,
+use model::{
+    BusinessDay, CardApproval, CardEvent, CardOperation, CardResponse, CardTransaction,
+    CartCommand, CartEvent, Command, CountedCash, CustomerCommand, CustomerEvent, DiscountValue,
+    DocumentKind, DrawerCommand, DrawerEvent, Event, FiscalEvent, ItemCommand, LineCommand,
+    OfflineCardPayment, PaymentMethod, Pin, PricingCommand, Register, ReturnCommand, SaleEvent,
+    SessionCommand, SessionEvent, SigningEvent, StockCommand, StockEvent, StockOperation,
+    TenderCommand, TrainingEvent,
 };
+use money::{Currency, Money};
 
 /// Parses a terminal response to the latest request, or to the request named with `#`.
 pub fn terminal_response(register: &Register, text: &str) -> (u64, CardResponse) {
@@ -129,91 +132,93 @@ pub fn offline_charge_response(
 pub fn command(text: &str) -> Command {
     let words: Vec<&str> = text.split_whitespace().collect();
     match words.as_slice() {
-        ["in", employee, pin] => Command::SignIn {
+        ["in", employee, pin] => Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(*employee),
             pin: Pin(owned(pin)),
-        },
-        [by, rest @ ..] if by.ends_with(':') => Command::Approved {
+        }),
+        [by, rest @ ..] if by.ends_with(':') => Command::Session(SessionCommand::Approved {
             employee: EmployeeId::from(by.trim_end_matches(['?', ':'])),
             pin: Pin(owned("1111")),
             command: Box::new(command(&rest.join(" "))),
             reason: owned(if by.ends_with("?:") { "" } else { "asked for" }),
-        },
-        ["tax", number, tax, why @ ..] => Command::OverrideTax {
+        }),
+        ["tax", number, tax, why @ ..] => Command::Line(LineCommand::OverrideTax {
             line: line(number),
             tax: TaxId::from(*tax),
             reason: why.join(" "),
-        },
-        ["note", number, text @ ..] if number.parse::<u32>().is_ok() => Command::Note {
-            line: Some(line(number)),
-            text: text.join(" "),
-        },
-        ["note", text @ ..] => Command::Note {
+        }),
+        ["note", number, text @ ..] if number.parse::<u32>().is_ok() => {
+            Command::Line(LineCommand::Note {
+                line: Some(line(number)),
+                text: text.join(" "),
+            })
+        }
+        ["note", text @ ..] => Command::Line(LineCommand::Note {
             line: None,
             text: text.join(" "),
-        },
-        ["suspend"] => Command::Suspend,
-        ["keep", kind, rest @ ..] => Command::SaveDocument {
+        }),
+        ["suspend"] => Command::Cart(CartCommand::Suspend),
+        ["keep", kind, rest @ ..] => Command::Cart(CartCommand::SaveDocument {
             kind: match *kind {
                 "quote" => DocumentKind::Quote,
                 "order" => DocumentKind::Order,
                 other => panic!("unknown document kind {other}"),
             },
             until: rest.first().map(|day| BusinessDay(owned(day))),
-        },
-        ["resume", slip] => Command::Resume {
+        }),
+        ["resume", slip] => Command::Cart(CartCommand::Resume {
             ticket: owned(slip),
-        },
-        ["take", "over", lane] => Command::TakeOver {
+        }),
+        ["take", "over", lane] => Command::Cart(CartCommand::TakeOver {
             lane: line(lane),
             cart: None,
-        },
-        ["risk", rest @ ..] => Command::AtRisk {
+        }),
+        ["risk", rest @ ..] => Command::Session(SessionCommand::AtRisk {
             command: Box::new(command(&rest.join(" "))),
             reason: owned("a regular"),
-        },
-        ["train"] => Command::BeginTraining,
-        ["train", "off"] => Command::EndTraining,
-        ["out"] => Command::SignOut,
+        }),
+        ["train"] => Command::Session(SessionCommand::BeginTraining),
+        ["train", "off"] => Command::Session(SessionCommand::EndTraining),
+        ["out"] => Command::Session(SessionCommand::SignOut),
         _ => day_command(&words),
     }
 }
 
 fn day_command(words: &[&str]) -> Command {
     match words {
-        ["open", "day"] => Command::OpenDay { day: None },
-        ["open", "day", day] => Command::OpenDay {
+        ["open", "day"] => Command::Drawer(DrawerCommand::OpenDay { day: None }),
+        ["open", "day", day] => Command::Drawer(DrawerCommand::OpenDay {
             day: Some(BusinessDay(owned(day))),
-        },
-        ["close", "day"] => Command::CloseDay,
-        ["close", "store", day @ ..] => Command::CloseStore {
+        }),
+        ["close", "day"] => Command::Drawer(DrawerCommand::CloseDay),
+        ["close", "store", day @ ..] => Command::Drawer(DrawerCommand::CloseStore {
             day: day.first().map(|day| BusinessDay(owned(day))),
-        },
-        ["drawer", float] => Command::OpenDrawer {
+        }),
+        ["drawer", float] => Command::Drawer(DrawerCommand::OpenDrawer {
             float: owned(float),
-        },
-        ["assign", employee] => Command::AssignDrawer {
+        }),
+        ["assign", employee] => Command::Drawer(DrawerCommand::AssignDrawer {
             employee: EmployeeId::from(*employee),
-        },
-        ["no", "sale", why @ ..] => Command::NoSale {
+        }),
+        ["no", "sale", why @ ..] => Command::Drawer(DrawerCommand::NoSale {
             reason: why.join(" "),
-        },
-        ["drop", amount, kind @ ..] => Command::CashDrop {
+        }),
+        ["drop", amount, kind @ ..] => Command::Drawer(DrawerCommand::CashDrop {
             amount: owned(amount),
             kind: kind.first().map(|kind| owned(kind)),
-        },
-        ["pay", "account", amount @ ..] => Command::PayAccount {
+        }),
+        ["pay", "account", amount @ ..] => Command::Tender(TenderCommand::PayAccount {
             amount: amount.first().map(|amount| owned(amount)),
-        },
-        ["pay", "in", amount, why @ ..] => Command::PayIn {
+        }),
+        ["pay", "in", amount, why @ ..] => Command::Drawer(DrawerCommand::PayIn {
             amount: owned(amount),
             reason: why.join(" "),
-        },
-        ["pay", "out", amount, why @ ..] => Command::PayOut {
+        }),
+        ["pay", "out", amount, why @ ..] => Command::Drawer(DrawerCommand::PayOut {
             amount: owned(amount),
             reason: why.join(" "),
-        },
-        ["count", pieces @ ..] => Command::CountDrawer {
+        }),
+        ["count", pieces @ ..] => Command::Drawer(DrawerCommand::CountDrawer {
             counted: pieces
                 .iter()
                 .map(|piece| {
@@ -229,8 +234,8 @@ fn day_command(words: &[&str]) -> Command {
                     }
                 })
                 .collect(),
-        },
-        ["z"] => Command::ReportZ,
+        }),
+        ["z"] => Command::Drawer(DrawerCommand::ReportZ),
         _ => return_command(words),
     }
 }
@@ -243,30 +248,30 @@ fn return_command(words: &[&str]) -> Command {
         }
         ["return", receipt, number, "no", serial] => {
             let mut command = receipted_return(receipt, number, None);
-            if let Command::Return { serial: named, .. } = &mut command {
+            if let Command::Return(ReturnCommand::Return { serial: named, .. }) = &mut command {
                 *named = Some(owned(serial));
             }
             command
         }
-        ["empties", code] => Command::BottleReturn {
+        ["empties", code] => Command::Return(ReturnCommand::BottleReturn {
             code: owned(code),
             quantity: None,
-        },
-        ["empties", code, "x", quantity] => Command::BottleReturn {
+        }),
+        ["empties", code, "x", quantity] => Command::Return(ReturnCommand::BottleReturn {
             code: owned(code),
             quantity: Some(owned(quantity)),
-        },
+        }),
         ["back", code, rest @ ..] => unreceipted_return(code, rest),
-        ["otherwise", why @ ..] => Command::OverrideRefundMethod {
+        ["otherwise", why @ ..] => Command::Return(ReturnCommand::OverrideRefundMethod {
             reason: why.join(" "),
-        },
+        }),
         ["stock", operation, code, "x", quantity, rest @ ..] => {
             stock(operation, code, quantity, rest)
         }
-        ["void", "receipt", receipt, why @ ..] => Command::VoidReceipt {
+        ["void", "receipt", receipt, why @ ..] => Command::Return(ReturnCommand::VoidReceipt {
             receipt: owned(receipt),
             reason: why.join(" "),
-        },
+        }),
         _ => cart_command(words),
     }
 }
@@ -274,41 +279,43 @@ fn return_command(words: &[&str]) -> Command {
 fn cart_command(words: &[&str]) -> Command {
     match words {
         ["sell", code, rest @ ..] => sell(code, rest),
-        ["date", day, time] => Command::ConfirmDate {
+        ["date", day, time] => Command::Session(SessionCommand::ConfirmDate {
             day: BusinessDay(owned(day)),
             time: owned(time),
-        },
-        ["born", day] => Command::ConfirmBirthDate { born: owned(day) },
-        ["open"] => Command::OpenCart { reference: None },
-        ["open", reference] => Command::OpenCart {
+        }),
+        ["born", day] => Command::Item(ItemCommand::ConfirmBirthDate { born: owned(day) }),
+        ["open"] => Command::Cart(CartCommand::OpenCart { reference: None }),
+        ["open", reference] => Command::Cart(CartCommand::OpenCart {
             reference: Some(owned(reference)),
-        },
-        ["scan", code] => Command::Scan {
+        }),
+        ["scan", code] => Command::Item(ItemCommand::Scan {
             code: owned(code),
             quantity: None,
-        },
-        ["scan", code, "x", quantity] => Command::Scan {
+        }),
+        ["scan", code, "x", quantity] => Command::Item(ItemCommand::Scan {
             code: owned(code),
             quantity: Some(owned(quantity)),
-        },
-        ["line", number, "x", quantity, why @ ..] => Command::SetQuantity {
+        }),
+        ["line", number, "x", quantity, why @ ..] => Command::Line(LineCommand::SetQuantity {
             line: line(number),
             quantity: owned(quantity),
             reason: (!why.is_empty()).then(|| why.join(" ")),
-        },
-        ["void", "sale"] => Command::VoidCart {
+        }),
+        ["void", "sale"] => Command::Cart(CartCommand::VoidCart {
             reason: owned("left the shop"),
-        },
-        ["void", "sale", "without", "a", "reason"] => Command::VoidCart { reason: owned("") },
-        ["void", number] => Command::VoidLine { line: line(number) },
-        ["price", number, unit_price] => Command::OverridePrice {
+        }),
+        ["void", "sale", "without", "a", "reason"] => {
+            Command::Cart(CartCommand::VoidCart { reason: owned("") })
+        }
+        ["void", number] => Command::Line(LineCommand::VoidLine { line: line(number) }),
+        ["price", number, unit_price] => Command::Line(LineCommand::OverridePrice {
             line: line(number),
             unit_price: owned(unit_price),
             reason: owned("dented"),
-        },
-        ["age", years] => Command::ConfirmAge {
+        }),
+        ["age", years] => Command::Item(ItemCommand::ConfirmAge {
             years: years.parse().unwrap(),
-        },
+        }),
         _ => customer_command(words),
     }
 }
@@ -317,31 +324,33 @@ fn customer_command(words: &[&str]) -> Command {
     match words {
         ["new", "customer", rest @ ..] => {
             let number = rest.first().filter(|word| !word.contains('='));
-            Command::CreateCustomer {
+            Command::Customer(CustomerCommand::CreateCustomer {
                 customer: number.map(|number| CustomerId::from(*number)),
                 fields: fields(
                     rest.get(usize::from(number.is_some())..)
                         .unwrap_or_default(),
                 ),
-            }
+            })
         }
-        ["edit", "customer", id, rest @ ..] => Command::EditCustomer {
+        ["edit", "customer", id, rest @ ..] => Command::Customer(CustomerCommand::EditCustomer {
             customer: CustomerId::from(*id),
             fields: fields(rest),
-        },
-        ["merge", from, "into", into, why @ ..] => Command::MergeCustomers {
-            from: CustomerId::from(*from),
-            into: CustomerId::from(*into),
-            reason: why.join(" "),
-        },
-        ["forget", id, why @ ..] => Command::EraseCustomer {
+        }),
+        ["merge", from, "into", into, why @ ..] => {
+            Command::Customer(CustomerCommand::MergeCustomers {
+                from: CustomerId::from(*from),
+                into: CustomerId::from(*into),
+                reason: why.join(" "),
+            })
+        }
+        ["forget", id, why @ ..] => Command::Customer(CustomerCommand::EraseCustomer {
             customer: CustomerId::from(*id),
             reason: why.join(" "),
-        },
-        ["no", "customer"] => Command::UnsetCustomer,
-        ["customer", id] => Command::SetCustomer {
+        }),
+        ["no", "customer"] => Command::Customer(CustomerCommand::UnsetCustomer),
+        ["customer", id] => Command::Customer(CustomerCommand::SetCustomer {
             customer: CustomerId::from(*id),
-        },
+        }),
         _ => payment_command(words),
     }
 }
@@ -349,34 +358,34 @@ fn customer_command(words: &[&str]) -> Command {
 fn payment_command(words: &[&str]) -> Command {
     match words {
         ["with", kind, rest @ ..] => pay(kind, rest),
-        ["untender", number] => Command::VoidTender {
+        ["untender", number] => Command::Tender(TenderCommand::VoidTender {
             number: line(number),
-        },
-        ["cash"] => Command::TenderCash { amount: None },
-        ["cash", amount] => Command::TenderCash {
+        }),
+        ["cash"] => Command::Tender(TenderCommand::TenderCash { amount: None }),
+        ["cash", amount] => Command::Tender(TenderCommand::TenderCash {
             amount: Some(owned(amount)),
-        },
+        }),
         ["off", number, value, why @ ..] if number.parse::<u32>().is_ok() => {
             discount_command(Some(line(number)), value, why)
         }
         ["off", value, why @ ..] => discount_command(None, value, why),
-        ["on", number] => Command::VoidDiscount {
+        ["on", number] => Command::Pricing(PricingCommand::VoidDiscount {
             number: line(number),
-        },
-        ["coupon", code] => Command::Coupon { code: owned(code) },
-        ["uncoupon", number] => Command::VoidCoupon {
+        }),
+        ["coupon", code] => Command::Pricing(PricingCommand::Coupon { code: owned(code) }),
+        ["uncoupon", number] => Command::Pricing(PricingCommand::VoidCoupon {
             number: line(number),
-        },
-        ["requote"] => Command::Reprice,
-        ["quote"] => Command::Quote { tender: None },
-        ["quote", tender] => Command::Quote {
+        }),
+        ["requote"] => Command::Pricing(PricingCommand::Reprice),
+        ["quote"] => Command::Pricing(PricingCommand::Quote { tender: None }),
+        ["quote", tender] => Command::Pricing(PricingCommand::Quote {
             tender: Some(owned(tender)),
-        },
-        ["take", "back"] => Command::CancelTender,
-        ["cancel", "card"] => Command::CancelCard,
-        ["leave", "card", why @ ..] => Command::DeferCard {
+        }),
+        ["take", "back"] => Command::Tender(TenderCommand::CancelTender),
+        ["cancel", "card"] => Command::Tender(TenderCommand::CancelCard),
+        ["leave", "card", why @ ..] => Command::Tender(TenderCommand::DeferCard {
             reason: why.join(" "),
-        },
+        }),
         _ => panic!("'{}' is not a command", words.join(" ")),
     }
 }
@@ -391,12 +400,12 @@ fn line(text: &str) -> u32 {
 
 fn discount_command(line: Option<u32>, value: &str, why: &[&str]) -> Command {
     let percent = value.strip_suffix('%');
-    Command::Discount {
+    Command::Pricing(PricingCommand::Discount {
         line,
         percent: percent.map(str::to_owned),
         amount: percent.is_none().then(|| value.to_owned()),
         reason: why.join(" "),
-    }
+    })
 }
 
 /// Parses customer fields such as `name=Ada_King phone=555-0101`, where `_` stands for a space.
@@ -410,14 +419,14 @@ pub fn fields(words: &[&str]) -> BTreeMap<CustomerField, String> {
 }
 
 fn receipted_return(receipt: &str, line: &str, quantity: Option<String>) -> Command {
-    Command::Return {
+    Command::Return(ReturnCommand::Return {
         receipt: receipt.to_owned(),
         line: line.parse().unwrap(),
         quantity,
         reason: "does not fit".to_owned(),
         restock: true,
         serial: None,
-    }
+    })
 }
 
 /// Parses the options `x 2`, `at 4.50`, `no SN-1`, `lot L7` and `of yogurt,wine`, in any order.
@@ -426,7 +435,7 @@ fn sell(code: &str, rest: &[&str]) -> Command {
         let place = rest.iter().position(|found| *found == word)?;
         rest.get(place + 1).map(|text| (*text).to_owned())
     };
-    Command::Sell {
+    Command::Item(ItemCommand::Sell {
         code: code.to_owned(),
         quantity: of("x"),
         price: of("at"),
@@ -435,7 +444,7 @@ fn sell(code: &str, rest: &[&str]) -> Command {
             codes.split(',').map(str::to_owned).collect()
         }),
         lot: of("lot"),
-    }
+    })
 }
 
 /// Parses the options `x 2`, `at 4.50`, `no SN-1`, `by DOCUMENT`, `damaged` and `why REASON`, in any order.
@@ -444,7 +453,7 @@ fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
         let place = rest.iter().position(|found| *found == word)?;
         rest.get(place + 1).map(|text| (*text).to_owned())
     };
-    Command::ReturnUnreceipted {
+    Command::Return(ReturnCommand::ReturnUnreceipted {
         code: code.to_owned(),
         quantity: of("x"),
         price: of("at"),
@@ -452,7 +461,7 @@ fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
         document: of("by"),
         reason: of("why").unwrap_or_default(),
         restock: !rest.contains(&"damaged"),
-    }
+    })
 }
 
 /// Parses a stock command. `rest` is an optional `lot L7`, followed by a reference, a reason or a store.
@@ -472,12 +481,12 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
         "out" => StockOperation::TransferOut { to: words },
         other => panic!("unknown stock operation {other}"),
     };
-    Command::Stock {
+    Command::Stock(StockCommand::Stock {
         code: code.to_owned(),
         quantity: quantity.to_owned(),
         operation,
         lot,
-    }
+    })
 }
 
 /// Parses a tender such as `voucher NUMBER AMOUNT` or `account AMOUNT`. The amount is optional.
@@ -505,23 +514,23 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
             (PaymentMethod::ForeignCash { currency }, rest.first())
         }
     };
-    Command::Tender {
+    Command::Tender(TenderCommand::Tender {
         with,
         amount: amount.map(|text| (*text).to_owned()),
-    }
+    })
 }
 
 /// Formats an event as a short string.
 pub fn show(event: &Event) -> String {
     match event {
-        Event::CartOpened {
+        Event::Sale(SaleEvent::CartOpened {
             cart,
             book,
             day,
             reference,
             voids,
             ..
-        } => {
+        }) => {
             let reference = reference.as_deref().unwrap_or("-");
             let voids = voids.as_ref().map_or(String::new(), |of| {
                 let (by, why) = (&of.reason.by, &of.reason.reason);
@@ -532,7 +541,7 @@ pub fn show(event: &Event) -> String {
                 cart.number
             )
         }
-        Event::LineAdded { line, .. } => {
+        Event::Cart(CartEvent::LineAdded { line, .. }) => {
             let (number, item) = (line.number, &line.item);
             let added = format!(
                 "line {number}: {} {item} at {}",
@@ -549,47 +558,55 @@ pub fn show(event: &Event) -> String {
                 _ => added,
             }
         }
-        Event::QuantityChanged {
+        Event::Cart(CartEvent::QuantityChanged {
             line,
             quantity,
             reason,
             ..
-        } => {
+        }) => {
             let why = reason.as_ref();
             let why = why.map_or(String::new(), |why| {
                 format!(" by {}: {}", why.by, why.reason)
             });
             format!("line {line} now {quantity}{why}")
         }
-        Event::PriceOverridden {
+        Event::Cart(CartEvent::PriceOverridden {
             line,
             unit_price,
             reason,
             ..
-        } => {
+        }) => {
             let (by, why) = (&reason.by, &reason.reason);
             format!("line {line} now at {unit_price} by {by}: {why}")
         }
-        Event::LineVoided { line, .. } => format!("line {line} void"),
+        Event::Cart(CartEvent::LineVoided { line, .. }) => format!("line {line} void"),
         _ => show_cart(event),
     }
 }
 
 fn show_cart(event: &Event) -> String {
     match event {
-        Event::AgeConfirmed { years, by, .. } => format!("age {years} seen by {by}"),
-        Event::CustomerSet { name, tier, .. } => format!("customer {name}, {tier:?}"),
-        Event::CustomerUnset { .. } => "no customer".to_owned(),
-        Event::TenderStarted { due, .. } => format!("due {due}"),
-        Event::Tendered { tender, .. } => format!("{} {}", tender.kind(), tender.amount()),
-        Event::TendersCanceled { .. } => "tenders returned".to_owned(),
-        Event::CartVoided { reason, .. } => format!("cart void: {reason}"),
-        Event::TaxOverridden { line, tax, .. } => format!("line {line} now taxed {}", tax.id),
-        Event::NoteAdded { line, text, .. } => match line {
+        Event::Cart(CartEvent::AgeConfirmed { years, by, .. }) => {
+            format!("age {years} seen by {by}")
+        }
+        Event::Cart(CartEvent::CustomerSet { name, tier, .. }) => {
+            format!("customer {name}, {tier:?}")
+        }
+        Event::Cart(CartEvent::CustomerUnset { .. }) => "no customer".to_owned(),
+        Event::Cart(CartEvent::TenderStarted { due, .. }) => format!("due {due}"),
+        Event::Cart(CartEvent::Tendered { tender, .. }) => {
+            format!("{} {}", tender.kind(), tender.amount())
+        }
+        Event::Cart(CartEvent::TendersCanceled { .. }) => "tenders returned".to_owned(),
+        Event::Sale(SaleEvent::CartVoided { reason, .. }) => format!("cart void: {reason}"),
+        Event::Cart(CartEvent::TaxOverridden { line, tax, .. }) => {
+            format!("line {line} now taxed {}", tax.id)
+        }
+        Event::Cart(CartEvent::NoteAdded { line, text, .. }) => match line {
             Some(line) => format!("line {line} noted: {text}"),
             None => format!("noted: {text}"),
         },
-        Event::Suspended { ticket, open, .. } => {
+        Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
             let document = open.document.as_ref().map(|document| {
                 let until = document.until.as_ref();
                 let until = until.map_or(String::new(), |day| format!(" until {day}"));
@@ -598,12 +615,14 @@ fn show_cart(event: &Event) -> String {
             let document = document.unwrap_or_default();
             format!("{ticket} put aside{document}, {} lines", open.lines.len())
         }
-        Event::Resumed { ticket, open, .. } => {
+        Event::Sale(SaleEvent::Resumed { ticket, open, .. }) => {
             format!("{ticket} goes on, {} lines", open.lines.len())
         }
-        Event::CouponAdded { coupon, .. } => format!("coupon {coupon}"),
-        Event::CouponRemoved { number, .. } => format!("coupon {number} handed back"),
-        Event::DiscountApplied { discount, .. } => {
+        Event::Cart(CartEvent::CouponAdded { coupon, .. }) => format!("coupon {coupon}"),
+        Event::Cart(CartEvent::CouponRemoved { number, .. }) => {
+            format!("coupon {number} handed back")
+        }
+        Event::Cart(CartEvent::DiscountApplied { discount, .. }) => {
             let value = match discount.value {
                 DiscountValue::Percent(rate) => rate.to_string(),
                 DiscountValue::Amount(amount) => amount.to_string(),
@@ -616,8 +635,10 @@ fn show_cart(event: &Event) -> String {
                 discount.by, discount.reason
             )
         }
-        Event::DiscountVoided { number, .. } => format!("discount {number} taken back"),
-        Event::Completed { receipt, .. } => format!(
+        Event::Cart(CartEvent::DiscountVoided { number, .. }) => {
+            format!("discount {number} taken back")
+        }
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => format!(
             "receipt {}, total {}, change {}",
             receipt.id, receipt.totals.total, receipt.change
         ),
@@ -627,40 +648,40 @@ fn show_cart(event: &Event) -> String {
 
 fn show_pricing(event: &Event) -> String {
     match event {
-        Event::TenderQuoted {
+        Event::Cart(CartEvent::TenderQuoted {
             tender,
             before,
             due,
             ..
-        } => format!(
+        }) => format!(
             "{before} with {} is {due}",
             tender.as_deref().unwrap_or("any")
         ),
-        Event::LimitsUpdated {
+        Event::Cart(CartEvent::LimitsUpdated {
             remaining_uses,
             redemptions,
             ..
-        } => {
+        }) => {
             let words = |counts: &BTreeMap<String, u32>| -> String {
                 let counts = counts.iter().map(|(id, times)| format!(" {id} {times}"));
                 counts.collect()
             };
             format!("left{} given{}", words(remaining_uses), words(redemptions))
         }
-        Event::Repriced {
+        Event::Cart(CartEvent::Repriced {
             book,
             prices,
             before,
             due,
             ..
-        } => {
+        }) => {
             let prices = prices
                 .iter()
                 .map(|(line, price)| format!(" {line}:{price}"));
             let prices: String = prices.collect();
             format!("quoted anew by book {}{prices}: {before} is {due}", book.0)
         }
-        Event::RefundMethodOverridden { reason, .. } => {
+        Event::Cart(CartEvent::RefundMethodOverridden { reason, .. }) => {
             format!("money back otherwise by {}: {}", reason.by, reason.reason)
         }
         _ => show_day(event),
@@ -669,45 +690,53 @@ fn show_pricing(event: &Event) -> String {
 
 fn show_day(event: &Event) -> String {
     match event {
-        Event::DayOpened { day, .. } => format!("day {day} open"),
-        Event::DayClosed {
+        Event::Drawer(DrawerEvent::DayOpened { day, .. }) => format!("day {day} open"),
+        Event::Drawer(DrawerEvent::DayClosed {
             day,
             unreplicated_receipts,
             ..
-        } => format!("day {day} closed, {unreplicated_receipts} unshared"),
-        Event::StoreClosed {
+        }) => format!("day {day} closed, {unreplicated_receipts} unshared"),
+        Event::Drawer(DrawerEvent::StoreClosed {
             day,
             lanes,
             unreplicated_receipts,
             by,
             ..
-        } => {
+        }) => {
             let lanes = lanes.iter();
             let lanes: String = lanes
                 .map(|lane| format!(", lane {} {:?}", lane.number, lane.status))
                 .collect();
             format!("store closed {day} by {by}, {unreplicated_receipts} unshared{lanes}")
         }
-        Event::DrawerOpened { float, by, .. } => format!("drawer of {by} with {float}"),
-        Event::DrawerAssigned { employee, by, .. } => format!("drawer to {employee} by {by}"),
-        Event::NoSale { reason, by, .. } => format!("no sale by {by}: {reason}"),
-        Event::CashMoved {
+        Event::Drawer(DrawerEvent::DrawerOpened { float, by, .. }) => {
+            format!("drawer of {by} with {float}")
+        }
+        Event::Drawer(DrawerEvent::DrawerAssigned { employee, by, .. }) => {
+            format!("drawer to {employee} by {by}")
+        }
+        Event::Drawer(DrawerEvent::NoSale { reason, by, .. }) => {
+            format!("no sale by {by}: {reason}")
+        }
+        Event::Drawer(DrawerEvent::CashMoved {
             movement, amount, ..
-        } => format!("{movement:?} {amount}"),
-        Event::TenderDropped { kind, amount, .. } => format!("Drop {amount} of {kind}"),
-        Event::DrawerCounted {
+        }) => format!("{movement:?} {amount}"),
+        Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
+            format!("Drop {amount} of {kind}")
+        }
+        Event::Drawer(DrawerEvent::DrawerCounted {
             counted,
             expected,
             others,
             ..
-        } => {
+        }) => {
             let others: String = others
                 .iter()
                 .map(|(kind, pile)| format!(", {kind} {} of {}", pile.counted, pile.expected))
                 .collect();
             format!("counted {counted} of {expected}{others}")
         }
-        Event::ReportedZ { number, report, .. } => format!(
+        Event::Drawer(DrawerEvent::ReportedZ { number, report, .. }) => format!(
             "Z {number}: {} receipts, {}",
             report.receipts.count, report.receipts.amount
         ),
@@ -717,8 +746,10 @@ fn show_day(event: &Event) -> String {
 
 fn show_payment(event: &Event) -> String {
     match event {
-        Event::TenderVoided { number, .. } => format!("tender {number} given back"),
-        Event::CardRequested { request } => {
+        Event::Cart(CartEvent::TenderVoided { number, .. }) => {
+            format!("tender {number} given back")
+        }
+        Event::Card(CardEvent::CardRequested { request }) => {
             let amount = request.operation.amount();
             match &request.operation {
                 CardOperation::Pay { tip: None, .. } => {
@@ -739,13 +770,13 @@ fn show_payment(event: &Event) -> String {
                 }
             }
         }
-        Event::CardCanceled { number, .. } => format!("card {number} cancelled"),
-        Event::CardResponded {
+        Event::Card(CardEvent::CardCanceled { number, .. }) => format!("card {number} cancelled"),
+        Event::Card(CardEvent::CardResponded {
             request,
             response,
             late,
             ..
-        } => {
+        }) => {
             let late = if *late { " late" } else { "" };
             format!(
                 "card {}{late} {}",
@@ -753,35 +784,35 @@ fn show_payment(event: &Event) -> String {
                 show_card_response(response)
             )
         }
-        Event::CardCharged {
+        Event::Card(CardEvent::CardCharged {
             payment, response, ..
-        } => {
+        }) => {
             let (source, response) = (&payment.source, show_card_response(response));
             format!(
                 "{} tender {} later {response}",
                 source.receipt, source.tender
             )
         }
-        Event::CardDeferred {
+        Event::Card(CardEvent::CardDeferred {
             request,
             reason,
             by,
             ..
-        } => format!("card {} left by {by}: {reason}", request.number),
+        }) => format!("card {} left by {by}: {reason}", request.number),
         _ => show_records(event),
     }
 }
 
 fn show_records(event: &Event) -> String {
     match event {
-        Event::StockMoved {
+        Event::Stock(StockEvent::StockMoved {
             item,
             operation,
             milli,
             by,
             lot,
             ..
-        } => {
+        }) => {
             let why = match operation {
                 StockOperation::Receive { reference } => {
                     format!("received, {}", reference.as_deref().unwrap_or("-"))
@@ -796,13 +827,13 @@ fn show_records(event: &Event) -> String {
                 .map_or(String::new(), |lot| format!(" lot {lot}"));
             format!("{milli:+} of {item}{lot} by {by}, {why}")
         }
-        Event::CustomerSaved {
+        Event::Customer(CustomerEvent::CustomerSaved {
             customer,
             created,
             fields,
             by,
             ..
-        } => {
+        }) => {
             let fields = fields
                 .iter()
                 .map(|(field, text)| format!(" {}={text}", field.name()));
@@ -810,52 +841,60 @@ fn show_records(event: &Event) -> String {
             let made = if *created { "new" } else { "edited" };
             format!("customer {customer} {made} by {by}:{fields}")
         }
-        Event::CustomersMerged {
+        Event::Customer(CustomerEvent::CustomersMerged {
             from,
             into,
             reason,
             by,
             ..
-        } => format!("customer {from} is {into}, by {by}: {reason}"),
-        Event::CustomerErased {
+        }) => format!("customer {from} is {into}, by {by}: {reason}"),
+        Event::Customer(CustomerEvent::CustomerErased {
             customer,
             reason,
             by,
             ..
-        } => format!("customer {customer} erased by {by}: {reason}"),
+        }) => format!("customer {customer} erased by {by}: {reason}"),
         _ => show_staff(event),
     }
 }
 
 fn show_staff(event: &Event) -> String {
     match event {
-        Event::SignedIn { name, role, .. } => format!("{name} in as {role:?}"),
-        Event::SignInFailed { employee, .. } => format!("wrong PIN for {employee}"),
-        Event::SignedOut { .. } => "out".to_owned(),
-        Event::Approved {
+        Event::Session(SessionEvent::SignedIn { name, role, .. }) => {
+            format!("{name} in as {role:?}")
+        }
+        Event::Session(SessionEvent::SignInFailed { employee, .. }) => {
+            format!("wrong PIN for {employee}")
+        }
+        Event::Session(SessionEvent::SignedOut { .. }) => "out".to_owned(),
+        Event::Session(SessionEvent::Approved {
             by, command, lane, ..
-        } => {
+        }) => {
             let lane = lane.map_or(String::new(), |lane| format!(" at lane {lane}"));
             format!("{by} approved {command}{lane}")
         }
-        Event::ApprovedRemotely {
+        Event::Session(SessionEvent::ApprovedRemotely {
             by,
             lane,
             command,
             reason,
             ..
-        } => format!("{by} approved {command} for lane {lane}: {reason}"),
-        Event::Signing { event: what, .. } => match what {
+        }) => format!("{by} approved {command} for lane {lane}: {reason}"),
+        Event::Fiscal(FiscalEvent::Signing { event: what, .. }) => match what {
             SigningEvent::Started { signer, .. } => format!("{signer} signs from now on"),
             SigningEvent::Ended => "nothing is signed from now on".to_owned(),
             SigningEvent::Signed { link } => {
                 format!("signature {} of entry {}", link.number, link.entry)
             }
         },
-        Event::DateConfirmed { by, at, .. } => format!("date {at} by {by}"),
-        Event::TrainingStarted { by, .. } => format!("training begun by {by}"),
-        Event::TrainingEnded { by, .. } => format!("training ended by {by}"),
-        Event::Training { event } => format!("TRAINING {}", show(event)),
+        Event::Session(SessionEvent::DateConfirmed { by, at, .. }) => format!("date {at} by {by}"),
+        Event::Training(TrainingEvent::TrainingStarted { by, .. }) => {
+            format!("training begun by {by}")
+        }
+        Event::Training(TrainingEvent::TrainingEnded { by, .. }) => {
+            format!("training ended by {by}")
+        }
+        Event::Training(TrainingEvent::Training { event }) => format!("TRAINING {}", show(event)),
         other => format!("{other:?}"),
     }
 }

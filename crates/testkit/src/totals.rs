@@ -1,7 +1,7 @@
 //! Assertions that totals and receipts are internally consistent.
 
+use model::{Receipt, Totals};
 use money::{Currency, Money};
-use sale::{Receipt, Totals};
 
 fn sum(amounts: impl Iterator<Item = Money>) -> Money {
     amounts.fold(Money::zero(Currency::USD), |sum, amount| sum + amount)
@@ -42,9 +42,10 @@ pub fn assert_adds_up(totals: &Totals) {
     }
     assert_eq!(totals.total, net + totals.deposits + totals.tax_added);
     // A return line's net amount is never positive, and a sale line's is never negative.
-    assert!(lines.iter().all(|l| match l.extended.is_negative() {
-        true => l.net().minor() <= 0,
-        false => !l.net().is_negative(),
+    assert!(lines.iter().all(|l| if l.extended.is_negative() {
+        l.net().minor() <= 0
+    } else {
+        !l.net().is_negative()
     }));
 }
 

@@ -22,9 +22,10 @@ fn functions_fit_on_a_screen() {
             let head = lines[at..]
                 .iter()
                 .find(|line| line.ends_with(['{', '}', ';']));
-            let size = match head.is_none_or(|head| !head.ends_with('{')) {
-                true => 1,
-                false => lines[at..].iter().take_while(|line| !is_end(line)).count() + 1,
+            let size = if head.is_none_or(|head| !head.ends_with('{')) {
+                1
+            } else {
+                lines[at..].iter().take_while(|line| !is_end(line)).count() + 1
             };
             if size > LINES_MAX {
                 let longest = found.entry(format!("{file}::{name}")).or_default();

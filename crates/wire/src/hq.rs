@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use catalog::Record;
 use ledger::{CartId, Entry, Epoch, LaneId, Seq, StoreId, Transfer};
-use sale::ReturnedQuantity;
+use model::ReturnedQuantity;
 use serde::{Deserialize, Serialize};
 
 use crate::{WireError, decode, encode};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ledger::{Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq, StoreId};
-use sale::{ApprovalRequest, Approver};
+use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 

@@ -21,4 +21,4 @@ pub use lanes::{
     ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest, LaneContact,
     LaneRequest, LaneResponse, SeenIncarnation, TimeReport, Verdict, Welcome, request_id,
 };
-pub use sale::ReturnedQuantity;
+pub use model::ReturnedQuantity;

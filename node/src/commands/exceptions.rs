@@ -52,9 +52,10 @@ pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
     let mut list: Vec<Value> =
         serde_json::from_value(runtime.block_on(client.json("/v1/exceptions"))?)?;
     list.retain(|one| args.all || one["settled"].is_null());
-    let text = match list.is_empty() {
-        true => "No open exceptions.".to_owned(),
-        false => Vec::from_iter(list.iter().map(describe)).join("\n"),
+    let text = if list.is_empty() {
+        "No open exceptions.".to_owned()
+    } else {
+        Vec::from_iter(list.iter().map(describe)).join("\n")
     };
     Ok(Report::done(
         text,

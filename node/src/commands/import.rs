@@ -193,9 +193,10 @@ pub fn read_content(file: &Path) -> anyhow::Result<Vec<u8>> {
         .with_context(|| format!("cannot use {} as the logo", path.display()))?;
     // Replace within the line, so that errors elsewhere in the file keep their line numbers.
     let lines = settings.split_inclusive('\n').map(|line| {
-        match line.trim_start().starts_with(LOGO_SETTING) {
-            true => line.replacen(&name, &logo.to_base64(), 1),
-            false => line.to_owned(),
+        if line.trim_start().starts_with(LOGO_SETTING) {
+            line.replacen(&name, &logo.to_base64(), 1)
+        } else {
+            line.to_owned()
         }
     });
     Ok(lines.collect::<String>().into_bytes())
@@ -215,9 +216,10 @@ pub fn kind_of(file: &Path) -> Option<String> {
     };
     let text = std::fs::read_to_string(file).unwrap_or_default();
     Some(
-        match name.starts_with("promotions") || text.lines().any(is_promotions) {
-            true => "promotions".to_owned(),
-            false => "settings".to_owned(),
+        if name.starts_with("promotions") || text.lines().any(is_promotions) {
+            "promotions".to_owned()
+        } else {
+            "settings".to_owned()
         },
     )
 }

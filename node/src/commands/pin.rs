@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
 use clap::Args;
-use sale::Pin;
+use model::Pin;
 
 /// The file name that means stdin.
 const STANDARD_INPUT: &str = "-";

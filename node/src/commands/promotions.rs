@@ -260,9 +260,10 @@ fn run_check(args: &PromotionsCheckArgs) -> anyhow::Result<Report> {
         json: json!({
             "ok": findings.is_empty(), "promotions": book.len(), "findings": findings,
         }),
-        exit: match findings.is_empty() {
-            true => Exit::Done,
-            false => Exit::Failed,
+        exit: if findings.is_empty() {
+            Exit::Done
+        } else {
+            Exit::Failed
         },
     })
 }

@@ -10,7 +10,7 @@ use anyhow::{Context, bail};
 use clap::Args;
 use lane::{PinCheck, RecoverySurvey, SurveyedLane, confirm_recovery, survey};
 use lane_http::pins;
-use sale::Pin;
+use model::Pin;
 use serde_json::json;
 
 use super::pin::PinArg;
@@ -130,9 +130,10 @@ fn describe(survey: &RecoverySurvey) -> String {
 }
 
 fn describe_lane(lane: &SurveyedLane) -> String {
-    let state = match lane.reachable {
-        true => "running and reachable; it must join again",
-        false => "missing",
+    let state = if lane.reachable {
+        "running and reachable; it must join again"
+    } else {
+        "missing"
     };
     format!(
         "lane {} ({}): {state}; its journal is known up to entry {}",

@@ -7,8 +7,8 @@ use anyhow::{Context, bail};
 use clap::Subcommand;
 use lane::{Identity, LANE_FILE};
 use ledger::Epoch;
+use model::{LaneId, StoreId};
 use providers::{Random, SharedDisk};
-use sale::{LaneId, StoreId};
 use serde_json::json;
 use storage::FileDisk;
 

@@ -154,9 +154,10 @@ impl EventCursor {
         for (index, charge) in charges.iter().enumerate() {
             let (number, amount) = (&charge.service_id, &charge.amount);
             if index >= self.charges {
-                let (name, words) = match charge.refund {
-                    true => ("refunded", "refunded"),
-                    false => ("charged", "charged"),
+                let (name, words) = if charge.refund {
+                    ("refunded", "refunded")
+                } else {
+                    ("charged", "charged")
                 };
                 let value = json!({ name: amount, "payment": number });
                 printer.line(value, &format!("Payment {number}: {amount} {words}"));
@@ -189,9 +190,10 @@ impl EventPrinter {
 
     fn line(self, value: Value, text: &str) {
         // Ignore write errors, which mean that the reader has closed our output.
-        let _ = match self.json {
-            true => writeln!(std::io::stderr(), "{value}"),
-            false => writeln!(std::io::stdout(), "{text}"),
+        let _ = if self.json {
+            writeln!(std::io::stderr(), "{value}")
+        } else {
+            writeln!(std::io::stdout(), "{text}")
         };
     }
 }

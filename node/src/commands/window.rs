@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use api::{CommandRequest, LanePort, Query, RequestId, Update};
 use clap::Args;
+use model::Command;
 use providers::Random;
-use sale::Command;
 use serde_json::json;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};

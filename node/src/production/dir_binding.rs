@@ -41,9 +41,10 @@ pub struct MovedArg {
 
 impl From<MovedArg> for DirCheck {
     fn from(arg: MovedArg) -> DirCheck {
-        match arg.moved {
-            true => DirCheck::Moved,
-            false => DirCheck::Original,
+        if arg.moved {
+            DirCheck::Moved
+        } else {
+            DirCheck::Original
         }
     }
 }

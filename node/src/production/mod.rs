@@ -188,9 +188,10 @@ async fn start_mesh(
     options: &NetworkOptions,
 ) -> Result<Arc<Mesh>, StartError> {
     let config = |port: u16| {
-        let ips = match options.listen.is_empty() {
-            true => vec![IpAddr::V4(Ipv4Addr::UNSPECIFIED)],
-            false => options.listen.clone(),
+        let ips = if options.listen.is_empty() {
+            vec![IpAddr::V4(Ipv4Addr::UNSPECIFIED)]
+        } else {
+            options.listen.clone()
         };
         MeshConfig::new(ListenOn { ips, port })
     };

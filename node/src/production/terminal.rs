@@ -8,7 +8,7 @@ use std::time::Duration;
 use devices::nexo::{Terminal, TerminalPreferences, TerminalSettings, TerminalTransport};
 use futures::future::BoxFuture;
 use lane::{CardTerminal, DeliveryState, Identity};
-use sale::{CardRequest, CardResponse, LocalTime, OfflineCardPayment};
+use model::{CardRequest, CardResponse, LocalTime, OfflineCardPayment};
 use tokio::sync::oneshot;
 
 use super::RELEASE;

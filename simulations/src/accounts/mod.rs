@@ -18,7 +18,7 @@ use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::CustomerId;
-use sale::Receipt;
+use model::Receipt;
 use serde::Serialize;
 use tokio::time::Instant;
 
@@ -68,7 +68,7 @@ impl TrackedResource {
     /// The identifiers that an exception message must contain to refer to this resource.
     fn names(&self) -> Vec<String> {
         match self {
-            TrackedResource::StoreCredit(number) => vec![sale::store_credit_label(number)],
+            TrackedResource::StoreCredit(number) => vec![model::store_credit_label(number)],
             TrackedResource::GiftCard(number)
             | TrackedResource::Voucher(number)
             | TrackedResource::Coupon(number)
@@ -277,7 +277,7 @@ struct Inner {
     history: ReceiptHistory,
     charges: Charges,
     /// The time at which each cart was paid with points that the store had reserved.
-    points_tendered: BTreeMap<sale::CartId, ObservedResponse>,
+    points_tendered: BTreeMap<model::CartId, ObservedResponse>,
     /// Whether customer accounts have a credit limit.
     has_credit_limits: bool,
 }
@@ -313,7 +313,7 @@ impl Accounts {
         self.lock().charges.mismatches()
     }
 
-    pub fn record_points_tendered(&self, cart: sale::CartId, response: ObservedResponse) {
+    pub fn record_points_tendered(&self, cart: model::CartId, response: ObservedResponse) {
         self.lock().points_tendered.insert(cart, response);
     }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::CustomerId;
-use sale::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
+use model::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
 
 use super::{Change, Inner, ObservedResponse, TrackedResource};
 use crate::checks::EarnedPoints;
@@ -117,9 +117,10 @@ impl Inner {
             }
             if let Some((resource, units)) = spent(tender) {
                 let minor = tender.amount().minor();
-                let change = match units > 0 {
-                    true => Change::PaidOut { units, minor },
-                    false => Change::Added(-units),
+                let change = if units > 0 {
+                    Change::PaidOut { units, minor }
+                } else {
+                    Change::Added(-units)
                 };
                 // Points are spent when they are tendered, so a later return may reverse points that are
                 // already gone.

@@ -7,7 +7,9 @@ use std::time::Duration;
 
 use api::CommandOutput;
 use ledger::Fact;
-use sale::{Command, Event, PaymentMethod, Refusal};
+use model::{
+    CardEvent, Command, Event, PaymentMethod, PricingCommand, Refusal, SaleEvent, TenderCommand,
+};
 use tokio::time::sleep;
 
 use super::SimCashier;
@@ -24,7 +26,7 @@ const BYTES_MAX: usize = 1024 * 1024;
 pub(super) fn card_request_number(done: &CommandOutput) -> Option<u64> {
     let mut events = done.events.iter();
     events.find_map(|event| match event {
-        Event::CardRequested { request } => Some(request.number),
+        Event::Card(CardEvent::CardRequested { request }) => Some(request.number),
         _ => None,
     })
 }
@@ -41,7 +43,7 @@ fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
     for entry in entries {
         if let Fact::Register { event, .. } = entry.body().ok()?.fact {
             result.seq = entry.seq;
-            let is_over = matches!(event, Event::Completed { .. });
+            let is_over = matches!(event, Event::Sale(SaleEvent::Completed { .. }));
             result.events.push(event);
             if is_over {
                 break;
@@ -78,7 +80,7 @@ impl SimCashier {
             return;
         }
         let code = format!("{}:{}", fixtures::COUPON, self.serial_number());
-        let command = Command::Coupon { code };
+        let command = Command::Pricing(PricingCommand::Coupon { code });
         match self.request(command.clone()).await {
             Ok(done) => self.track(&done),
             Err(Refusal::CouponUsed { .. } | Refusal::DuplicateCoupon { .. }) => {}
@@ -92,16 +94,16 @@ impl SimCashier {
             return None;
         }
         match self.rng.between(1, 5) {
-            1 => Some(Command::Tender {
+            1 => Some(Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Voucher {
                     number: self.serial_number(),
                 },
                 amount: Some("5.00".to_owned()),
-            }),
-            2 | 3 => Some(Command::Tender {
+            })),
+            2 | 3 => Some(Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: None,
-            }),
+            })),
             _ => None,
         }
     }

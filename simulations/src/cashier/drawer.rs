@@ -3,7 +3,10 @@
 //! The cashier tracks all cash going in and out independently. The lane reveals its expected balance only
 //! after the drawer is counted, and the two must match.
 
-use sale::{BusinessDay, Command, CountedCash, Event, Tender};
+use model::{
+    BusinessDay, CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, SaleEvent,
+    Tender,
+};
 
 use super::SimCashier;
 use crate::checks::Check;
@@ -44,37 +47,40 @@ impl CashTracker {
     /// Updates the cash balance from an acknowledged event.
     pub(super) fn apply(&mut self, event: &Event) {
         match event {
-            Event::DrawerOpened { float, .. } => self.drawer = Some(float.minor()),
-            Event::CashMoved {
+            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
+                self.drawer = Some(float.minor())
+            }
+            Event::Drawer(DrawerEvent::CashMoved {
                 movement, amount, ..
-            } => self.add(match movement {
-                sale::CashMovement::PayIn => amount.minor(),
-                sale::CashMovement::Drop | sale::CashMovement::PayOut => -amount.minor(),
+            }) => self.add(match movement {
+                model::CashMovement::PayIn => amount.minor(),
+                model::CashMovement::Drop | model::CashMovement::PayOut => -amount.minor(),
             }),
-            Event::Tendered {
+            Event::Cart(CartEvent::Tendered {
                 tender: Tender::Cash { amount },
                 ..
-            } => {
+            }) => {
                 self.paid += amount.minor();
                 self.add(amount.minor());
             }
-            Event::TendersCanceled { .. } => {
+            Event::Cart(CartEvent::TendersCanceled { .. }) => {
                 let paid = std::mem::take(&mut self.paid);
                 self.add(-paid);
             }
-            Event::Completed { receipt, .. } => {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.paid = 0;
                 self.add(-receipt.change.minor());
             }
-            Event::CartVoided { .. } | Event::Suspended { .. } => self.paid = 0,
-            Event::Resumed { open, .. } => {
+            Event::Sale(SaleEvent::CartVoided { .. })
+            | Event::Sale(SaleEvent::Suspended { .. }) => self.paid = 0,
+            Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 let cash = open.tenders.iter().filter_map(|tender| match tender {
                     Tender::Cash { amount } => Some(amount.minor()),
                     _ => None,
                 });
                 self.paid = cash.sum();
             }
-            Event::DrawerCounted { .. } => self.drawer = None,
+            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.drawer = None,
             _ => {}
         }
     }
@@ -106,7 +112,8 @@ impl SimCashier {
     /// Opens a drawer to start a shift.
     pub(super) async fn open_drawer(&mut self) {
         let float = format_amount(FLOAT_MINOR);
-        self.expect_ok(Command::OpenDrawer { float }).await;
+        self.expect_ok(Command::Drawer(DrawerCommand::OpenDrawer { float }))
+            .await;
     }
 
     /// Performs a random drawer operation.
@@ -124,21 +131,24 @@ impl SimCashier {
                 } else {
                     some.min(balance)
                 });
-                self.expect_ok(Command::CashDrop { amount, kind: None })
-                    .await;
+                self.expect_ok(Command::Drawer(DrawerCommand::CashDrop {
+                    amount,
+                    kind: None,
+                }))
+                .await;
             }
             2 => {
                 let amount = format_amount(some);
-                let command = Command::PayIn { amount, reason };
+                let command = Command::Drawer(DrawerCommand::PayIn { amount, reason });
                 self.expect_approved(fixtures::SUPERVISOR, command).await;
             }
             3 if balance >= some => {
                 let amount = format_amount(some);
-                let command = Command::PayOut { amount, reason };
+                let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
                 self.expect_approved(fixtures::SUPERVISOR, command).await;
             }
             4 => {
-                let command = Command::NoSale { reason };
+                let command = Command::Drawer(DrawerCommand::NoSale { reason });
                 self.expect_approved(fixtures::SUPERVISOR, command).await;
             }
             5 => {
@@ -165,16 +175,16 @@ impl SimCashier {
             _ => 0,
         };
         let counted = (balance + off).max(0);
-        let command = Command::CountDrawer {
+        let command = Command::Drawer(DrawerCommand::CountDrawer {
             counted: denominations(counted),
-        };
+        });
         let Some(done) = self.expect_ok(command).await else {
             return;
         };
         let reported = done.events.iter().find_map(|event| match event {
-            Event::DrawerCounted {
+            Event::Drawer(DrawerEvent::DrawerCounted {
                 counted, expected, ..
-            } => Some((counted.minor(), expected.minor())),
+            }) => Some((counted.minor(), expected.minor())),
             _ => None,
         });
         if reported != Some((counted, balance)) {
@@ -189,14 +199,17 @@ impl SimCashier {
     /// Has a manager close the business day and run the Z report, then has a supervisor open the next day.
     async fn next_day(&mut self) {
         if self.cash.days > 0 {
-            self.expect_approved(fixtures::MANAGER, Command::CloseDay)
+            self.expect_approved(fixtures::MANAGER, Command::Drawer(DrawerCommand::CloseDay))
                 .await;
-            self.expect_approved(fixtures::MANAGER, Command::ReportZ)
+            self.expect_approved(fixtures::MANAGER, Command::Drawer(DrawerCommand::ReportZ))
                 .await;
         }
         let next = (self.cash.days + 1).min(DAYS_MAX);
         let day = Some(BusinessDay(format!("2031-01-{next:02}")));
-        let opened = self.expect_approved(fixtures::SUPERVISOR, Command::OpenDay { day });
+        let opened = self.expect_approved(
+            fixtures::SUPERVISOR,
+            Command::Drawer(DrawerCommand::OpenDay { day }),
+        );
         if opened.await.is_some() {
             self.cash.days = next;
         }

@@ -22,8 +22,11 @@ use std::time::Duration;
 use api::CommandOutput;
 use catalog::{CustomerId, EmployeeId, ItemId};
 use ledger::{LaneId, Seq};
+use model::{
+    CardEvent, CartCommand, CartEvent, CartPhase, Command, Event, ItemCommand, LineCommand, Pin,
+    Receipt, Refusal, SaleEvent, SessionCommand, TenderCommand,
+};
 use money::Quantity;
-use sale::{CartPhase, Command, Event, Pin, Receipt, Refusal};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep};
 
@@ -142,7 +145,8 @@ impl SimCashier {
     async fn sign_in(&mut self) {
         let employee = EmployeeId::from(*self.rng.pick(&fixtures::CASHIERS));
         let pin = Pin(fixtures::PIN.to_owned());
-        self.expect_ok(Command::SignIn { employee, pin }).await;
+        self.expect_ok(Command::Session(SessionCommand::SignIn { employee, pin }))
+            .await;
     }
 
     /// Waits for the next customer. Returns `None` for an ordinary sale, or the visit of a customer who comes
@@ -155,12 +159,11 @@ impl SimCashier {
             visit = queue.recv() => return visit,
             () = sleep(normal_ms) => {}
         }
-        match self.rng.chance(RESUME_PERMILLE) {
-            true => {
-                let ticket = self.store.customers.take_ticket(&mut self.rng)?;
-                Some(Visit::Resume(Box::new(ticket)))
-            }
-            false => None,
+        if self.rng.chance(RESUME_PERMILLE) {
+            let ticket = self.store.customers.take_ticket(&mut self.rng)?;
+            Some(Visit::Resume(Box::new(ticket)))
+        } else {
+            None
         }
     }
 
@@ -177,7 +180,8 @@ impl SimCashier {
             self.random_drawer_operation().await;
         }
         if self.rng.chance(cashier_changes_permille) {
-            self.expect_ok(Command::SignOut).await;
+            self.expect_ok(Command::Session(SessionCommand::SignOut))
+                .await;
             self.sign_in().await;
         }
     }
@@ -222,12 +226,19 @@ impl SimCashier {
     /// be refused.
     async fn reset_cloned_register(&mut self) {
         let reason = "this is not the customer's register".to_owned();
-        let void = approved(fixtures::SUPERVISOR, Command::VoidCart { reason });
-        let sign_in = Command::SignIn {
+        let void = approved(
+            fixtures::SUPERVISOR,
+            Command::Cart(CartCommand::VoidCart { reason }),
+        );
+        let sign_in = Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(fixtures::CASHIERS[0]),
             pin: Pin(fixtures::PIN.to_owned()),
-        };
-        for command in [void, Command::TenderCash { amount: None }, sign_in] {
+        });
+        for command in [
+            void,
+            Command::Tender(TenderCommand::TenderCash { amount: None }),
+            sign_in,
+        ] {
             drop(self.request(command).await);
         }
     }
@@ -236,7 +247,8 @@ impl SimCashier {
         self.lines.clear();
         if self.rng.chance(300) && !self.has_cart {
             let reference = Some(format!("{}/{}", self.slot.name, self.commands));
-            self.expect_ok(Command::OpenCart { reference }).await;
+            self.expect_ok(Command::Cart(CartCommand::OpenCart { reference }))
+                .await;
         }
         let WorkloadSpec {
             scans,
@@ -254,9 +266,10 @@ impl SimCashier {
         for pieces in baskets::next(&mut self.rng, scans) {
             self.scan(pieces).await;
             if self.rng.chance(corrections_permille) {
-                match self.rng.chance(500) {
-                    true => self.change_quantity().await,
-                    false => self.void_a_line().await,
+                if self.rng.chance(500) {
+                    self.change_quantity().await
+                } else {
+                    self.void_a_line().await
                 }
             }
             // Occasionally scan in a burst, with no pause before the next item.
@@ -301,27 +314,32 @@ impl SimCashier {
     /// Refunds any tenders and has a supervisor void the abandoned sale.
     async fn void_sale(&mut self) {
         if self.is_paying {
-            self.expect_ok(Command::CancelTender).await;
+            self.expect_ok(Command::Tender(TenderCommand::CancelTender))
+                .await;
         }
         if self.has_cart {
             let reason = "the customer left".to_owned();
-            self.expect_approved(fixtures::SUPERVISOR, Command::VoidCart { reason })
-                .await;
+            self.expect_approved(
+                fixtures::SUPERVISOR,
+                Command::Cart(CartCommand::VoidCart { reason }),
+            )
+            .await;
         }
     }
 
     /// Scans a random item, using the quantity from a real basket if there is one.
     async fn scan(&mut self, pieces: Option<u32>) {
         let (code, quantity) = fixtures::pick(&mut self.rng, pieces);
-        let scan = Command::Scan {
+        let scan = Command::Item(ItemCommand::Scan {
             code: code.clone(),
             quantity,
-        };
+        });
         match self.request(scan.clone()).await {
             Ok(done) => self.track(&done),
             Err(Refusal::AgeCheck { .. }) => {
                 let years = fixtures::AGE_MIN;
-                self.expect_ok(Command::ConfirmAge { years }).await;
+                self.expect_ok(Command::Item(ItemCommand::ConfirmAge { years }))
+                    .await;
                 self.expect_ok(scan).await;
             }
             Err(Refusal::UnknownCode { .. }) if code == fixtures::UNKNOWN_CODE => {}
@@ -333,18 +351,19 @@ impl SimCashier {
         if let Some(line) = self.any_line() {
             let quantity = self.rng.between(1, 9).to_string();
             let reason = None;
-            self.expect_ok(Command::SetQuantity {
+            self.expect_ok(Command::Line(LineCommand::SetQuantity {
                 line,
                 quantity,
                 reason,
-            })
+            }))
             .await;
         }
     }
 
     async fn void_a_line(&mut self) {
         if let Some(line) = self.any_line() {
-            self.expect_ok(Command::VoidLine { line }).await;
+            self.expect_ok(Command::Line(LineCommand::VoidLine { line }))
+                .await;
         }
     }
 
@@ -402,29 +421,33 @@ impl SimCashier {
             self.track_returns(event);
 
             match event {
-                Event::CouponAdded { .. } => self.coupons += 1,
-                Event::CouponRemoved { .. } => self.coupons -= 1,
-                Event::Tendered {
+                Event::Cart(CartEvent::CouponAdded { .. }) => self.coupons += 1,
+                Event::Cart(CartEvent::CouponRemoved { .. }) => self.coupons -= 1,
+                Event::Cart(CartEvent::Tendered {
                     cart,
-                    tender: sale::Tender::Points { .. },
-                } if !self.store.scenario.allows_offline_risk => {
+                    tender: model::Tender::Points { .. },
+                }) if !self.store.scenario.allows_offline_risk => {
                     self.is_paying = true;
                     self.store
                         .accounts
                         .record_points_tendered(*cart, self.observed_response());
                 }
-                Event::CartOpened { .. } => {
+                Event::Sale(SaleEvent::CartOpened { .. }) => {
                     self.coupons = 0;
                     self.has_cart = true;
                     self.lines.clear();
                 }
-                Event::CartVoided { .. } | Event::Completed { .. } | Event::Suspended { .. } => {
+                Event::Sale(SaleEvent::CartVoided { .. })
+                | Event::Sale(SaleEvent::Completed { .. })
+                | Event::Sale(SaleEvent::Suspended { .. }) => {
                     self.has_cart = false;
                     self.is_paying = false;
                     self.customer = None;
                 }
-                Event::CustomerSet { customer, .. } => self.customer = Some(customer.clone()),
-                Event::Resumed { open, .. } => {
+                Event::Cart(CartEvent::CustomerSet { customer, .. }) => {
+                    self.customer = Some(customer.clone())
+                }
+                Event::Sale(SaleEvent::Resumed { open, .. }) => {
                     self.coupons = open.terms.coupons.len();
                     self.has_cart = true;
                     self.is_paying = matches!(open.phase, CartPhase::Paying { .. });
@@ -434,18 +457,19 @@ impl SimCashier {
                         .map(|line| (line.number, (line.item.clone(), line.quantity)))
                         .collect();
                 }
-                Event::Tendered { .. } | Event::CardRequested { .. } => self.is_paying = true,
-                Event::TendersCanceled { .. } => self.is_paying = false,
-                Event::LineAdded { line, .. } => {
+                Event::Cart(CartEvent::Tendered { .. })
+                | Event::Card(CardEvent::CardRequested { .. }) => self.is_paying = true,
+                Event::Cart(CartEvent::TendersCanceled { .. }) => self.is_paying = false,
+                Event::Cart(CartEvent::LineAdded { line, .. }) => {
                     self.lines
                         .insert(line.number, (line.item.clone(), line.quantity));
                 }
-                Event::QuantityChanged { line, quantity, .. } => {
+                Event::Cart(CartEvent::QuantityChanged { line, quantity, .. }) => {
                     if let Some((_, known)) = self.lines.get_mut(line) {
                         *known = *quantity;
                     }
                 }
-                Event::LineVoided { line, .. } => {
+                Event::Cart(CartEvent::LineVoided { line, .. }) => {
                     self.lines.remove(line);
                 }
                 _ => {}

@@ -7,7 +7,10 @@ use std::collections::BTreeMap;
 
 use api::CommandOutput;
 use catalog::{CustomerField, CustomerId};
-use sale::{Command, Event, PaymentMethod, Reason, Receipt, Refusal, Tender};
+use model::{
+    Command, CustomerCommand, CustomerEvent, Event, PaymentMethod, Reason, Receipt, Refusal,
+    ReturnCommand, SaleEvent, Tender, TenderCommand,
+};
 
 use super::SimCashier;
 use super::cards::card_request_number;
@@ -33,13 +36,13 @@ pub(super) enum TenderOutcome {
 }
 
 pub(super) fn cash(amount: Option<&str>) -> Command {
-    Command::TenderCash {
+    Command::Tender(TenderCommand::TenderCash {
         amount: amount.map(str::to_owned),
-    }
+    })
 }
 
 pub(super) fn paid_with(with: PaymentMethod) -> Command {
-    Command::Tender { with, amount: None }
+    Command::Tender(TenderCommand::Tender { with, amount: None })
 }
 
 /// Returns a tender for new store credit. The lane assigns its number.
@@ -62,25 +65,27 @@ impl SimCashier {
         if self.customer.is_some() || !self.uses_credit() || !self.rng.chance(permille) {
             return;
         }
-        let customer = match self.rng.chance(NEW_PERMILLE) {
-            true => self.sign_up_customer().await,
-            false => Some(CustomerId::from(*self.rng.pick(&fixtures::CUSTOMERS))),
+        let customer = if self.rng.chance(NEW_PERMILLE) {
+            self.sign_up_customer().await
+        } else {
+            Some(CustomerId::from(*self.rng.pick(&fixtures::CUSTOMERS)))
         };
         if let Some(customer) = customer {
-            self.expect_ok(Command::SetCustomer { customer }).await;
+            self.expect_ok(Command::Customer(CustomerCommand::SetCustomer { customer }))
+                .await;
         }
     }
 
     /// Signs up a new customer and returns the id that the lane assigned.
     pub(super) async fn sign_up_customer(&mut self) -> Option<CustomerId> {
         let name = format!("Customer of {}", self.slot.name);
-        let command = Command::CreateCustomer {
+        let command = Command::Customer(CustomerCommand::CreateCustomer {
             customer: None,
             fields: BTreeMap::from([(CustomerField::Name, name)]),
-        };
+        });
         let done = self.expect_ok(command).await?;
         done.events.into_iter().find_map(|event| match event {
-            Event::CustomerSaved { customer, .. } => Some(customer),
+            Event::Customer(CustomerEvent::CustomerSaved { customer, .. }) => Some(customer),
             _ => None,
         })
     }
@@ -91,9 +96,10 @@ impl SimCashier {
         if !self.uses_credit() || !self.rng.chance(permille) {
             return;
         }
-        let command = match self.customer.is_some() && self.rng.chance(500) {
-            true => Command::PayAccount { amount: None },
-            false => fixtures::gift_card_sale(&format!("G-{}-{}", self.slot.name, self.commands)),
+        let command = if self.customer.is_some() && self.rng.chance(500) {
+            Command::Tender(TenderCommand::PayAccount { amount: None })
+        } else {
+            fixtures::gift_card_sale(&format!("G-{}-{}", self.slot.name, self.commands))
         };
         match self.request(command.clone()).await {
             Ok(done) => self.track(&done),
@@ -158,9 +164,10 @@ impl SimCashier {
                 }
                 TenderOutcome::Refused(refusal) if self.is_caused_by_cart(&refusal) => {
                     self.remove_refused_lines().await;
-                    return match self.lines.is_empty() {
-                        true => self.void_sale().await,
-                        false => Box::pin(self.pay()).await,
+                    return if self.lines.is_empty() {
+                        self.void_sale().await
+                    } else {
+                        Box::pin(self.pay()).await
                     };
                 }
                 TenderOutcome::Refused(Refusal::RefundFirst { tender, .. }) => {
@@ -208,7 +215,7 @@ impl SimCashier {
         };
         let seq = done.seq;
         let receipt = done.events.into_iter().find_map(|event| match event {
-            Event::Completed { receipt, .. } => Some(receipt),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
             _ => None,
         });
         match receipt {
@@ -239,7 +246,7 @@ impl SimCashier {
         };
         if with.is_none() {
             let reason = "the card is lost".to_owned();
-            let command = Command::OverrideRefundMethod { reason };
+            let command = Command::Return(ReturnCommand::OverrideRefundMethod { reason });
             self.expect_approved(fixtures::MANAGER, command).await;
         }
         with
@@ -261,7 +268,7 @@ impl SimCashier {
         refusal: &Refusal,
         held: &JournalEnds,
     ) -> bool {
-        let Command::Tender { with, .. } = refused else {
+        let Command::Tender(TenderCommand::Tender { with, .. }) = refused else {
             return false;
         };
         match (with, refusal) {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use api::{CommandOutput, CommandRequest, LaneProblem};
 use catalog::EmployeeId;
 use ledger::{Head, LaneId};
-use sale::{Command, Pin, Refusal};
+use model::{Command, Pin, Refusal, SessionCommand};
 use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, SimCashier};
@@ -115,7 +115,7 @@ impl SimCashier {
                     refusal: Refusal::DateUncertain { day, time },
                     ..
                 })) => {
-                    let command = Command::ConfirmDate { day, time };
+                    let command = Command::Session(SessionCommand::ConfirmDate { day, time });
                     self.attempt(&CommandRequest { id: None, command }).await;
                     sleep(RETRY_DELAY).await;
                 }
@@ -178,10 +178,10 @@ impl SimCashier {
 
 /// Wraps a command in the approval of the employee `by`.
 pub(super) fn approved(by: &str, command: Command) -> Command {
-    Command::Approved {
+    Command::Session(SessionCommand::Approved {
         employee: EmployeeId::from(by),
         pin: Pin(fixtures::PIN.to_owned()),
         command: Box::new(command),
         reason: "asked for".to_owned(),
-    }
+    })
 }

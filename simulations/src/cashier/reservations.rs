@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use api::CommandOutput;
-use sale::{Command, Receipt, Refusal};
+use model::{Command, PricingCommand, Receipt, Refusal, SessionCommand};
 use tokio::time::sleep;
 
 use super::SimCashier;
@@ -54,10 +54,10 @@ impl SimCashier {
         if let Err(Refusal::RiskNeeded { .. }) = answer
             && self.store.scenario.allows_offline_risk
         {
-            let at_risk = Command::AtRisk {
+            let at_risk = Command::Session(SessionCommand::AtRisk {
                 command: Box::new(command.clone()),
                 reason: "a regular".to_owned(),
-            };
+            });
             answer = self.request(approved(fixtures::MANAGER, at_risk)).await;
         }
         if let Err(refusal) = &answer
@@ -80,7 +80,8 @@ impl SimCashier {
     pub(super) async fn remove_refused_lines(&mut self) {
         self.void_returns().await;
         for _ in 0..self.coupons {
-            self.expect_ok(Command::VoidCoupon { number: 1 }).await;
+            self.expect_ok(Command::Pricing(PricingCommand::VoidCoupon { number: 1 }))
+                .await;
         }
     }
 

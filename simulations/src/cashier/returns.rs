@@ -1,6 +1,9 @@
 //! Customers who return items bought at any lane. Some try to return the same items at two lanes at once.
 
-use sale::{Command, Event, Line, Receipt, Refusal};
+use model::{
+    CartEvent, Command, Event, Line, LineCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
+    TenderCommand,
+};
 
 use super::SimCashier;
 use super::requests::approved;
@@ -57,14 +60,14 @@ impl SimCashier {
     }
 
     async fn add_return(&mut self, goods: &ReturnedItems) {
-        let command = Command::Return {
+        let command = Command::Return(ReturnCommand::Return {
             receipt: goods.receipt.clone(),
             line: goods.line,
             quantity: goods.quantity.clone(),
             reason: "the customer does not like it".to_owned(),
             restock: self.rng.chance(700),
             serial: None,
-        };
+        });
         let command = approved(fixtures::SUPERVISOR, command);
         let held = self.journal_heads();
         match self.request(command.clone()).await {
@@ -147,26 +150,28 @@ impl SimCashier {
     /// Voids the cart's return lines after another lane refunded them first. The rest of the cart is kept.
     pub(super) async fn void_returns(&mut self) {
         if self.is_paying {
-            self.expect_ok(Command::CancelTender).await;
+            self.expect_ok(Command::Tender(TenderCommand::CancelTender))
+                .await;
         }
         let lines: Vec<u32> = self.returns.keys().copied().collect();
         for line in lines {
-            self.expect_ok(Command::VoidLine { line }).await;
+            self.expect_ok(Command::Line(LineCommand::VoidLine { line }))
+                .await;
         }
     }
 
     /// Tracks the return lines of the open cart.
     pub(super) fn track_returns(&mut self, event: &Event) {
         match event {
-            Event::LineAdded { line, .. } => self.track_return(line),
-            Event::LineVoided { line, .. } => {
+            Event::Cart(CartEvent::LineAdded { line, .. }) => self.track_return(line),
+            Event::Cart(CartEvent::LineVoided { line, .. }) => {
                 self.returns.remove(line);
             }
-            Event::Resumed { open, .. } => {
+            Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 self.returns.clear();
                 open.live_lines().for_each(|line| self.track_return(line));
             }
-            Event::CartOpened { .. } => self.returns.clear(),
+            Event::Sale(SaleEvent::CartOpened { .. }) => self.returns.clear(),
             _ => {}
         }
     }

@@ -1,6 +1,9 @@
 //! Serves the scripted customers of a scenario.
 
-use sale::{Command, Event, PaymentMethod};
+use model::{
+    CartCommand, Command, CustomerCommand, Event, ItemCommand, PaymentMethod, PricingCommand,
+    SaleEvent,
+};
 use tokio::time::{Instant, sleep_until};
 
 use super::SimCashier;
@@ -40,10 +43,10 @@ impl SimCashier {
 
     /// Rings up eggs at 4.25 each.
     pub(super) async fn scan_eggs(&mut self, count: u32) {
-        self.expect_ok(Command::Scan {
+        self.expect_ok(Command::Item(ItemCommand::Scan {
             code: "EGGS".to_owned(),
             quantity: Some(count.to_string()),
-        })
+        }))
         .await;
     }
 
@@ -67,16 +70,19 @@ impl SimCashier {
             }
             ScriptedAction::Points => {
                 let customer = self.sign_up_customer().await?;
-                self.expect_ok(Command::SetCustomer {
+                self.expect_ok(Command::Customer(CustomerCommand::SetCustomer {
                     customer: customer.clone(),
-                })
+                }))
                 .await;
                 Some(customer.0)
             }
             ScriptedAction::Resume => {
                 self.try_tender(cash(Some("9.60"))).await;
-                let Event::Suspended { ticket, .. } =
-                    self.expect_ok(Command::Suspend).await?.events.pop()?
+                let Event::Sale(SaleEvent::Suspended { ticket, .. }) = self
+                    .expect_ok(Command::Cart(CartCommand::Suspend))
+                    .await?
+                    .events
+                    .pop()?
                 else {
                     return None;
                 };
@@ -92,7 +98,7 @@ impl SimCashier {
             self.scan_eggs(12).await;
             self.try_tender(paid_with(PaymentMethod::GiftCard { number }))
                 .await;
-            self.expect_ok(Command::Suspend).await;
+            self.expect_ok(Command::Cart(CartCommand::Suspend)).await;
         }
         number.or(self.printed.take().map(|receipt| receipt.id))
     }
@@ -114,16 +120,16 @@ impl SimCashier {
             ),
             ScriptedAction::Points => (
                 1,
-                Some(Command::SetCustomer {
+                Some(Command::Customer(CustomerCommand::SetCustomer {
                     customer: resource.as_str().into(),
-                }),
+                })),
                 paid_with(PaymentMethod::Points),
             ),
             ScriptedAction::Coupon => (
                 1,
-                Some(Command::Coupon {
+                Some(Command::Pricing(PricingCommand::Coupon {
                     code: format!("{}:{resource}", fixtures::COUPON),
-                }),
+                })),
                 cash(None),
             ),
             ScriptedAction::Refund => (
@@ -158,9 +164,9 @@ impl SimCashier {
     async fn resume_ticket(&mut self, slip: String, at: Instant) -> bool {
         sleep_until(at).await;
         let Ok(done) = self
-            .request_with_reservation(&Command::Resume {
+            .request_with_reservation(&Command::Cart(CartCommand::Resume {
                 ticket: slip.clone(),
-            })
+            }))
             .await
         else {
             return false;

@@ -1,7 +1,9 @@
 //! Suspends carts and resumes them, at the same lane or another one.
 
 use api::CommandOutput;
-use sale::{Cart, CartPhase, Command, Event, Refusal, Tender};
+use model::{
+    Cart, CartCommand, CartPhase, Command, Event, ItemCommand, Refusal, SaleEvent, Tender,
+};
 
 use super::SimCashier;
 use super::reservations::lacks_reservation;
@@ -22,12 +24,12 @@ impl SimCashier {
     /// Suspends the open cart and queues its customer to come back at any lane. Returns whether the cart was
     /// suspended.
     pub(super) async fn suspend(&mut self) -> bool {
-        let Some(done) = self.expect_ok(Command::Suspend).await else {
+        let Some(done) = self.expect_ok(Command::Cart(CartCommand::Suspend)).await else {
             return false;
         };
         let (lane, seq) = (self.lane_id(), done.seq);
         let suspended = done.events.into_iter().find_map(|event| match event {
-            Event::Suspended { ticket, open, .. } => Some((ticket, open)),
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => Some((ticket, open)),
             _ => None,
         });
         let (Some(lane), Some((number, open))) = (lane, suspended) else {
@@ -80,15 +82,16 @@ impl SimCashier {
                 }))
             });
         }
-        let command = match self.rng.chance(500) {
-            true => Command::Resume {
+        let command = if self.rng.chance(500) {
+            Command::Cart(CartCommand::Resume {
                 ticket: slip.number.clone(),
-            },
+            })
+        } else {
             // Scan the ticket's barcode.
-            false => Command::Scan {
+            Command::Item(ItemCommand::Scan {
                 code: slip.open.ticket_barcode(&slip.number),
                 quantity: None,
-            },
+            })
         };
         let held = self.journal_heads();
         self.store.customers.begin_resume(&slip.number);
@@ -143,7 +146,7 @@ impl SimCashier {
     /// Checks that a cart resumed exactly as it was suspended, apart from the business day.
     fn check_resumed_cart(&self, slip: &SimTicket, done: &CommandOutput) {
         let resumed = done.events.iter().find_map(|event| match event {
-            Event::Resumed { open, .. } => Some(Cart {
+            Event::Sale(SaleEvent::Resumed { open, .. }) => Some(Cart {
                 day: slip.open.day.clone(),
                 ..Cart::clone(open)
             }),

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use ledger::{ExceptionKind, StoreView};
+use model::{CartCommand, Command, Event, PaymentMethod, SaleEvent, Tender, TenderCommand};
 use providers::PeerId;
-use sale::{Command, Event, PaymentMethod, Tender};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep};
 
@@ -31,10 +31,10 @@ const FORGOTTEN_PERMILLE: u64 = 80;
 const PARTITION_PERMILLE: u64 = 150;
 
 fn card(amount: Option<&str>) -> Command {
-    Command::Tender {
+    Command::Tender(TenderCommand::Tender {
         with: PaymentMethod::Card { tip: None },
         amount: amount.map(str::to_owned),
-    }
+    })
 }
 
 impl SimCashier {
@@ -155,9 +155,10 @@ impl SimCashier {
         }
         let freezes = self.rng.chance(300);
         let strike = strike(if freezes { "freeze" } else { "power-cut" });
-        match freezes {
-            true => store.freeze(&self.slot),
-            false => store.kill(&self.slot, CrashKind::PowerCut),
+        if freezes {
+            store.freeze(&self.slot)
+        } else {
+            store.kill(&self.slot, CrashKind::PowerCut)
         }
         (strike, Vec::new())
     }
@@ -203,7 +204,10 @@ impl SimCashier {
             return;
         };
         let done = loop {
-            match self.request(Command::TakeOver { lane, cart: None }).await {
+            match self
+                .request(Command::Cart(CartCommand::TakeOver { lane, cart: None }))
+                .await
+            {
                 Ok(done) => break done,
                 Err(_) if since.elapsed() < TAKEOVER_TIMEOUT => sleep(REPLICATION_DELAY).await,
                 Err(refusal) => {
@@ -224,7 +228,7 @@ impl SimCashier {
         let _ = taken.send(());
         self.track(&done);
         let counted: i64 = match done.events.first() {
-            Some(Event::Resumed { open, .. }) => open
+            Some(Event::Sale(SaleEvent::Resumed { open, .. })) => open
                 .tenders
                 .iter()
                 .map(Tender::amount)

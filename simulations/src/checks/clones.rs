@@ -80,9 +80,10 @@ pub fn check_missing(
     let may_be = |lane: &LaneId| missing.contains(lane) || gone.contains(lane);
     let is_right =
         each.len() == reported.len() && missing.is_subset(&each) && each.iter().all(may_be);
-    let all_missing = match missing.is_empty() {
-        true => reported.is_empty(),
-        false => is_right,
+    let all_missing = if missing.is_empty() {
+        reported.is_empty()
+    } else {
+        is_right
     };
     (!all_missing).then(|| {
         format!("the store recovered without {missing:?}, but raised exceptions for {reported:?}")

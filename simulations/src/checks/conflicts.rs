@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Entry, ExceptionKind, Fact, LaneId, Seq};
-use sale::{Event, Receipt, Tender};
+use model::{Event, Receipt, SaleEvent, Tender};
 
 use super::credit::Credits;
 use super::final_state::receipt_of;
@@ -88,10 +88,10 @@ pub fn expected<'a>(applied: impl Iterator<Item = &'a Entry>) -> (Vec<Conflict>,
         };
         let mut conflict = |kind| found.push((kind, entry.lane, entry.seq));
         match event {
-            Event::Resumed { ticket, .. } if !resumed.insert(ticket.clone()) => {
+            Event::Sale(SaleEvent::Resumed { ticket, .. }) if !resumed.insert(ticket.clone()) => {
                 conflict(ExceptionKind::ResumedTwice);
             }
-            Event::Completed { receipt, .. } => {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 for _ in 0..accounts.count(&receipt) {
                     conflict(ExceptionKind::ReturnedTwice);
                 }

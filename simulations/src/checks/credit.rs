@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
-use sale::{Receipt, Tender, account_key, gift_card_key, points_key};
+use model::{Receipt, Tender, account_key, gift_card_key, points_key};
 
 /// The points earned on a receipt.
 #[derive(Debug)]

@@ -5,7 +5,7 @@
 //! example, a card that was spent before its load was applied was not overspent.
 
 use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
-use sale::Event;
+use model::{Event, SaleEvent};
 
 use super::Check;
 use crate::accounts::{TrackedResource, resources_spent};
@@ -18,8 +18,10 @@ fn resources(entry: &Entry) -> Vec<TrackedResource> {
     };
     match body.fact {
         Fact::Register { event, .. } => match event {
-            Event::Resumed { ticket, .. } => vec![TrackedResource::SuspendedCart(ticket)],
-            Event::Completed { receipt, .. } => resources_spent(&receipt),
+            Event::Sale(SaleEvent::Resumed { ticket, .. }) => {
+                vec![TrackedResource::SuspendedCart(ticket)]
+            }
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => resources_spent(&receipt),
             _ => Vec::new(),
         },
         _ => Vec::new(),

@@ -14,7 +14,8 @@ use ledger::{
     DayTotal, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
     StateHash, StoreView, Table, TableError, Tables, computed_hash, stored_hash,
 };
-use sale::{BusinessDay, Event, Receipt, Register, Tally as Report, evolve};
+use model::{BusinessDay, Event, Receipt, Register, SaleEvent, Tally as Report};
+use sale::evolve;
 
 use super::Check as Name;
 use super::clones;
@@ -323,7 +324,7 @@ pub fn journal(lane: &Lane, of: LaneId) -> anyhow::Result<Vec<Entry>> {
 pub fn receipt_of(entry: &Entry) -> Option<Receipt> {
     match entry.body().ok()?.fact {
         Fact::Register {
-            event: Event::Completed { receipt, .. },
+            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
             ..
         } => Some(*receipt),
         _ => None,
@@ -355,9 +356,12 @@ impl FinalChecker<'_> {
         let who = &books.name;
         for (lane, entries) in &books.journals {
             let is_gone = self.lost_lanes.contains(lane);
-            let is_copy = own.get(lane).is_some_and(|own| match is_gone {
-                true => own.starts_with(entries),
-                false => own == entries,
+            let is_copy = own.get(lane).is_some_and(|own| {
+                if is_gone {
+                    own.starts_with(entries)
+                } else {
+                    own == entries
+                }
             });
             self.require(Name::ReplicasEqual, who, is_copy, || {
                 format!("its replica of the journal of {lane:?} differs from the original")
@@ -617,7 +621,7 @@ impl FinalChecker<'_> {
 
     /// Checks that a receipt's lines match the cart replayed from the preceding journal entries.
     fn check_receipt_lines(&self, who: &str, register: &Register, event: &Event) {
-        let Event::Completed { receipt, .. } = event else {
+        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return;
         };
         let cart = register.cart.iter();

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
 use ledger::{Epoch, LaneId};
-use sale::{Line, Receipt};
+use model::{Line, Receipt};
 
 use super::linearizability::{Operation, RegisterOp, linearizable};
 use crate::fixtures;
@@ -169,9 +169,10 @@ impl History {
         for (i, one) in self.admissions.iter().enumerate() {
             let others = self.admissions[i + 1..].iter();
             for other in others.filter(|other| other.epoch == one.epoch) {
-                let (first, second) = match one.requested_us > other.responded_us {
-                    true => (other, one),
-                    false => (one, other),
+                let (first, second) = if one.requested_us > other.responded_us {
+                    (other, one)
+                } else {
+                    (one, other)
                 };
                 let is_ordered = first.responded_us < second.requested_us;
                 let rises = first.number < second.number && first.node < second.node;

@@ -197,13 +197,14 @@ impl StallDetector {
         let before = self.backlog.take();
         if is_fed && lanes.values().any(|status| status.hq.lag_entries > 0) {
             let stands = unchanged_since(store.office.acknowledged(store.id), before);
-            match stands.1.elapsed() > BACKLOG_MAX {
-                true => store.timeline.violation(
+            if stands.1.elapsed() > BACKLOG_MAX {
+                store.timeline.violation(
                     Check::MakesProgress,
                     "hq",
                     "a majority is healthy, but the backlog is not shrinking",
-                ),
-                false => self.backlog = Some(stands),
+                )
+            } else {
+                self.backlog = Some(stands)
             }
         }
     }

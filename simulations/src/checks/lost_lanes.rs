@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use lane::{Lane, LaneError};
 use ledger::{Entry, LaneId, Seq, StoreView};
-use sale::Receipt;
+use model::Receipt;
 
 use super::Check;
 use super::final_state::{applied_entries, journal, receipt_of};
@@ -93,13 +93,13 @@ impl LostLane {
                 (peer.name.clone(), head.next_seq - 1)
             });
         let view = process.lane.view().borrow().clone();
-        let shown_replicated = match store.lost_lanes().is_empty() {
-            true => view
-                .status
+        let shown_replicated = if store.lost_lanes().is_empty() {
+            view.status
                 .receipts
-                .saturating_sub(view.status.unreplicated_sales),
+                .saturating_sub(view.status.unreplicated_sales)
+        } else {
             // Receipts replicated only to a lane that was lost earlier are still shown as replicated.
-            false => 0,
+            0
         };
         Some(LostLane {
             name: slot.name.clone(),

@@ -8,7 +8,9 @@
 use std::collections::BTreeMap;
 
 use ledger::{DayTotal, Entry, Fact, LaneId};
-use sale::{BusinessDay, CashMovement, Event, Receipt, Tally, Tender};
+use model::{
+    BusinessDay, CartEvent, CashMovement, DrawerEvent, Event, Receipt, SaleEvent, Tally, Tender,
+};
 
 /// Totals by kind of tender, in minor units.
 type Tenders = BTreeMap<String, i128>;
@@ -71,39 +73,43 @@ impl Ledger {
 
     fn add(&mut self, event: &Event) {
         match event {
-            Event::Completed { receipt, .. } => self.receipt(receipt),
-            Event::Tendered { tender, .. } => {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.receipt(receipt),
+            Event::Cart(CartEvent::Tendered { tender, .. }) => {
                 let cash = cash(std::slice::from_ref(tender));
                 self.paid += cash;
                 self.put_into_drawer(cash);
             }
-            Event::TendersCanceled { .. } => {
+            Event::Cart(CartEvent::TendersCanceled { .. }) => {
                 let paid = std::mem::take(&mut self.paid);
                 self.put_into_drawer(-paid);
             }
-            Event::CartOpened { .. } | Event::CartVoided { .. } => self.paid = 0,
-            Event::Suspended { open, .. } | Event::Surrendered { open, .. } => {
+            Event::Sale(SaleEvent::CartOpened { .. })
+            | Event::Sale(SaleEvent::CartVoided { .. }) => self.paid = 0,
+            Event::Sale(SaleEvent::Suspended { open, .. })
+            | Event::Sale(SaleEvent::Surrendered { open, .. }) => {
                 self.paid = 0;
                 self.moved.suspended += cash(&open.tenders);
             }
-            Event::Resumed { open, .. } => {
+            Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 self.paid = cash(&open.tenders);
                 self.moved.suspended -= self.paid;
             }
-            Event::ReportedZ { report, .. } => self.reports_z.push(report.as_ref().clone()),
+            Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => {
+                self.reports_z.push(report.as_ref().clone())
+            }
             _ => self.add_drawer_event(event),
         }
     }
 
     fn add_drawer_event(&mut self, event: &Event) {
         match event {
-            Event::DrawerOpened { float, .. } => {
+            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
                 self.moved.floats += i128::from(float.minor());
                 self.drawer = Some(i128::from(float.minor()));
             }
-            Event::CashMoved {
+            Event::Drawer(DrawerEvent::CashMoved {
                 movement, amount, ..
-            } => {
+            }) => {
                 let amount = i128::from(amount.minor());
                 let (sum, into) = match movement {
                     CashMovement::Drop => (&mut self.moved.drops, -amount),
@@ -113,12 +119,12 @@ impl Ledger {
                 *sum += amount;
                 self.put_into_drawer(into);
             }
-            Event::DrawerCounted {
+            Event::Drawer(DrawerEvent::DrawerCounted {
                 pieces,
                 counted,
                 expected,
                 ..
-            } => {
+            }) => {
                 let pieces = pieces.iter();
                 let sum: i128 = pieces
                     .map(|(value, count)| i128::from(value.minor()) * i128::from(*count))

@@ -146,11 +146,11 @@ impl Monitor {
             self.check_state(store, slot, process);
         }
         // A clone writes under the original's lane id but has its own clock.
-        let looked = match slot.is_clone() {
-            true => Ok(None),
-            false => self
-                .timestamps
-                .poll(&process.lane, process.run, &slot.clock),
+        let looked = if slot.is_clone() {
+            Ok(None)
+        } else {
+            self.timestamps
+                .poll(&process.lane, process.run, &slot.clock)
         };
         match looked {
             Ok(None) => {}

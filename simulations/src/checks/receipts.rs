@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use ledger::DayTotal;
+use model::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
 use money::Money;
-use sale::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
 
 use super::Check;
 use crate::fixtures;
@@ -36,9 +36,10 @@ fn deposit(line: &Line) -> i128 {
 fn tax(line: &Line, net: i128) -> i128 {
     let (rate, included) = fixtures::tax_millionths(&line.item.0);
     let rate = i128::from(rate);
-    match included {
-        true => half_up(net * rate, WHOLE + rate),
-        false => half_up(net * rate, WHOLE),
+    if included {
+        half_up(net * rate, WHOLE + rate)
+    } else {
+        half_up(net * rate, WHOLE)
     }
 }
 
@@ -134,9 +135,10 @@ impl ReceiptTotals {
             sums.gross += cost.extended;
             sums.discount += cost.discount;
             sums.deposits += cost.deposit;
-            match fixtures::tax_millionths(&line.item.0).1 {
-                true => sums.tax_included += cost.tax,
-                false => sums.tax_added += cost.tax,
+            if fixtures::tax_millionths(&line.item.0).1 {
+                sums.tax_included += cost.tax
+            } else {
+                sums.tax_added += cost.tax
             }
         }
         Some(sums)

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use ledger::{Entry, Fact, StoreView};
-use sale::Receipt;
+use model::Receipt;
 
 use super::final_state::{applied_entries, receipt_of};
 use crate::store::{AcknowledgedSale, Store};

@@ -226,9 +226,10 @@ impl Device {
     }
 
     fn maybe_fail(&mut self, permille: u64) -> Result<(), SimDiskError> {
-        match permille > 0 && self.rng.chance(permille) {
-            true => Err(SimDiskError::Io),
-            false => Ok(()),
+        if permille > 0 && self.rng.chance(permille) {
+            Err(SimDiskError::Io)
+        } else {
+            Ok(())
         }
     }
 
@@ -274,9 +275,10 @@ impl Device {
         };
         let taken: usize = self.files.values().map(|file| file.now.len()).sum();
         let grows = len.saturating_sub(self.len(file)?);
-        match grows > 0 && taken + grows > capacity {
-            true => Err(SimDiskError::Full),
-            false => Ok(()),
+        if grows > 0 && taken + grows > capacity {
+            Err(SimDiskError::Full)
+        } else {
+            Ok(())
         }
     }
 
@@ -353,9 +355,10 @@ impl Device {
     /// Removes a file. Unless `durable` is set, a power cut may undo the removal.
     pub fn remove(&mut self, file: &str, durable: bool) -> Result<(), SimDiskError> {
         let removed = self.files.remove(file).ok_or(SimDiskError::NotFound)?;
-        match durable {
-            true => drop(self.removed.remove(file)),
-            false => drop(self.removed.insert(file.to_owned(), removed)),
+        if durable {
+            drop(self.removed.remove(file))
+        } else {
+            drop(self.removed.insert(file.to_owned(), removed))
         }
         Ok(())
     }

@@ -118,9 +118,10 @@ impl Mount {
         &self,
         work: impl FnOnce(&mut Device) -> Result<T, SimDiskError>,
     ) -> Result<T, SimDiskError> {
-        match self.is_dead() {
-            true => Err(SimDiskError::Io),
-            false => work(&mut lock(&self.device)),
+        if self.is_dead() {
+            Err(SimDiskError::Io)
+        } else {
+            work(&mut lock(&self.device))
         }
     }
 
@@ -288,10 +289,7 @@ impl Handle {
         if granted > NONE {
             locks.insert(self.number, granted);
         }
-        match busy {
-            true => Err(ffi::SQLITE_BUSY),
-            false => Ok(()),
-        }
+        if busy { Err(ffi::SQLITE_BUSY) } else { Ok(()) }
     }
 
     pub fn unlock(&self, level: LockLevel) {
@@ -333,10 +331,11 @@ impl Handle {
         let shm = shared.shms.entry(self.file.clone()).or_default();
         for slot in slots.clone() {
             let held = shm.locks[slot];
-            let is_free = match shared_lock {
-                true => held >= 0,
+            let is_free = if shared_lock {
+                held >= 0
+            } else {
                 // A shared lock can be upgraded if this handle is its only holder.
-                false => held == i32::from(self.shm_shared[slot]),
+                held == i32::from(self.shm_shared[slot])
             };
             if !is_free && !self.shm_exclusive[slot] {
                 return Err(ffi::SQLITE_BUSY);

@@ -319,12 +319,11 @@ unsafe extern "C" fn shm_lock(
     let shared = flags & ffi::SQLITE_SHM_SHARED != 0;
     // SAFETY: the file is open.
     let handle = unsafe { handle(file) };
-    match flags & ffi::SQLITE_SHM_LOCK != 0 {
-        true => code(handle.shm_lock(slots, shared)),
-        false => {
-            handle.shm_unlock(slots);
-            ffi::SQLITE_OK
-        }
+    if flags & ffi::SQLITE_SHM_LOCK != 0 {
+        code(handle.shm_lock(slots, shared))
+    } else {
+        handle.shm_unlock(slots);
+        ffi::SQLITE_OK
     }
 }
 

@@ -43,9 +43,10 @@ impl FaultDriver {
             }
             sleep(POLL_INTERVAL).await;
         }
-        note(match is_repaired() {
-            true => format!("has quarantined its {FILE}"),
-            false => format!("found no damage in its {FILE}"),
+        note(if is_repaired() {
+            format!("has quarantined its {FILE}")
+        } else {
+            format!("found no damage in its {FILE}")
         });
         sleep_until(end).await;
         slot.device.set_rot(false);

@@ -87,9 +87,10 @@ impl FaultDriver {
         };
         let lane = process.lane.identity().lane;
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let death = match self.rng.chance(500) {
-            true => CrashKind::Killed,
-            false => CrashKind::PowerCut,
+        let death = if self.rng.chance(500) {
+            CrashKind::Killed
+        } else {
+            CrashKind::PowerCut
         };
         self.store.kill(&slot, death);
         let spare = self.store.start_clone(&slot).await;

@@ -31,13 +31,15 @@ impl FaultDriver {
     pub(super) async fn office_crash(&mut self, end: Instant) {
         let fault_id = self.record_start(&[], Vec::new());
         let office = &self.store.office;
-        let death = match self.rng.chance(500) {
-            true => CrashKind::Killed,
-            false => CrashKind::PowerCut,
+        let death = if self.rng.chance(500) {
+            CrashKind::Killed
+        } else {
+            CrashKind::PowerCut
         };
-        match self.rng.chance(500) {
-            true => office.die_after(self.rng.between(1, OPERATIONS_MAX), death),
-            false => office.kill(death),
+        if self.rng.chance(500) {
+            office.die_after(self.rng.between(1, OPERATIONS_MAX), death)
+        } else {
+            office.kill(death)
         }
         self.store.timeline.note("hq", "is about to crash");
         sleep_until(end).await;

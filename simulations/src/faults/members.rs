@@ -82,9 +82,10 @@ impl FaultDriver {
         }
         let node = process.lane.identity().node;
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let death = match self.rng.chance(500) {
-            true => CrashKind::Killed,
-            false => CrashKind::PowerCut,
+        let death = if self.rng.chance(500) {
+            CrashKind::Killed
+        } else {
+            CrashKind::PowerCut
         };
         self.store.kill(&slot, death);
         let is_replaced = || {
@@ -184,15 +185,12 @@ impl FaultDriver {
         let fault_id = self.record_start(&[&slot], Vec::new());
         if self.store.destroy_lane(&slot) {
             sleep_until(end).await;
-            match self.rng.chance(500) {
-                true => {
-                    self.replace().await;
-                    self.retire(lane).await;
-                }
-                false => {
-                    self.retire(lane).await;
-                    self.replace().await;
-                }
+            if self.rng.chance(500) {
+                self.replace().await;
+                self.retire(lane).await;
+            } else {
+                self.retire(lane).await;
+                self.replace().await;
             }
         }
         self.store.timeline.end_fault(fault_id);

@@ -89,9 +89,10 @@ impl FaultDriver {
                 left = stays;
                 continue;
             }
-            let death = match self.rng.chance(500) {
-                true => CrashKind::Killed,
-                false => CrashKind::PowerCut,
+            let death = if self.rng.chance(500) {
+                CrashKind::Killed
+            } else {
+                CrashKind::PowerCut
             };
             self.store.kill(slot, death);
         }

@@ -191,9 +191,10 @@ impl Fabric {
             if !stream.touches(&end) {
                 continue;
             }
-            let noticed = match is_immediate {
-                true => Duration::from_millis(1),
-                false => millis(&mut inner.rng, DETECTION_DELAY_MS),
+            let noticed = if is_immediate {
+                Duration::from_millis(1)
+            } else {
+                millis(&mut inner.rng, DETECTION_DELAY_MS)
             };
             stream.lose_both_ways();
             stream.end_for(&end, Duration::ZERO);
@@ -333,9 +334,10 @@ impl Fabric {
                 DialOutcome::Stream(stream) => {
                     tokio::time::sleep(round_trip).await;
                     let NewStream { ours, theirs, to } = *stream;
-                    return match to.offer(theirs) {
-                        true => Ok(ours),
-                        false => Err(unreachable("the peer accepts no more streams")),
+                    return if to.offer(theirs) {
+                        Ok(ours)
+                    } else {
+                        Err(unreachable("the peer accepts no more streams"))
                     };
                 }
                 DialOutcome::Refused(reason) => {
@@ -388,9 +390,10 @@ impl Inner {
             late_ms += RETRANSMIT_MS << loss;
         }
         let range = quality.delay_ms.unwrap_or(self.delay_ms);
-        let delay = match quality.is_jittery {
-            true => jittery_millis(&mut self.rng, range),
-            false => millis(&mut self.rng, range),
+        let delay = if quality.is_jittery {
+            jittery_millis(&mut self.rng, range)
+        } else {
+            millis(&mut self.rng, range)
         };
         Delivery::Arrives(sent_at + Duration::from_millis(late_ms) + delay)
     }
@@ -424,18 +427,20 @@ impl Inner {
             .filter(|other| reached(other.location()))
             .cloned()
             .collect();
-        let cut_off = match all.is_empty() {
-            true => !reached(peer),
-            false => others.is_empty(),
+        let cut_off = if all.is_empty() {
+            !reached(peer)
+        } else {
+            others.is_empty()
         };
         if !end.is_plugged_in() || cut_off {
             return DialOutcome::NoResponse;
         }
         let other = match others.len() {
             0 => {
-                return match self.rng.chance(500) {
-                    true => DialOutcome::NoResponse,
-                    false => DialOutcome::Refused("connection refused"),
+                return if self.rng.chance(500) {
+                    DialOutcome::NoResponse
+                } else {
+                    DialOutcome::Refused("connection refused")
                 };
             }
             1 => others.swap_remove(0),

@@ -61,9 +61,10 @@ impl BrokenFlag {
     async fn wait(&self, half: &AtomicWaker) {
         poll_fn(|cx| {
             half.register(cx.waker());
-            match self.is_set() {
-                true => Poll::Ready(()),
-                false => Poll::Pending,
+            if self.is_set() {
+                Poll::Ready(())
+            } else {
+                Poll::Pending
             }
         })
         .await;

@@ -3,7 +3,7 @@
 
 use catalog::{Record, Reference};
 use ledger::{Outcome, Proposal, StoreId, StoreView, Transfer};
-use sale::LimitedResource;
+use model::LimitedResource;
 
 use super::{IN_MEMORY, ReducedStore};
 use crate::fixtures;

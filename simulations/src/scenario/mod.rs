@@ -635,9 +635,10 @@ pub fn named(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
     let names: Vec<&str> = scenarios.iter().map(|s| s.name.as_str()).collect();
     let unknown = ScenarioError::unknown(name, &names);
     scenarios.retain(|scenario| scenario.name == name);
-    match scenarios.is_empty() {
-        true => Err(unknown),
-        false => Ok(scenarios),
+    if scenarios.is_empty() {
+        Err(unknown)
+    } else {
+        Ok(scenarios)
     }
 }
 

@@ -57,9 +57,10 @@ impl fmt::Display for Span {
 
 impl fmt::Display for SpanRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 == self.1 {
-            true => write!(f, "\"{}\"", Span(self.0)),
-            false => write!(f, "[\"{}\", \"{}\"]", Span(self.0), Span(self.1)),
+        if self.0 == self.1 {
+            write!(f, "\"{}\"", Span(self.0))
+        } else {
+            write!(f, "[\"{}\", \"{}\"]", Span(self.0), Span(self.1))
         }
     }
 }
@@ -145,13 +146,14 @@ fn span(text: &str) -> Result<SpanRange, String> {
 }
 
 fn span_range(low: SpanRange, high: SpanRange) -> Result<SpanRange, String> {
-    match low.0 <= high.0 {
-        true => Ok(SpanRange(low.0, high.0)),
-        false => Err(format!(
+    if low.0 <= high.0 {
+        Ok(SpanRange(low.0, high.0))
+    } else {
+        Err(format!(
             "the range ends before it begins: {} to {}",
             Span(low.0),
             Span(high.0)
-        )),
+        ))
     }
 }
 
@@ -200,12 +202,13 @@ fn count(text: &str) -> Result<CountRange, String> {
 }
 
 fn count_range(low: CountRange, high: CountRange) -> Result<CountRange, String> {
-    match low.0 <= high.0 {
-        true => Ok(CountRange(low.0, high.0)),
-        false => Err(format!(
+    if low.0 <= high.0 {
+        Ok(CountRange(low.0, high.0))
+    } else {
+        Err(format!(
             "the range ends before it begins: {} to {}",
             low.0, high.0
-        )),
+        ))
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use lane::{PinCheck, RecoverySurvey, confirm_recovery, survey};
 use ledger::LaneId;
-use sale::Pin;
+use model::Pin;
 
 use super::{LaneSlot, SimProcess, Store};
 use crate::checks::{CloneStatus, LostLane};

@@ -1,7 +1,7 @@
 //! The sales that lanes have confirmed to their cashiers.
 
 use ledger::LaneId;
-use sale::Tender;
+use model::Tender;
 
 use super::{AcknowledgedSale, Store};
 use crate::customers::JournalPosition;
@@ -22,9 +22,10 @@ impl Store {
         );
         let is_copy = self.clones().iter().any(|copy| copy.name == lane_name);
         let mut observations = self.observations();
-        match is_copy {
-            true => observations.clone_receipts.push(acknowledged),
-            false => observations.receipts.push(acknowledged),
+        if is_copy {
+            observations.clone_receipts.push(acknowledged)
+        } else {
+            observations.receipts.push(acknowledged)
         }
     }
 

@@ -119,7 +119,7 @@ impl SimProcess {
     }
 
     /// Executes a register command. Returns `None` if the process is killed before it responds.
-    pub async fn command(&self, command: sale::Command) -> Option<api::CommandResult> {
+    pub async fn command(&self, command: model::Command) -> Option<api::CommandResult> {
         let request = CommandRequest { id: None, command };
         self.run_in_process(async move |lane: Lane| lane.command(request).await)
             .await

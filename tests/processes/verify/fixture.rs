@@ -10,12 +10,13 @@ use catalog::{BookVersion, DepartmentId, EmployeeId, Item, ItemId, Record, TaxId
 use futures::executor::block_on;
 use hq::{HqStore, SqliteStore};
 use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
+use model::{
+    BusinessDay, CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, SaleEvent, Tender,
+    Totals,
+};
 use money::{Currency, Money, Quantity, Rate, Unit};
 use providers::SharedDisk;
 use rusqlite::Connection;
-use sale::{
-    BusinessDay, CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, Tender, Totals,
-};
 use storage::{FileDisk, Journal, RaftLogDb, StateDb, StateTransaction, StorageError, WriteRetry};
 use wire::{HqBatch, HqEntry, HqLane};
 
@@ -113,10 +114,10 @@ pub fn receipt(lane: LaneId, id: &str, minor: i64) -> Receipt {
 
 pub fn sold(receipt: Receipt) -> Fact {
     Fact::Register {
-        event: Event::Completed {
+        event: Event::Sale(SaleEvent::Completed {
             cart: receipt.cart,
             receipt: Box::new(receipt),
-        },
+        }),
         request: None,
     }
 }

@@ -16,7 +16,7 @@ use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom;
 use ui::message::Message;
-use ui::model::Appearance;
+use ui::state::Appearance;
 use ui::theme;
 
 use raster::Raster;
@@ -59,9 +59,12 @@ impl OffscreenWindow {
             screen_rect: Some(Rect::from_min_size(Pos2::ZERO, self.size / self.zoom)),
             ..RawInput::default()
         };
-        let mut output = self.context.run_ui(input, |ui| match self.for_customer {
-            true => ui::view::customer_view(checkout.model(), ui),
-            false => checkout.show(ui),
+        let mut output = self.context.run_ui(input, |ui| {
+            if self.for_customer {
+                ui::view::customer_view(checkout.model(), ui)
+            } else {
+                checkout.show(ui)
+            }
         });
         self.raster.update_textures(&mut output.textures_delta);
         output

@@ -18,12 +18,15 @@ use catalog::{
     EmployeeId, Gtin, Item, ItemCode, ItemId, KitChoice, Language, Reference, Role, SellingOptions,
     Settings, TaxCategory, TaxId, Tier,
 };
+use model::{
+    ApprovalRequest, CardApproval, CardEvent, CardResponse, CardTransaction, Command, Event,
+    LaneId, LocalTime, Pin, Receipt, Refusal, Register, SaleEvent, SoldReceipt, StoreId,
+};
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    ApprovalRequest, CardApproval, CardResponse, CardTransaction, Command, Context, DecideError,
-    Event, LaneId, LocalTime, NoOtherLanes, OpenApprovalRequest, Pin, Receipt, Refusal, Register,
-    Reservations, SoldReceipt, StoreId, decide, evolve, handle_card_response, price, price_check,
+    Context, DecideError, NoOtherLanes, OpenApprovalRequest, Reservations, decide, evolve,
+    handle_card_response, price, price_check,
 };
 
 /// A Friday morning.
@@ -158,9 +161,10 @@ fn usd(text: &str) -> Money {
 }
 
 fn item((id, description, department, price, unit): &Row) -> Item {
-    let code = match has_barcode(id) {
-        true => ItemCode::parse(&barcode(id)),
-        false => ItemCode::parse_plu(id),
+    let code = if has_barcode(id) {
+        ItemCode::parse(&barcode(id))
+    } else {
+        ItemCode::parse_plu(id)
     };
     Item {
         id: ItemId::from(*id),
@@ -316,7 +320,7 @@ pub struct FakeLaneState {
 
 /// Presents a suspended sale as if it were open on an unreachable lane.
 fn as_open_on_dead_lane(slip: &SuspendedSaleSummary) -> SuspendedSaleSummary {
-    let cart = sale::CartId {
+    let cart = model::CartId {
         lane: LaneId([2; 16]),
         number: 1,
     };
@@ -447,7 +451,7 @@ impl FakeLaneState {
             .push(Update::CommandResult { request_id, result });
     }
 
-    fn decide(&self, command: &Command) -> Result<Vec<sale::Event>, sale::Refusal> {
+    fn decide(&self, command: &Command) -> Result<Vec<model::Event>, model::Refusal> {
         decide(&self.register, command, &self.context()).map_err(DecideError::refusal)
     }
 
@@ -455,8 +459,10 @@ impl FakeLaneState {
         for event in events {
             evolve(&mut self.register, event);
             match event {
-                Event::Completed { receipt, .. } => self.receipts.push(receipt.as_ref().clone()),
-                Event::Suspended { ticket, open, .. } => self
+                Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                    self.receipts.push(receipt.as_ref().clone())
+                }
+                Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => self
                     .suspended_sales
                     .push(SuspendedSaleSummary::of(ticket.clone(), open)),
                 _ => {}
@@ -495,20 +501,21 @@ impl FakeLaneState {
             customer_slip: Vec::new(),
             signature: false,
         };
-        let answer = match approved {
-            true => CardResponse::Approved {
+        let answer = if approved {
+            CardResponse::Approved {
                 approval: Box::new(approval),
-            },
-            false => CardResponse::Declined {
+            }
+        } else {
+            CardResponse::Declined {
                 reason: "declined".to_owned(),
-            },
+            }
         };
         if let Ok(events) =
             handle_card_response(&self.register, ask.number, &answer, &self.context())
         {
             let answers = events
                 .iter()
-                .filter(|event| matches!(event, Event::CardResponded { .. }));
+                .filter(|event| matches!(event, Event::Card(CardEvent::CardResponded { .. })));
             let answers: Vec<Update> = answers
                 .map(|event| Update::TerminalEvent(Box::new(event.clone())))
                 .collect();
@@ -600,13 +607,14 @@ impl FakeLaneState {
                 blocks_publication: false,
             }])),
             Query::Settle { .. } => Ok(QueryReply::Settled),
-            Query::Print { receipt, .. } => match self.printer.is_some() {
-                true => {
+            Query::Print { receipt, .. } => {
+                if self.printer.is_some() {
                     self.printed.push(receipt);
                     Ok(QueryReply::Printing)
+                } else {
+                    Err(missing("This register has no printer."))
                 }
-                false => Err(missing("This register has no printer.")),
-            },
+            }
             Query::Email { to, .. } => Ok(QueryReply::Emailing(to)),
             Query::ItemFiles => Ok(QueryReply::ItemFiles(vec![
                 "/media/stick/goods.csv".to_owned(),
@@ -721,9 +729,10 @@ impl FakeLaneState {
             words.iter().all(|word| description.contains(word.as_str()))
         });
         let items = items.map(|item| ItemMatch {
-            code: match has_barcode(&item.id.0) {
-                true => barcode(&item.id.0),
-                false => item.id.to_string(),
+            code: if has_barcode(&item.id.0) {
+                barcode(&item.id.0)
+            } else {
+                item.id.to_string()
             },
             description: item.description.clone(),
             department: self

@@ -1,7 +1,10 @@
 //! Handles the function keys and menu entries.
 
 use api::{Query, ReceiptVariant};
-use sale::{Command, DocumentKind, PaymentMethod, Refusal};
+use model::{
+    CartCommand, Command, CustomerCommand, DocumentKind, DrawerCommand, ItemCommand, LineCommand,
+    PaymentMethod, PricingCommand, Refusal, SessionCommand, TenderCommand,
+};
 
 use super::{
     close_panels, enter, lists, open_form, open_panel, pay, refuse, send, send_query, show_info,
@@ -10,9 +13,9 @@ use crate::commands::{Action, Menu, ScreenState};
 use crate::entry::is_barcode;
 use crate::form::{Choice, FormKind};
 use crate::message::Effect;
-use crate::model::{ColorScheme, Job, Model, TextScale};
 use crate::numbers::normalize_number;
 use crate::panel::{ListKind, Panel};
+use crate::state::{ColorScheme, Job, Model, TextScale};
 
 /// Quantities above this limit must be confirmed.
 const PLAUSIBLE_QUANTITY_MAX: f64 = 99.0;
@@ -133,13 +136,13 @@ fn perform_other(model: &mut Model, action: Action) {
 
 /// Returns the command for an action that needs no further input.
 fn immediate_command(model: &Model, action: Action) -> Option<Command> {
-    let tender = |with| Command::Tender { with, amount: None };
+    let tender = |with| Command::Tender(TenderCommand::Tender { with, amount: None });
     Some(match action {
-        Action::SignOut => Command::SignOut,
-        Action::Reprice => Command::Reprice,
-        Action::UnsetCustomer => Command::UnsetCustomer,
-        Action::CancelPayment => Command::CancelTender,
-        Action::CancelCard => Command::CancelCard,
+        Action::SignOut => Command::Session(SessionCommand::SignOut),
+        Action::Reprice => Command::Pricing(PricingCommand::Reprice),
+        Action::UnsetCustomer => Command::Customer(CustomerCommand::UnsetCustomer),
+        Action::CancelPayment => Command::Tender(TenderCommand::CancelTender),
+        Action::CancelCard => Command::Tender(TenderCommand::CancelCard),
         Action::Points => tender(PaymentMethod::Points),
         // The lane assigns the number of newly issued store credit.
         Action::StoreCredit if model.balance_due().is_some_and(|rest| rest.is_negative()) => {
@@ -148,9 +151,9 @@ fn immediate_command(model: &Model, action: Action) -> Option<Command> {
             })
         }
         Action::Account => tender(PaymentMethod::Account),
-        Action::Training if model.is_training() => Command::EndTraining,
-        Action::Training => Command::BeginTraining,
-        Action::OpenDay => Command::OpenDay { day: None },
+        Action::Training if model.is_training() => Command::Session(SessionCommand::EndTraining),
+        Action::Training => Command::Session(SessionCommand::BeginTraining),
+        Action::OpenDay => Command::Drawer(DrawerCommand::OpenDay { day: None }),
         _ => return None,
     })
 }
@@ -186,9 +189,12 @@ fn open_form_for(model: &mut Model, action: Action) {
             currency: view.currency,
             foreign: view.foreign_cash.clone(),
         },
-        (Action::ReportZ, ..) => confirm("do-report-z", Command::ReportZ),
-        (Action::CloseDay, ..) => confirm("do-close-day", Command::CloseDay),
-        (Action::CloseStore, ..) => confirm("do-close-store", Command::CloseStore { day: None }),
+        (Action::ReportZ, ..) => confirm("do-report-z", Command::Drawer(DrawerCommand::ReportZ)),
+        (Action::CloseDay, ..) => confirm("do-close-day", Command::Drawer(DrawerCommand::CloseDay)),
+        (Action::CloseStore, ..) => confirm(
+            "do-close-store",
+            Command::Drawer(DrawerCommand::CloseStore { day: None }),
+        ),
         (Action::Stock, ..) => FormKind::Stock,
         (Action::GiftCard, ..) => FormKind::GiftCard,
         (Action::Voucher, ..) => FormKind::Voucher,
@@ -335,26 +341,25 @@ pub(super) fn set_quantity(model: &mut Model, line: u32, quantity: String, again
     for (line, pieces) in others {
         match &mut own {
             Some(own) if *own > pieces => *own -= pieces,
-            Some(_) => send(model, Command::VoidLine { line }),
+            Some(_) => send(model, Command::Line(LineCommand::VoidLine { line })),
             None => {}
         }
     }
-    let command = Command::SetQuantity {
+    let command = Command::Line(LineCommand::SetQuantity {
         line,
         quantity: own.map_or_else(|| quantity.clone(), |own| own.to_string()),
         reason: None,
-    };
-    match is_plausible_quantity(&quantity) {
-        true => send(model, command),
-        false => {
-            show_info(
-                model,
-                "sure-quantity",
-                &[("count", &quantity)],
-                "sure-again",
-            );
-            model.confirm = Some((again, Job::Send(command)));
-        }
+    });
+    if is_plausible_quantity(&quantity) {
+        send(model, command)
+    } else {
+        show_info(
+            model,
+            "sure-quantity",
+            &[("count", &quantity)],
+            "sure-again",
+        );
+        model.confirm = Some((again, Job::Send(command)));
     }
 }
 
@@ -374,14 +379,18 @@ pub(super) fn void_or_restore_line(model: &mut Model, voided_line: Option<u32>) 
         .position(|number| *number == line.number)
         .unwrap_or(0);
     let is_marked = model.selected.is_some();
-    model.selected = match is_marked {
-        true => lines
+    model.selected = if is_marked {
+        lines
             .get(at + 1)
             .or(at.checked_sub(1).and_then(|at| lines.get(at)))
-            .copied(),
-        false => None,
+            .copied()
+    } else {
+        None
     };
-    send(model, Command::VoidLine { line: line.number });
+    send(
+        model,
+        Command::Line(LineCommand::VoidLine { line: line.number }),
+    );
     model.just_voided_line = Some(line.number);
 }
 
@@ -409,7 +418,7 @@ pub(super) fn restore_line(model: &mut Model, number: u32) {
         );
     }
     let code = line.code.clone();
-    send(model, Command::Scan { code, quantity });
+    send(model, Command::Item(ItemCommand::Scan { code, quantity }));
 }
 
 fn choose_customer(model: &mut Model) {
@@ -448,15 +457,16 @@ fn change_price(model: &mut Model) {
 fn suspend_or_resume(model: &mut Model) {
     if let Some(text) = take_argument(model) {
         let lane = model.view.as_ref().map_or(0, |view| view.lane_number);
-        let ticket = match text.bytes().all(|b| b.is_ascii_digit()) {
-            true => format!("S{lane}-{text}"),
-            false => text.to_uppercase(),
+        let ticket = if text.bytes().all(|b| b.is_ascii_digit()) {
+            format!("S{lane}-{text}")
+        } else {
+            text.to_uppercase()
         };
-        return send(model, Command::Resume { ticket });
+        return send(model, Command::Cart(CartCommand::Resume { ticket }));
     }
     close_panels(model);
     match model.cart() {
-        Some(_) => send(model, Command::Suspend),
+        Some(_) => send(model, Command::Cart(CartCommand::Suspend)),
         None => lists::open_suspended_sales(model),
     }
 }

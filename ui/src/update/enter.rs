@@ -1,7 +1,9 @@
 //! Handles Enter on each screen, and touches on rows, choices and menu entries.
 
 use api::Query;
-use sale::{Command, Pin};
+use model::{
+    CartCommand, Command, CustomerCommand, ItemCommand, Pin, ReturnCommand, SessionCommand,
+};
 
 use super::actions::{await_reply, is_plausible_quantity, select_line, set_quantity};
 use super::{
@@ -12,9 +14,9 @@ use crate::commands::{Action, Menu, ScreenState};
 use crate::entry::{ItemEntry, is_barcode, parse};
 use crate::form::{FieldKind, Form, FormKind, FormResult, has_reason};
 use crate::message::{Effect, Sound};
-use crate::model::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob};
 use crate::numbers::{cash_returned, format_total, normalize_number, parse_date};
 use crate::panel::{ListKind, ListPanel, Panel, RowAction};
+use crate::state::{ItemPrompt, Job, MissingInput, Model, NoticeKind, QueuedJob};
 
 pub(super) fn submit(model: &mut Model) {
     if let Some(down) = &mut model.lane_down {
@@ -58,7 +60,10 @@ fn handle_badge(model: &mut Model) {
     if model.screen_state() == ScreenState::SignIn {
         model.signing_in = None;
         let employee = "".into();
-        return send(model, Command::SignIn { employee, pin });
+        return send(
+            model,
+            Command::Session(SessionCommand::SignIn { employee, pin }),
+        );
     }
     if let Some(Panel::Form(form)) = model.panels.last_mut() {
         let reasons = match &form.kind {
@@ -77,7 +82,8 @@ fn handle_badge(model: &mut Model) {
 
 fn sign_in(model: &mut Model) {
     // The cashier may start scanning before the lane has confirmed the sign-in.
-    let is_sign_in = |command: &Command| matches!(command, Command::SignIn { .. });
+    let is_sign_in =
+        |command: &Command| matches!(command, Command::Session(SessionCommand::SignIn { .. }));
     if model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
         return submit_item(model);
     }
@@ -90,10 +96,10 @@ fn sign_in(model: &mut Model) {
         None => model.signing_in = Some(text.to_owned()),
         Some(employee) => send(
             model,
-            Command::SignIn {
+            Command::Session(SessionCommand::SignIn {
                 employee: employee.as_str().into(),
                 pin: Pin(text.to_owned()),
-            },
+            }),
         ),
     }
 }
@@ -141,7 +147,7 @@ fn scan(model: &mut Model, code: String, quantity: Option<String>) {
     let unlikely = quantity
         .clone()
         .filter(|quantity| !is_plausible_quantity(quantity));
-    let job = Job::Send(Command::Scan { code, quantity });
+    let job = Job::Send(Command::Item(ItemCommand::Scan { code, quantity }));
     if let Some(count) = unlikely {
         show_info(model, "sure-quantity", &[("count", &count)], "sure-again");
         model.confirm = Some((Action::Submit, job));
@@ -193,10 +199,11 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
         )
     });
     let Some(QueuedJob {
-        job: Job::Send(Command::Scan {
-            code,
-            quantity: None,
-        }),
+        job:
+            Job::Send(Command::Item(ItemCommand::Scan {
+                code,
+                quantity: None,
+            })),
         ..
     }) = model.outbox.front().filter(|_| wants_number)
     else {
@@ -215,7 +222,7 @@ fn submit_age(model: &mut Model, text: &str) {
         Ok(choice @ 1..=2) => pick(model, choice - 1),
         _ if text.is_empty() => {}
         _ => match parse_date(text, model.language()) {
-            Some(born) => confirm_age(model, Command::ConfirmBirthDate { born }),
+            Some(born) => confirm_age(model, Command::Item(ItemCommand::ConfirmBirthDate { born })),
             None => submit_item(model),
         },
     }
@@ -256,27 +263,29 @@ fn retry_with_input(model: &mut Model, text: Option<String>) {
 
 fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Option<String>) {
     match command {
-        Command::Approved { command, .. } => fill_missing_input(command, missing, text),
-        Command::Scan { quantity, .. } => *quantity = text,
-        Command::Return { serial, .. } => *serial = text,
-        Command::ReturnUnreceipted {
+        Command::Session(SessionCommand::Approved { command, .. }) => {
+            fill_missing_input(command, missing, text)
+        }
+        Command::Item(ItemCommand::Scan { quantity, .. }) => *quantity = text,
+        Command::Return(ReturnCommand::Return { serial, .. }) => *serial = text,
+        Command::Return(ReturnCommand::ReturnUnreceipted {
             quantity,
             price,
             serial,
             ..
-        } => match missing {
+        }) => match missing {
             MissingInput::Price => *price = text,
             MissingInput::Weight(_) => *quantity = text,
             _ => *serial = text,
         },
-        Command::Sell {
+        Command::Item(ItemCommand::Sell {
             quantity,
             price,
             serial,
             chosen,
             lot,
             ..
-        } => match missing {
+        }) => match missing {
             MissingInput::Price => *price = text,
             MissingInput::Weight(_) => *quantity = text,
             MissingInput::Serial | MissingInput::GiftCard => *serial = text,
@@ -290,7 +299,7 @@ fn fill_missing_input(command: &mut Command, missing: &MissingInput, text: Optio
 
 fn submit_to_panel(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
-    let receipt = sale::ReceiptCode::parse(&text);
+    let receipt = model::ReceiptCode::parse(&text);
     match model.panels.last().cloned() {
         // A receipt barcode is always verified, regardless of where it is scanned.
         Some(Panel::Form(Form {
@@ -316,7 +325,7 @@ fn submit_to_panel(model: &mut Model) {
             _ if text.is_empty() => return_items(model),
             _ => match of.index_of(&text) {
                 Some(place) => pick(model, place),
-                None if sale::is_bearer_code(&text) => close_panels_and_scan(model),
+                None if model::is_bearer_code(&text) => close_panels_and_scan(model),
                 // An item scanned for a return must not be sold by mistake.
                 None => {
                     model.entry.clear();
@@ -343,15 +352,16 @@ fn close_panels_and_scan(model: &mut Model) {
 }
 
 fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
-    if list.kind != ListKind::Customers && (is_barcode(text) || sale::is_bearer_code(text)) {
+    if list.kind != ListKind::Customers && (is_barcode(text) || model::is_bearer_code(text)) {
         return close_panels_and_scan(model);
     }
     if let Ok(number @ 1..) = text.parse::<usize>()
         && !list.kind.is_search()
     {
-        return match number <= list.rows.len() {
-            true => pick(model, number - 1),
-            false => close_panels_and_scan(model),
+        return if number <= list.rows.len() {
+            pick(model, number - 1)
+        } else {
+            close_panels_and_scan(model)
         };
     }
     let chosen = list.rows.get(list.selected).map(|row| row.action.clone());
@@ -382,7 +392,10 @@ fn submit_to_list(model: &mut Model, list: &ListPanel, text: &str) {
         {
             close_panels(model);
             let customer = text.into();
-            send(model, Command::SetCustomer { customer });
+            send(
+                model,
+                Command::Customer(CustomerCommand::SetCustomer { customer }),
+            );
         }
         (_, Some(_)) if list.ticket.is_none() => pick(model, list.selected),
         _ => {}
@@ -458,7 +471,7 @@ fn fill_field(model: &mut Model, value: String) {
         Some(FormResult::Commands(commands)) => {
             // A customer cannot be erased while attached to the sale.
             if matches!(form.kind, FormKind::EraseCustomer { .. }) {
-                send(model, Command::UnsetCustomer);
+                send(model, Command::Customer(CustomerCommand::UnsetCustomer));
             }
             for command in commands {
                 send(model, command);
@@ -499,7 +512,7 @@ pub(super) fn pick(model: &mut Model, place: usize) {
     {
         let years = *years;
         return match place {
-            0 => confirm_age(model, Command::ConfirmAge { years }),
+            0 => confirm_age(model, Command::Item(ItemCommand::ConfirmAge { years })),
             _ => skip_item(model),
         };
     }
@@ -551,21 +564,24 @@ fn pick_row(model: &mut Model, pick: RowAction, quantity: Option<String>) {
         }
         RowAction::Customer(customer) => {
             close_panels(model);
-            send(model, Command::SetCustomer { customer });
+            send(
+                model,
+                Command::Customer(CustomerCommand::SetCustomer { customer }),
+            );
         }
         RowAction::OpenSale(at) => {
             close_panels(model);
             send(
                 model,
-                Command::TakeOver {
+                Command::Cart(CartCommand::TakeOver {
                     lane: at.lane,
                     cart: Some(at.cart),
-                },
+                }),
             );
         }
         RowAction::Resume(ticket) => {
             close_panels(model);
-            send(model, Command::Resume { ticket });
+            send(model, Command::Cart(CartCommand::Resume { ticket }));
         }
         RowAction::Receipt(receipt) => await_reply(model, Query::Receipt { receipt }),
         RowAction::Approve { id, summary } => {
@@ -600,9 +616,10 @@ pub(super) fn return_items(model: &mut Model) {
         return lists::refresh_search(model);
     };
     let (receipt, lines) = (of.found.name.clone(), of.lines());
-    match lines.is_empty() {
-        true => show_info(model, "told-mark-goods", &[], ""),
-        false => open_form(model, FormKind::Return { receipt, lines }),
+    if lines.is_empty() {
+        show_info(model, "told-mark-goods", &[], "")
+    } else {
+        open_form(model, FormKind::Return { receipt, lines })
     }
 }
 

@@ -3,13 +3,13 @@
 
 use api::{FirstRun, Query};
 use catalog::{Employee, Language};
-use sale::Command;
+use model::{Command, SessionCommand};
 
 use super::{close_panels, open_form, send, show_info};
 use crate::commands::Action;
 use crate::form::{Form, FormKind};
-use crate::model::{Job, Model, SetupState};
 use crate::panel::Panel;
+use crate::state::{Job, Model, SetupState};
 
 /// The countries where sales tax is added to prices and the rate varies by location.
 const SALES_TAX_COUNTRIES: [&str; 2] = ["US", "CA"];
@@ -111,10 +111,10 @@ pub(super) fn finish_setup(model: &mut Model, employee: &catalog::EmployeeId) {
         ..
     }) = setup
     {
-        let command = Command::SignIn {
+        let command = Command::Session(SessionCommand::SignIn {
             employee: employee.clone(),
             pin,
-        };
+        });
         send(model, command);
         if imports_file {
             super::queue(

@@ -3,8 +3,8 @@
 use api::{ItemImport, Query};
 use catalog::{ColumnMap, ColumnUse};
 
-use crate::model::Model;
 use crate::panel::{ListRow, RowAction};
+use crate::state::Model;
 use crate::texts::localize_with;
 
 /// The fields that a column can be mapped to, each with the message id of its label.

@@ -3,7 +3,11 @@
 use std::sync::Arc;
 
 use api::{CommandOutput, CommandResult, LaneProblem, LaneView, Query, RequestId, Update};
-use sale::{CardResponse, Command, Event, Receipt, Refusal};
+use model::{
+    CardEvent, CardResponse, CartEvent, Command, CustomerCommand, CustomerEvent, DrawerEvent,
+    Event, ItemCommand, LineCommand, PricingCommand, Receipt, Refusal, ReturnCommand, SaleEvent,
+    SessionCommand, SessionEvent, StockEvent, TenderCommand, TrainingEvent,
+};
 
 use super::actions::await_reply;
 use super::enter::{self, dismiss_receipt};
@@ -13,12 +17,12 @@ use super::{
 };
 use crate::form::{FormKind, has_reason};
 use crate::message::Sound;
-use crate::model::{
+use crate::numbers::format_total;
+use crate::panel::Panel;
+use crate::state::{
     InFlightCommand, ItemPrompt, Job, LaneDown, MissingInput, Model, NoticeKind, PendingApproval,
     QueuedJob, REFUSED_MAX, RETRY_MS, RefusedScan,
 };
-use crate::numbers::format_total;
-use crate::panel::Panel;
 use crate::texts::localize_with;
 
 pub(super) fn apply(model: &mut Model, update: Update) {
@@ -36,7 +40,7 @@ pub(super) fn apply(model: &mut Model, update: Update) {
         ),
         Update::Reply { request_id, reply } => replies::apply(model, request_id, reply),
         Update::TerminalEvent(event) => match *event {
-            Event::Surrendered { to, .. } => {
+            Event::Sale(SaleEvent::Surrendered { to, .. }) => {
                 let (message, hint) = Refusal::TakenOver { lane: to }.localize(model.language());
                 notify(model, NoticeKind::Refused, &message, hint);
             }
@@ -47,7 +51,7 @@ pub(super) fn apply(model: &mut Model, update: Update) {
 
 /// Shows why a card payment failed. A successful payment appears in the view instead.
 fn handle_card_response(model: &mut Model, event: &Event) {
-    let Event::CardResponded { response, .. } = event else {
+    let Event::Card(CardEvent::CardResponded { response, .. }) = event else {
         return;
     };
     if let CardResponse::Declined { reason } | CardResponse::Unknown { reason } = response {
@@ -204,7 +208,9 @@ fn handle_response(model: &mut Model, ticket: RequestId, answer: CommandResult) 
             model
                 .notice
                 .take_if(|notice| notice.input_seq < sent.input_seq);
-            if let Command::Scan { code, .. } | Command::Sell { code, .. } = &sent.command {
+            if let Command::Item(ItemCommand::Scan { code, .. })
+            | Command::Item(ItemCommand::Sell { code, .. }) = &sent.command
+            {
                 model.refused_scans.retain(|refused| refused.code != *code);
             }
             for event in &done.events {
@@ -231,7 +237,7 @@ fn handle_response(model: &mut Model, ticket: RequestId, answer: CommandResult) 
 
 fn handle_event(model: &mut Model, event: &Event) {
     match event {
-        Event::LineAdded { line, .. } => {
+        Event::Cart(CartEvent::LineAdded { line, .. }) => {
             dismiss_receipt(model);
             model.last_changed_line = Some(line.number);
             model.selected = None;
@@ -239,37 +245,42 @@ fn handle_event(model: &mut Model, event: &Event) {
             model.paying = false;
             play_sound(model, Sound::Sold);
         }
-        Event::QuantityChanged { line, .. } | Event::PriceOverridden { line, .. } => {
+        Event::Cart(CartEvent::QuantityChanged { line, .. })
+        | Event::Cart(CartEvent::PriceOverridden { line, .. }) => {
             model.last_changed_line = Some(*line);
         }
-        Event::LineVoided { line, .. } => {
+        Event::Cart(CartEvent::LineVoided { line, .. }) => {
             model.last_changed_line.take_if(|fresh| *fresh == *line);
         }
-        Event::CartVoided { .. } | Event::Suspended { .. } => {
+        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
             model.paying = false;
             model.refused_scans.clear();
             model.pending_approval = None;
         }
-        Event::TendersCanceled { .. } => model.paying = false,
-        Event::Tendered { .. } => model.tender_page = 0,
-        Event::Completed { receipt, .. } => complete_sale(model, receipt.clone()),
-        Event::Training { event } => handle_event(model, event),
-        Event::TrainingStarted { .. } | Event::TrainingEnded { .. } => {
+        Event::Cart(CartEvent::TendersCanceled { .. }) => model.paying = false,
+        Event::Cart(CartEvent::Tendered { .. }) => model.tender_page = 0,
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => complete_sale(model, receipt.clone()),
+        Event::Training(TrainingEvent::Training { event }) => handle_event(model, event),
+        Event::Training(TrainingEvent::TrainingStarted { .. })
+        | Event::Training(TrainingEvent::TrainingEnded { .. }) => {
             super::close_panels(model);
             model.paying = false;
             model.receipt = None;
         }
-        Event::SignedIn { employee, name, .. } => {
+        Event::Session(SessionEvent::SignedIn { employee, name, .. }) => {
             model.signing_in = None;
             remember_employee(model, &employee.0, name);
         }
-        Event::CustomerSaved {
+        Event::Customer(CustomerEvent::CustomerSaved {
             customer,
             created: true,
             ..
-        } => {
+        }) => {
             let customer = customer.clone();
-            send(model, Command::SetCustomer { customer });
+            send(
+                model,
+                Command::Customer(CustomerCommand::SetCustomer { customer }),
+            );
         }
         // All other events are reflected in the view.
         _ => {}
@@ -281,11 +292,11 @@ fn announce_events(model: &mut Model, done: &CommandOutput) {
     let language = model.language();
     for event in &done.events {
         let event = match event {
-            Event::Training { event } => event,
+            Event::Training(TrainingEvent::Training { event }) => event,
             event => event,
         };
         match event {
-            Event::LineVoided { line, .. } => {
+            Event::Cart(CartEvent::LineVoided { line, .. }) => {
                 let all = model
                     .cart()
                     .map(|cart| cart.lines.as_slice())
@@ -301,19 +312,20 @@ fn announce_events(model: &mut Model, done: &CommandOutput) {
                     "told-removed-hint",
                 );
             }
-            Event::CartVoided { reason, .. } => {
+            Event::Sale(SaleEvent::CartVoided { reason, .. }) => {
                 show_info(model, "told-voided", &[("reason", reason)], "")
             }
-            Event::Suspended { ticket, .. } => {
+            Event::Sale(SaleEvent::Suspended { ticket, .. }) => {
                 show_info(model, "told-held", &[("slip", ticket)], "told-held-hint")
             }
-            Event::TenderVoided { .. } | Event::TendersCanceled { .. } => {
+            Event::Cart(CartEvent::TenderVoided { .. })
+            | Event::Cart(CartEvent::TendersCanceled { .. }) => {
                 if let Some(back) = model.cash_to_return.take() {
                     let back = format_total(back, language);
                     show_info(model, "told-give-back", &[("amount", &back)], "");
                 }
             }
-            Event::CouponAdded { coupon, .. } => {
+            Event::Cart(CartEvent::CouponAdded { coupon, .. }) => {
                 let coupon = coupon.to_string();
                 show_info(
                     model,
@@ -322,17 +334,21 @@ fn announce_events(model: &mut Model, done: &CommandOutput) {
                     "told-coupon-hint",
                 );
             }
-            Event::CustomerSet { name, .. } => announce_customer(model, name),
-            Event::CashMoved { amount, .. } => {
+            Event::Cart(CartEvent::CustomerSet { name, .. }) => announce_customer(model, name),
+            Event::Drawer(DrawerEvent::CashMoved { amount, .. }) => {
                 let amount = format_total(*amount, language);
                 show_info(model, "told-cash-moved", &[("amount", &amount)], "");
             }
-            Event::DrawerCounted { .. } => show_info(model, "told-counted", &[], ""),
-            Event::DrawerOpened { float, .. } => {
+            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => {
+                show_info(model, "told-counted", &[], "")
+            }
+            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
                 let float = format_total(*float, language);
                 show_info(model, "told-float", &[("amount", &float)], "");
             }
-            Event::NoSale { .. } => show_info(model, "told-drawer-open", &[], ""),
+            Event::Drawer(DrawerEvent::NoSale { .. }) => {
+                show_info(model, "told-drawer-open", &[], "")
+            }
             _ => announce_back_office_event(model, event),
         }
     }
@@ -358,14 +374,14 @@ fn announce_customer(model: &mut Model, name: &str) {
 
 fn announce_back_office_event(model: &mut Model, event: &Event) {
     match event {
-        Event::DayClosed {
+        Event::Drawer(DrawerEvent::DayClosed {
             unreplicated_receipts,
             ..
-        }
-        | Event::StoreClosed {
+        })
+        | Event::Drawer(DrawerEvent::StoreClosed {
             unreplicated_receipts,
             ..
-        } => match *unreplicated_receipts {
+        }) => match *unreplicated_receipts {
             0 => show_info(model, "told-day-closed", &[], ""),
             count => show_info(
                 model,
@@ -374,13 +390,15 @@ fn announce_back_office_event(model: &mut Model, event: &Event) {
                 "told-day-unshared-hint",
             ),
         },
-        Event::NoteAdded { .. }
-        | Event::DrawerAssigned { .. }
-        | Event::DayOpened { .. }
-        | Event::ReportedZ { .. }
-        | Event::StockMoved { .. }
-        | Event::CustomersMerged { .. }
-        | Event::CustomerErased { .. } => show_info(model, "told-done", &[], ""),
+        Event::Cart(CartEvent::NoteAdded { .. })
+        | Event::Drawer(DrawerEvent::DrawerAssigned { .. })
+        | Event::Drawer(DrawerEvent::DayOpened { .. })
+        | Event::Drawer(DrawerEvent::ReportedZ { .. })
+        | Event::Stock(StockEvent::StockMoved { .. })
+        | Event::Customer(CustomerEvent::CustomersMerged { .. })
+        | Event::Customer(CustomerEvent::CustomerErased { .. }) => {
+            show_info(model, "told-done", &[], "")
+        }
         _ => {}
     }
 }
@@ -406,42 +424,55 @@ fn handle_refusal(
         return enter::apply_typed_ahead_answer(model);
     }
     match (sent.command, refusal) {
-        (Command::Scan { .. }, Refusal::ReceiptScanned { receipt }) => {
+        (Command::Item(ItemCommand::Scan { .. }), Refusal::ReceiptScanned { receipt }) => {
             await_reply(model, Query::Receipt { receipt });
         }
         // Payment had started but nothing was tendered, so cancel the payment and sell the item.
-        (scan @ (Command::Scan { .. } | Command::Sell { .. }), Refusal::Paying { .. })
-            if !model.has_tenders() =>
-        {
+        (
+            scan @ (Command::Item(ItemCommand::Scan { .. })
+            | Command::Item(ItemCommand::Sell { .. })),
+            Refusal::Paying { .. },
+        ) if !model.has_tenders() => {
             queue_front(model, scan, input_seq);
-            queue_front(model, Command::CancelTender, input_seq);
+            queue_front(
+                model,
+                Command::Tender(TenderCommand::CancelTender),
+                input_seq,
+            );
         }
         (
-            Command::Approved {
+            Command::Session(SessionCommand::Approved {
                 command, reason, ..
-            },
+            }),
             Refusal::WrongPin,
         ) => {
             reopen_approval(model, command, reason);
             play_sound(model, Sound::Refused);
             notify(model, NoticeKind::Refused, message, hint);
         }
-        (Command::Scan { code, quantity }, refusal) if is_matched_name(model, &code, &refusal) => {
+        (Command::Item(ItemCommand::Scan { code, quantity }), refusal)
+            if is_matched_name(model, &code, &refusal) =>
+        {
             let (_, matched_code) = model.name_match.take().unwrap_or_default();
             let code = matched_code;
-            queue_front(model, Command::Scan { code, quantity }, input_seq);
+            queue_front(
+                model,
+                Command::Item(ItemCommand::Scan { code, quantity }),
+                input_seq,
+            );
         }
         // Show the price for this tender first. The payment is taken on the second attempt.
         (
-            Command::TenderCash { .. } | Command::Tender { .. },
+            Command::Tender(TenderCommand::TenderCash { .. })
+            | Command::Tender(TenderCommand::Tender { .. }),
             Refusal::TenderChangesPrice { tender, .. },
         ) => {
             let tender = Some(tender);
-            send(model, Command::Quote { tender });
+            send(model, Command::Pricing(PricingCommand::Quote { tender }));
             let hint = model.localize("told-other-price-hint");
             notify(model, NoticeKind::Refused, message, hint);
         }
-        (Command::SetQuantity { line, quantity, .. }, Refusal::ReasonNeeded) => {
+        (Command::Line(LineCommand::SetQuantity { line, quantity, .. }), Refusal::ReasonNeeded) => {
             open_form(model, FormKind::QuantityReason { line, quantity });
         }
         (
@@ -451,7 +482,7 @@ fn handle_refusal(
             | Refusal::ReservedForOrder { .. },
         ) => {
             let command = match command {
-                Command::Approved { command, .. } => command,
+                Command::Session(SessionCommand::Approved { command, .. }) => command,
                 command => Box::new(command),
             };
             open_form(model, FormKind::AtRisk { command });
@@ -468,7 +499,8 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
         open_form(model, FormKind::ConfirmDate);
     }
     play_sound(model, Sound::Refused);
-    if let Command::Scan { code, .. } | Command::Sell { code, .. } = &command
+    if let Command::Item(ItemCommand::Scan { code, .. })
+    | Command::Item(ItemCommand::Sell { code, .. }) = &command
         && concerns_an_item(&refusal)
     {
         let is_unknown = matches!(refusal, Refusal::UnknownCode { .. });
@@ -476,7 +508,7 @@ fn show_refusal(model: &mut Model, command: Command, refusal: Refusal, message: 
         return record_refused_scan(model, code, why, is_unknown);
     }
     notify(model, NoticeKind::Refused, message, hint);
-    if matches!(command, Command::SignIn { .. }) {
+    if matches!(command, Command::Session(SessionCommand::SignIn { .. })) {
         model.signing_in = None;
         model.outbox.clear();
     }
@@ -559,7 +591,7 @@ fn offer_approval(model: &mut Model, command: Command, refusal: &Refusal) {
         refusal,
         Refusal::NotAllowed { .. } | Refusal::RoleLimit { .. } | Refusal::DiscountLimit { .. }
     );
-    if !needs_other || matches!(command, Command::Approved { .. }) {
+    if !needs_other || matches!(command, Command::Session(SessionCommand::Approved { .. })) {
         return;
     }
     let notice = model.notice.take();
@@ -577,13 +609,13 @@ fn offer_approval(model: &mut Model, command: Command, refusal: &Refusal) {
 
 fn adds_a_line(command: &Command) -> bool {
     match command {
-        Command::Approved { command, .. } => adds_a_line(command),
+        Command::Session(SessionCommand::Approved { command, .. }) => adds_a_line(command),
         _ => matches!(
             command,
-            Command::Scan { .. }
-                | Command::Sell { .. }
-                | Command::Return { .. }
-                | Command::ReturnUnreceipted { .. }
+            Command::Item(ItemCommand::Scan { .. })
+                | Command::Item(ItemCommand::Sell { .. })
+                | Command::Return(ReturnCommand::Return { .. })
+                | Command::Return(ReturnCommand::ReturnUnreceipted { .. })
         ),
     }
 }
@@ -630,14 +662,16 @@ fn prompt_for(
     };
     let is_plain = matches!(missing, MissingInput::Age { .. } | MissingInput::Weight(_));
     let sell = match command {
-        Command::Scan { code, quantity } if !is_plain => Command::Sell {
-            code: code.clone(),
-            quantity: quantity.clone(),
-            price: None,
-            serial: None,
-            chosen: Vec::new(),
-            lot: None,
-        },
+        Command::Item(ItemCommand::Scan { code, quantity }) if !is_plain => {
+            Command::Item(ItemCommand::Sell {
+                code: code.clone(),
+                quantity: quantity.clone(),
+                price: None,
+                serial: None,
+                chosen: Vec::new(),
+                lot: None,
+            })
+        }
         command => command.clone(),
     };
     Some(ItemPrompt {
@@ -669,7 +703,10 @@ fn handle_unavailable(model: &mut Model, sent: InFlightCommand, message: String)
     let InFlightCommand {
         command, input_seq, ..
     } = sent;
-    if matches!(command, Command::Scan { .. } | Command::Sell { .. }) {
+    if matches!(
+        command,
+        Command::Item(ItemCommand::Scan { .. }) | Command::Item(ItemCommand::Sell { .. })
+    ) {
         queue_front(model, command, input_seq);
     } else {
         let hint = model.localize("told-not-done-hint");

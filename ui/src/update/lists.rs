@@ -5,8 +5,8 @@ use api::Query;
 use super::{open_panel, send_query, show_info};
 use crate::commands::{Action, ScreenState, info};
 use crate::entry::{ItemEntry, is_barcode, parse};
-use crate::model::Model;
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, RowAction};
+use crate::state::Model;
 use crate::status::{approval_summary, status_rows};
 
 /// Shorter search text matches too many items to be useful.
@@ -138,9 +138,10 @@ pub(super) fn open_suspended_sales(model: &mut Model) {
 /// Lists the open exceptions. Everyone sees the indicator in the status bar, but only a manager can see the
 /// details.
 pub(super) fn open_exceptions(model: &mut Model) {
-    match model.role() >= Some(info(Action::Exceptions).role) {
-        true => open_list(model, ListKind::Exceptions, Query::Exceptions),
-        false => show_info(model, "told-exceptions", &[], "told-exceptions-hint"),
+    if model.role() >= Some(info(Action::Exceptions).role) {
+        open_list(model, ListKind::Exceptions, Query::Exceptions)
+    } else {
+        show_info(model, "told-exceptions", &[], "told-exceptions-hint")
     }
 }
 

@@ -1,14 +1,14 @@
 //! Takes and voids payments.
 
+use model::{Command, PaymentMethod, PricingCommand, Refusal, Tender, TenderCommand};
 use money::Money;
-use sale::{Command, PaymentMethod, Refusal, Tender};
 
 use super::actions::take_number;
 use super::{close_panels, notify, play_sound, queue, refuse, send, show_info};
 use crate::commands::Action;
 use crate::message::{Sound, VoidTarget};
-use crate::model::{Job, Model, NoticeKind};
 use crate::numbers::format_total;
+use crate::state::{Job, Model, NoticeKind};
 use crate::texts::localize_with;
 
 /// Change above this amount, in dollars or the equivalent, must be confirmed.
@@ -27,7 +27,10 @@ pub(super) fn handle_payment_key(model: &mut Model, action: Action) {
         close_panels(model);
         model.paying = true;
         let with = PaymentMethod::Card { tip: None };
-        return send(model, Command::Tender { with, amount });
+        return send(
+            model,
+            Command::Tender(TenderCommand::Tender { with, amount }),
+        );
     }
     if amount.is_none() && !model.is_paying() {
         close_panels(model);
@@ -70,7 +73,7 @@ pub(super) fn tender_cash(model: &mut Model, amount: Option<String>, confirmed: 
         let tendered = Money::parse(amount, due.currency()).ok()?;
         (!confirmed && !is_plausible_cash(tendered, due)).then_some((tendered, due))
     });
-    let command = Command::TenderCash { amount };
+    let command = Command::Tender(TenderCommand::TenderCash { amount });
     match unlikely {
         None => send(model, command),
         Some((tendered, due)) => {
@@ -104,7 +107,8 @@ fn is_plausible_cash(tendered: Money, due: Money) -> bool {
 
 /// Handles a cash button. Repeated touches before the lane responds tender the cash only once.
 pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
-    let is_cash = |command: &Command| matches!(command, Command::TenderCash { .. });
+    let is_cash =
+        |command: &Command| matches!(command, Command::Tender(TenderCommand::TenderCash { .. }));
     let is_sent = model.in_flight.iter().any(|sent| is_cash(&sent.command));
     let waits = model.outbox.iter().any(|queued| match &queued.job {
         Job::Send(command) => is_cash(command),
@@ -120,18 +124,17 @@ pub(super) fn handle_cash_button(model: &mut Model, amount: Option<String>) {
 /// Goes back to the sale unless it has tenders, which must be voided explicitly.
 pub(super) fn back(model: &mut Model) {
     if model.pending_card_request().is_some() {
-        return send(model, Command::CancelCard);
+        return send(model, Command::Tender(TenderCommand::CancelCard));
     }
-    match model.has_tenders() {
-        true => show_info(model, "told-paid-parts", &[], "told-paid-parts-hint"),
-        false => {
-            model.paying = false;
-            let is_begun = model
-                .cart()
-                .is_some_and(|cart| cart.phase != sale::CartPhase::Selling);
-            if is_begun {
-                send(model, Command::CancelTender);
-            }
+    if model.has_tenders() {
+        show_info(model, "told-paid-parts", &[], "told-paid-parts-hint")
+    } else {
+        model.paying = false;
+        let is_begun = model
+            .cart()
+            .is_some_and(|cart| cart.phase != model::CartPhase::Selling);
+        if is_begun {
+            send(model, Command::Tender(TenderCommand::CancelTender));
         }
     }
 }
@@ -140,8 +143,8 @@ pub(super) fn back(model: &mut Model) {
 pub(super) fn cash_to_return(model: &Model, command: &Command) -> Option<Money> {
     let tenders = &model.cart()?.tenders;
     let voided: Vec<&Tender> = match command {
-        Command::CancelTender => tenders.iter().collect(),
-        Command::VoidTender { number } => {
+        Command::Tender(TenderCommand::CancelTender) => tenders.iter().collect(),
+        Command::Tender(TenderCommand::VoidTender { number }) => {
             let place = usize::try_from(*number).ok()?.checked_sub(1)?;
             tenders.get(place).into_iter().collect()
         }
@@ -158,7 +161,9 @@ pub(super) fn void(model: &mut Model, target: VoidTarget) {
     let is_void = |command: &Command| {
         matches!(
             command,
-            Command::VoidTender { .. } | Command::VoidCoupon { .. } | Command::VoidDiscount { .. }
+            Command::Tender(TenderCommand::VoidTender { .. })
+                | Command::Pricing(PricingCommand::VoidCoupon { .. })
+                | Command::Pricing(PricingCommand::VoidDiscount { .. })
         )
     };
     if model.in_flight.iter().any(|sent| is_void(&sent.command)) {
@@ -168,9 +173,11 @@ pub(super) fn void(model: &mut Model, target: VoidTarget) {
     send(
         model,
         match target {
-            VoidTarget::Tender(number) => Command::VoidTender { number },
-            VoidTarget::Coupon(number) => Command::VoidCoupon { number },
-            VoidTarget::Discount(number) => Command::VoidDiscount { number },
+            VoidTarget::Tender(number) => Command::Tender(TenderCommand::VoidTender { number }),
+            VoidTarget::Coupon(number) => Command::Pricing(PricingCommand::VoidCoupon { number }),
+            VoidTarget::Discount(number) => {
+                Command::Pricing(PricingCommand::VoidDiscount { number })
+            }
         },
     );
 }

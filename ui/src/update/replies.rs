@@ -7,13 +7,13 @@ use api::{
     SuspendedSaleSummary,
 };
 use catalog::CustomerField;
-use sale::{Command, PriceCheck, PromotionVerdict};
+use model::{Command, ItemCommand, PriceCheck, PromotionVerdict};
 
 use super::{enter, first_run, lists, notify, open_panel, play_sound, send, show_info};
 use crate::message::Sound;
-use crate::model::{Model, NoticeKind, SEARCH_RESULTS_MAX};
 use crate::numbers::{format_amount, format_total};
 use crate::panel::{ListKind, ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use crate::state::{Model, NoticeKind, SEARCH_RESULTS_MAX};
 use crate::texts::localize_with;
 
 /// One whole unit, in thousandths.
@@ -129,7 +129,7 @@ fn handle_outcome(model: &mut Model, ticket: RequestId, reply: QueryReply) {
 fn sell_added_item(model: &mut Model) {
     if let Some(code) = model.new_item_code.take() {
         let quantity = None;
-        send(model, Command::Scan { code, quantity });
+        send(model, Command::Item(ItemCommand::Scan { code, quantity }));
     }
 }
 
@@ -263,8 +263,8 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
     let items = found.lines.to_string();
     let lines = localize_with(model.language(), "lines", &[("count", &items)]);
     let kind = match found.kind {
-        Some(sale::DocumentKind::Quote) => Some(model.localize("do-keep-quote")),
-        Some(sale::DocumentKind::Order) => Some(model.localize("do-keep-order")),
+        Some(model::DocumentKind::Quote) => Some(model.localize("do-keep-quote")),
+        Some(model::DocumentKind::Order) => Some(model.localize("do-keep-order")),
         None => found.open_at.as_ref().map(|at| {
             model.localize(if at.is_reachable {
                 "sale-at-work"

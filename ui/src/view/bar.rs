@@ -147,44 +147,43 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, text_color: Color32) {
         .is_training()
         .then(|| c.localize("in-training").to_owned());
     let headline = training.unwrap_or(state.headline);
-    let detail = match state.detail.is_empty() {
-        true => printer
+    let detail = if state.detail.is_empty() {
+        printer
             .or_else(|| view.status.warnings.first().cloned())
-            .unwrap_or_default(),
-        false => state.detail,
+            .unwrap_or_default()
+    } else {
+        state.detail
     };
     let dot = match state.level {
         StatusLevel::Good => c.palette.money,
         StatusLevel::Notice => c.palette.newest_bar,
         StatusLevel::Offline | StatusLevel::Stopped => text_color,
     };
-    let middle = match detail.is_empty() {
-        true => rect.center().y,
-        false => rect.top() + 14.0,
+    let middle = if detail.is_empty() {
+        rect.center().y
+    } else {
+        rect.top() + 14.0
     };
     let center = pos2(rect.left() + 6.0, middle);
     c.ui.painter().circle_filled(center, 5.0, dot);
     let text_rect = rect.with_min_x(rect.left() + 18.0);
-    match detail.is_empty() {
-        true => {
-            c.text_left(
-                text_rect,
-                &headline,
-                theme::strong(theme::SIZE_SMALL),
-                text_color,
-            );
-        }
-        false => {
-            let above = text_rect.with_max_y(text_rect.center().y + 2.0);
-            c.text_left(
-                above,
-                &headline,
-                theme::strong(theme::SIZE_SMALL),
-                text_color,
-            );
-            let below = text_rect.with_min_y(text_rect.center().y + 2.0);
-            c.text_left(below, &detail, theme::text(13.0), text_color);
-        }
+    if detail.is_empty() {
+        c.text_left(
+            text_rect,
+            &headline,
+            theme::strong(theme::SIZE_SMALL),
+            text_color,
+        );
+    } else {
+        let above = text_rect.with_max_y(text_rect.center().y + 2.0);
+        c.text_left(
+            above,
+            &headline,
+            theme::strong(theme::SIZE_SMALL),
+            text_color,
+        );
+        let below = text_rect.with_min_y(text_rect.center().y + 2.0);
+        c.text_left(below, &detail, theme::text(13.0), text_color);
     }
 }
 

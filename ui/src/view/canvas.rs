@@ -17,8 +17,8 @@ use money::Money;
 use crate::commands::{Action, info};
 use crate::images::{image_for, initials};
 use crate::message::Message;
-use crate::model::Model;
 use crate::numbers::{format_amount, format_total};
+use crate::state::Model;
 use crate::texts::{localize, localize_with};
 use crate::theme::{self, Palette, palette};
 
@@ -260,9 +260,10 @@ impl<'a> Canvas<'a> {
             .scope_id()
             .with(("pulled", rect.min.x.to_bits(), rect.min.y.to_bits()));
         let response = self.ui.interact(rect, id, Sense::DRAG);
-        let wheel = match response.hovered() {
-            true => self.ui.input(|input| input.smooth_scroll_delta().y),
-            false => 0.0,
+        let wheel = if response.hovered() {
+            self.ui.input(|input| input.smooth_scroll_delta().y)
+        } else {
+            0.0
         };
         response.drag_delta().y + wheel
     }
@@ -399,9 +400,10 @@ impl<'a> Canvas<'a> {
         let font = theme::strong(theme::SIZE_KEY);
         let galley = self.galley(Align2::LEFT_TOP, name, &font, color, 80.0, 1);
         let size = galley.size() + vec2(10.0, 3.0);
-        let top = match rect.height() < COMPACT_BUTTON_HEIGHT {
-            true => rect.center().y - size.y / 2.0,
-            false => rect.top() + 6.0,
+        let top = if rect.height() < COMPACT_BUTTON_HEIGHT {
+            rect.center().y - size.y / 2.0
+        } else {
+            rect.top() + 6.0
         };
         let min = pos2(rect.right() - size.x - 7.0, top);
         let frame = Rect::from_min_size(min, size);

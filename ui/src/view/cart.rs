@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use catalog::Tier;
 use egui::accesskit::Live;
 use egui::{Align2, Rect, Stroke, UiBuilder, pos2, vec2};
+use model::{DiscountValue, Hint, Line, LineTotal, Shortfall, Totals};
 use money::{Money, Quantity, Unit};
-use sale::{DiscountValue, Hint, Line, LineTotal, Shortfall, Totals};
 
 use super::canvas::{Button, Canvas};
 use super::layout::{ScreenLayout, grid, split_right};
@@ -361,9 +361,10 @@ fn line_row(
     if about.is_empty() {
         about = each.unwrap_or_default();
     }
-    let name_at = match about.is_empty() {
-        true => words,
-        false => words.with_max_y(words.top() + words.height() * 0.58),
+    let name_at = if about.is_empty() {
+        words
+    } else {
+        words.with_max_y(words.top() + words.height() * 0.58)
     };
     let mut name = name_at;
     if let Some(badge) = badge {

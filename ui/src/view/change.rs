@@ -1,8 +1,8 @@
 //! The screen shown after payment. The change due is its most prominent element.
 
 use egui::{Align2, Rect, pos2, vec2};
+use model::Receipt;
 use money::Money;
-use sale::Receipt;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::keys::{current_notice, entry, without_zero_cents};

@@ -3,15 +3,15 @@
 use std::cell::RefCell;
 
 use egui::{Align2, Color32, Rect, Ui, pos2, vec2};
+use model::{Line, Receipt};
 use money::Money;
 use qrcodegen::{QrCode, QrCodeEcc};
-use sale::{Line, Receipt};
 
 use super::canvas::Canvas;
 use super::cart::hint_text;
 use super::layout::split_bottom;
-use crate::model::Model;
 use crate::numbers::cash_returned;
+use crate::state::Model;
 use crate::theme;
 
 const LINES: usize = 4;
@@ -128,14 +128,15 @@ fn qr_text(model: &Model, receipt: &Receipt, link: &str) -> String {
     let text: String = rows
         .map(|row| Vec::from_iter(row.split_whitespace()).join(" ") + "\n")
         .collect();
-    match text.len() <= QR_BYTES_MAX {
-        true => text,
-        false => format!(
+    if text.len() <= QR_BYTES_MAX {
+        text
+    } else {
+        format!(
             "{}\n{}\n{}",
             receipt.barcode(),
             receipt.day,
             receipt.totals.total
-        ),
+        )
     }
 }
 

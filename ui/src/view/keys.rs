@@ -11,9 +11,9 @@ use super::{keypad, panel, tender};
 use crate::commands::{Action, ScreenState};
 use crate::form::FieldKind;
 use crate::message::Message;
-use crate::model::{MissingInput, Notice, NoticeKind};
 use crate::numbers::suggested_cash;
 use crate::panel::Panel;
+use crate::state::{MissingInput, Notice, NoticeKind};
 use crate::theme;
 
 /// The actions that have a dedicated button on screen.
@@ -105,9 +105,10 @@ fn is_secret(c: &Canvas<'_>) -> bool {
 /// Draws the input line. It shows the typed text or else the latest notice, so that the cashier has only one
 /// place to watch.
 pub fn entry(c: &mut Canvas<'_>, rect: Rect) {
-    let typed = match is_secret(c) {
-        true => "•".repeat(c.model.entry.text().chars().count()),
-        false => c.model.entry.text().to_owned(),
+    let typed = if is_secret(c) {
+        "•".repeat(c.model.entry.text().chars().count())
+    } else {
+        c.model.entry.text().to_owned()
     };
     let hint = hint(c);
     let id = c.ui.scope_id().with("entry");

@@ -47,15 +47,12 @@ impl ScreenLayout {
             under.min + vec2(SPACE_M, SPACE_S),
             under.max - vec2(SPACE_M, SPACE_M),
         );
-        let (cart, side) = match body.width() > body.height() {
-            true => {
-                let at = (body.left() + body.width() * CART_FRACTION).round();
-                (body.with_max_x(at), body.with_min_x(at + SPACE_M))
-            }
-            false => {
-                let at = (body.top() + body.height() * CART_FRACTION_PORTRAIT).round();
-                (body.with_max_y(at), body.with_min_y(at + SPACE_M))
-            }
+        let (cart, side) = if body.width() > body.height() {
+            let at = (body.left() + body.width() * CART_FRACTION).round();
+            (body.with_max_x(at), body.with_min_x(at + SPACE_M))
+        } else {
+            let at = (body.top() + body.height() * CART_FRACTION_PORTRAIT).round();
+            (body.with_max_y(at), body.with_min_y(at + SPACE_M))
         };
         let customer = Rect::from_min_size(
             cart.min + vec2(SPACE_S, SPACE_S),

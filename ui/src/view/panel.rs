@@ -11,8 +11,8 @@ use crate::commands::{Action, COMMANDS, CommandInfo, Menu};
 use crate::fit::CARD_MM;
 use crate::form::{Choice, FieldKind, Form, FormKind, RETURN_REASONS};
 use crate::message::Message;
-use crate::model::{ItemPrompt, MissingInput};
 use crate::panel::{ListPanel, ListRow, Panel, ReturnSelection, RowAction};
+use crate::state::{ItemPrompt, MissingInput};
 use crate::theme;
 
 const TITLE_HEIGHT: f32 = 44.0;
@@ -295,9 +295,10 @@ fn show_form(c: &mut Canvas<'_>, rect: Rect, form: &Form) {
         return;
     };
     let (above, below) = split_top(body, 30.0);
-    let words = match field.optional {
-        true => format!("{} {}", field.label, c.localize("optional")),
-        false => field.label.clone(),
+    let words = if field.optional {
+        format!("{} {}", field.label, c.localize("optional"))
+    } else {
+        field.label.clone()
     };
     c.text_left(
         above,
@@ -532,19 +533,20 @@ fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection, place
     if clicked {
         c.out.push(Message::Pick(place));
     }
-    match back > 0 {
-        true => c.framed(
+    if back > 0 {
+        c.framed(
             rect,
             c.palette.accent_bg,
             c.palette.accent,
             theme::FOCUS_WIDTH,
-        ),
-        false => c.framed(
+        )
+    } else {
+        c.framed(
             rect,
             c.palette.surface,
             c.palette.border,
             c.palette.border_width,
-        ),
+        )
     }
     let color = match left.returnable_milli {
         0 => c.palette.text_muted,
@@ -585,13 +587,16 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
     // Show amounts only if there are several tenders. A single amount would be mistaken for the refund.
     let has_several = tenders.clone().count() > 1;
     let tenders: Vec<String> = tenders
-        .map(|tender| match has_several {
-            true => format!(
-                "{} ≤ {}",
-                tender_name(c, &tender.refund_kind),
-                c.format_total(tender.refundable)
-            ),
-            false => tender_name(c, &tender.refund_kind).to_owned(),
+        .map(|tender| {
+            if has_several {
+                format!(
+                    "{} ≤ {}",
+                    tender_name(c, &tender.refund_kind),
+                    c.format_total(tender.refundable)
+                )
+            } else {
+                tender_name(c, &tender.refund_kind).to_owned()
+            }
         })
         .collect();
     let words = c.localize_with("money-goes", &[("ways", &tenders.join(", "))]);
@@ -605,7 +610,7 @@ fn show_refund_tenders(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
 
 /// Returns the localized name of a tender type.
 pub fn tender_name(c: &Canvas<'_>, kind: &str) -> &'static str {
-    sale::tender_name(kind, c.model.language()).unwrap_or_default()
+    model::tender_name(kind, c.model.language()).unwrap_or_default()
 }
 
 /// Draws scrollable text, laid out as it is printed.

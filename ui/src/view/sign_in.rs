@@ -38,9 +38,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         pos2(pad.left() - theme::SPACE_XL, middle.bottom()),
     );
     for (place, (number, name)) in grid(names.with_min_y(below.top()), 1, 6).zip(&people) {
-        let kind = match c.model.signing_in.as_ref() == Some(number) {
-            true => ButtonKind::Selected,
-            false => ButtonKind::Plain,
+        let kind = if c.model.signing_in.as_ref() == Some(number) {
+            ButtonKind::Selected
+        } else {
+            ButtonKind::Plain
         };
         if c.button(place, &Button::new(name).size(theme::SIZE_NAME).kind(kind)) {
             c.out.push(Message::SignInAs(number.clone()));

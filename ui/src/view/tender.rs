@@ -2,7 +2,7 @@
 
 use egui::{Align2, Rect, pos2, vec2};
 use lucide_icons::Icon;
-use sale::Tender;
+use model::Tender;
 
 use super::canvas::{Button, ButtonKind, Canvas};
 use super::cart::void_button;
@@ -73,9 +73,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
 /// Draws a tender with a × button that voids it.
 fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
     let is_card = matches!(tender, Tender::Card { .. });
-    let (fill, text_color) = match is_card {
-        true => (c.palette.accent_bg, c.palette.accent_text),
-        false => (c.palette.money_bg, c.palette.money),
+    let (fill, text_color) = if is_card {
+        (c.palette.accent_bg, c.palette.accent_text)
+    } else {
+        (c.palette.money_bg, c.palette.money)
     };
     c.fill(rect, theme::RADIUS, fill);
     let (inner, cross) = split_right(rect.with_min_x(rect.left() + theme::SPACE_S), 48.0);
@@ -97,9 +98,10 @@ fn show_tender(c: &mut Canvas<'_>, rect: Rect, number: u32, tender: &Tender) {
         }
         _ => String::new(),
     };
-    let line = match detail.is_empty() {
-        true => inner,
-        false => inner.with_max_y(inner.center().y + 3.0),
+    let line = if detail.is_empty() {
+        inner
+    } else {
+        inner.with_max_y(inner.center().y + 3.0)
     };
     let amount = c.format_amount(tender.amount());
     let at = c.text_right(line, &amount, theme::strong(theme::SIZE_NAME), text_color);

@@ -5,12 +5,12 @@
 //! responses, `@release` delivers them, and `@cut` partitions the lane from the quorum.
 
 use expect_test::Expect;
-use sale::Command;
+use model::{Command, ItemCommand};
 use ui::commands::{Action, COMMANDS, Menu, info};
 use ui::keys::{KeyInput, message};
 use ui::message::{Effect, Message, Sound};
-use ui::model::Model;
 use ui::panel::Panel;
+use ui::state::Model;
 use ui::update::update;
 
 use crate::support;
@@ -245,7 +245,7 @@ impl TestCheckout {
 pub fn sold_codes(handle: &support::Handle) -> Vec<String> {
     let state = handle.0.borrow();
     let codes = state.executed.iter().filter_map(|command| match command {
-        Command::Scan { code, .. } => Some(code.clone()),
+        Command::Item(ItemCommand::Scan { code, .. }) => Some(code.clone()),
         _ => None,
     });
     codes.collect()

@@ -4,7 +4,7 @@ use api::{LaneProblem, Mode, QueryReply, Update};
 use ui::commands::Action;
 use ui::entry::EntryText;
 use ui::message::{Message, Sound};
-use ui::model::{ItemPrompt, Model, NoticeKind, OUTBOX_MAX};
+use ui::state::{ItemPrompt, Model, NoticeKind, OUTBOX_MAX};
 use ui::update::update;
 
 use crate::harness::{TestCheckout, sold_codes};
@@ -30,7 +30,7 @@ fn debug_output_never_contains_a_pin() {
 
 #[test]
 fn a_badge_signs_in_unlocks_and_approves() {
-    let [cashier, supervisor, stranger] = [101, 201, 999].map(|number| sale::Pin::badge(number).0);
+    let [cashier, supervisor, stranger] = [101, 201, 999].map(|number| model::Pin::badge(number).0);
     let mut checkout = TestCheckout::new();
     checkout.run(&format!(
         "{cashier} <Enter> {{10001}} <Enter> !Lock {stranger} <Enter>"

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use api::Query;
-use sale::Command;
+use model::Command;
 use ui::commands::COMMANDS;
 
 use crate::harness::TestCheckout;

@@ -8,13 +8,13 @@ use catalog::Language;
 use egui::{Event, Rect, vec2};
 use egui_kittest::kittest::NodeT;
 use egui_kittest::{Harness, Node};
-use sale::{Command, LocalTime};
+use model::{Command, ItemCommand, LocalTime};
 use ui::checkout::Checkout;
 use ui::commands::Action;
 use ui::fit::zoom;
 use ui::message::Message;
-use ui::model::{Appearance, ColorScheme};
 use ui::sound::Speaker;
+use ui::state::{Appearance, ColorScheme};
 use ui::texts::TEXTS;
 use ui::theme;
 
@@ -306,7 +306,7 @@ fn a_burst_inside_one_frame_keeps_its_order() {
     window.screen.run();
     let state = window.handle.0.borrow();
     let sold = state.executed.iter().filter_map(|command| match command {
-        Command::Scan { code, .. } => Some(code.clone()),
+        Command::Item(ItemCommand::Scan { code, .. }) => Some(code.clone()),
         _ => None,
     });
     assert_eq!(sold.collect::<Vec<_>>(), items.map(support::barcode));

@@ -9,10 +9,13 @@ use std::io::Write;
 
 use catalog::{CustomerId, EmployeeId};
 use ledger::Seq;
+use model::{
+    CashMovement, DrawerEvent, Event, FiscalEvent, Line, LineTotal, LocalTime, Receipt, SaleEvent,
+    SessionEvent, TaxTotal, Tender, Totals,
+};
 use money::{Money, Unit};
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event as Xml};
-use sale::{CashMovement, Event, Line, LineTotal, LocalTime, Receipt, TaxTotal, Tender, Totals};
 
 use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit, tender_of_pile};
 
@@ -69,13 +72,14 @@ impl<W: Write> PosLog<W> {
             return Ok(false);
         };
         match event {
-            Event::Completed { receipt, .. } => {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.receipt(place, receipt)?;
                 return Ok(true);
             }
             // The standard has no element for receipt signatures.
-            Event::Signing { .. } => return Ok(false),
-            Event::Suspended { .. } | Event::CartVoided { .. } => {
+            Event::Fiscal(FiscalEvent::Signing { .. }) => return Ok(false),
+            Event::Sale(SaleEvent::Suspended { .. })
+            | Event::Sale(SaleEvent::CartVoided { .. }) => {
                 let unpaid = register_event.unpaid();
                 let written = unpaid.map(|unpaid| self.unpaid(place, &unpaid, at, by));
                 return written.transpose().map(|written| written.is_some());
@@ -87,12 +91,12 @@ impl<W: Write> PosLog<W> {
         if let Some(by) = by {
             self.text("OperatorID", &[], &by.to_string())?;
         }
-        if let Event::CashMoved { amount, .. }
-        | Event::TenderDropped { amount, .. }
-        | Event::DrawerOpened { float: amount, .. }
-        | Event::DrawerCounted {
+        if let Event::Drawer(DrawerEvent::CashMoved { amount, .. })
+        | Event::Drawer(DrawerEvent::TenderDropped { amount, .. })
+        | Event::Drawer(DrawerEvent::DrawerOpened { float: amount, .. })
+        | Event::Drawer(DrawerEvent::DrawerCounted {
             counted: amount, ..
-        } = event
+        }) = event
         {
             self.text("CurrencyCode", &[], amount.currency().code())?;
         }
@@ -109,30 +113,34 @@ impl<W: Write> PosLog<W> {
         at: LocalTime,
     ) -> std::io::Result<()> {
         match register_event.event {
-            Event::SignedIn { .. } => self.session("OperatorSignOn", at)?,
-            Event::SignedOut { .. } => self.session("OperatorSignOff", at)?,
-            Event::NoSale { reason, .. } => {
+            Event::Session(SessionEvent::SignedIn { .. }) => self.session("OperatorSignOn", at)?,
+            Event::Session(SessionEvent::SignedOut { .. }) => {
+                self.session("OperatorSignOff", at)?
+            }
+            Event::Drawer(DrawerEvent::NoSale { reason, .. }) => {
                 self.open("ControlTransaction", &[])?;
                 self.text("ReasonCode", &[], reason)?;
                 self.text("NoSale", &[], &at.iso())?;
                 self.close("ControlTransaction")?;
             }
-            Event::CashMoved {
+            Event::Drawer(DrawerEvent::CashMoved {
                 movement,
                 amount,
                 reason,
                 ..
-            } => self.cash(*movement, *amount, reason)?,
-            Event::DrawerOpened { float, .. } => self.in_tender_control(|log| {
-                log.open("TenderLoan", &[("TenderType", "Cash")])?;
-                log.open("Totals", &[])?;
-                log.amount("Amount", *float)?;
-                log.close("Totals")?;
-                log.close("TenderLoan")
-            })?,
-            Event::TenderDropped {
+            }) => self.cash(*movement, *amount, reason)?,
+            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
+                self.in_tender_control(|log| {
+                    log.open("TenderLoan", &[("TenderType", "Cash")])?;
+                    log.open("Totals", &[])?;
+                    log.amount("Amount", *float)?;
+                    log.close("Totals")?;
+                    log.close("TenderLoan")
+                })?
+            }
+            Event::Drawer(DrawerEvent::TenderDropped {
                 kind: of, amount, ..
-            } => {
+            }) => {
                 let kind = tender_type(tender_of_pile(of));
                 self.in_tender_control(|log| {
                     log.open("TenderPickup", &[("TenderType", kind)])?;
@@ -142,7 +150,7 @@ impl<W: Write> PosLog<W> {
                     log.close("TenderPickup")
                 })?;
             }
-            Event::DrawerCounted { .. } => self.in_tender_control(|log| {
+            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.in_tender_control(|log| {
                 log.open("TillSettle", &[])?;
                 for counted in register_event.tender_counts() {
                     log.count(&counted)?;

@@ -12,8 +12,11 @@
 use std::io::Write;
 
 use catalog::CustomerId;
+use model::{
+    DrawerEvent, Event, FiscalEvent, Line, LineTotal, Receipt, SaleEvent, SignatureLink,
+    SigningEvent,
+};
 use money::{Currency, Money};
-use sale::{Event, Line, LineTotal, Receipt, SignatureLink, SigningEvent};
 
 use super::{RegisterEvent, TenderCount, UnpaidSale, quantity_without_unit};
 
@@ -68,12 +71,14 @@ impl<W: Write> CsvTable<W> {
     /// Writes the rows for an event, and returns whether the event is one that the CSV includes.
     pub fn event(&mut self, register_event: &RegisterEvent<'_>) -> csv::Result<bool> {
         match register_event.event {
-            Event::Completed { receipt, .. } => self.receipt(register_event, receipt)?,
-            Event::DrawerCounted { .. } => self.count(register_event)?,
-            Event::Signing {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.receipt(register_event, receipt)?
+            }
+            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.count(register_event)?,
+            Event::Fiscal(FiscalEvent::Signing {
                 event: SigningEvent::Signed { link },
                 ..
-            } => return self.signature(register_event, link),
+            }) => return self.signature(register_event, link),
             _ => match register_event.unpaid() {
                 Some(unpaid) => self.unpaid(register_event, &unpaid)?,
                 None => return Ok(false),
@@ -100,9 +105,10 @@ impl<W: Write> CsvTable<W> {
         for tender in &receipt.tenders {
             rows.amount_row("tender", tender.kind(), tender.amount())?;
         }
-        match receipt.change.is_zero() {
-            true => Ok(()),
-            false => rows.amount_row("change", "cash", -receipt.change),
+        if receipt.change.is_zero() {
+            Ok(())
+        } else {
+            rows.amount_row("change", "cash", -receipt.change)
         }
     }
 
@@ -240,9 +246,10 @@ fn escape_formula(cell: &str) -> String {
     let is_formula = cell.starts_with(['=', '+', '-', '@', '\t', '\r', '＝', '＋', '－', '＠']);
     let digits = cell.strip_prefix('-').unwrap_or(cell);
     let is_number = digits.chars().all(|c| c.is_ascii_digit() || c == '.');
-    match is_formula && !is_number {
-        true => format!("'{cell}"),
-        false => cell.to_owned(),
+    if is_formula && !is_number {
+        format!("'{cell}")
+    } else {
+        cell.to_owned()
     }
 }
 

@@ -4,31 +4,34 @@ use std::path::PathBuf;
 use std::process::Command;
 
 use expect_test::expect_file;
-use money::{Currency, Money, Rounding};
-use sale::{
-    CashMovement, Event, Line, LineTotal, LocalTime, OverrideReason, PostVoid, PromotionTotal,
-    Receipt, Register, Tender, evolve,
+use model::{
+    CartEvent, CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, OverrideReason,
+    PostVoid, PromotionTotal, Receipt, Register, SaleEvent, Tender,
 };
+use money::{Currency, Money, Rounding};
+use sale::evolve;
 
 use super::{CsvTable, PosLog, RegisterEvent, Workstation};
 use crate::golden;
 
 fn events() -> Vec<Event> {
     let events = golden::events().map(|(_, event)| event);
-    let moved = |movement| Event::CashMoved {
-        movement,
-        amount: Money::from_minor(5_000, Currency::USD),
-        reason: "stamps".to_owned(),
-        by: "102".into(),
-        at: LocalTime {
-            unix_ms: 1_795_773_600_000,
-            offset_minutes: 330,
-        },
+    let moved = |movement| {
+        Event::Drawer(DrawerEvent::CashMoved {
+            movement,
+            amount: Money::from_minor(5_000, Currency::USD),
+            reason: "stamps".to_owned(),
+            by: "102".into(),
+            at: LocalTime {
+                unix_ms: 1_795_773_600_000,
+                offset_minutes: 330,
+            },
+        })
     };
     let moved = [CashMovement::PayIn, CashMovement::PayOut].map(moved);
     let mut events: Vec<Event> = events.map(with_totals).chain(moved).collect();
     let mut receipts = events.iter_mut().filter_map(|event| match event {
-        Event::Completed { receipt, .. } => Some(receipt),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt),
         _ => None,
     });
     add_rare_details(receipts.next().expect("there are receipts"));
@@ -50,9 +53,9 @@ fn events() -> Vec<Event> {
 /// Returns the events of a sale that is started and then voided.
 fn voided_sale(events: &[Event]) -> impl Iterator<Item = Event> {
     let is_part: [fn(&Event) -> bool; 3] = [
-        |event| matches!(event, Event::CartOpened { .. }),
-        |event| matches!(event, Event::LineAdded { .. }),
-        |event| matches!(event, Event::CartVoided { .. }),
+        |event| matches!(event, Event::Sale(SaleEvent::CartOpened { .. })),
+        |event| matches!(event, Event::Cart(CartEvent::LineAdded { .. })),
+        |event| matches!(event, Event::Sale(SaleEvent::CartVoided { .. })),
     ];
     let part = |is_it: fn(&Event) -> bool| events.iter().find(|event| is_it(event)).cloned();
     is_part.map(part).into_iter().flatten()
@@ -61,7 +64,7 @@ fn voided_sale(events: &[Event]) -> impl Iterator<Item = Event> {
 /// Returns a receipt that has only returned items and a cash refund.
 fn refund_receipt(events: &[Event]) -> Event {
     let mut receipts = events.iter().filter_map(|event| match event {
-        Event::Completed { cart, receipt } => Some((*cart, receipt.clone())),
+        Event::Sale(SaleEvent::Completed { cart, receipt }) => Some((*cart, receipt.clone())),
         _ => None,
     });
     let (cart, mut receipt) = receipts.next_back().expect("there are receipts");
@@ -69,7 +72,7 @@ fn refund_receipt(events: &[Event]) -> Event {
     let amount = Money::from_minor(-400, Currency::USD);
     receipt.tenders = vec![Tender::Cash { amount }];
     receipt.detail.voids = None;
-    Event::Completed { cart, receipt }
+    Event::Sale(SaleEvent::Completed { cart, receipt })
 }
 
 /// Turns a receipt into a post-void of another receipt.
@@ -88,7 +91,7 @@ fn void(receipt: &mut Receipt) {
 
 /// Fills in the line totals that the example receipt omits.
 fn with_totals(mut event: Event) -> Event {
-    if let Event::Completed { receipt, .. } = &mut event {
+    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = &mut event {
         let known = std::mem::take(&mut receipt.totals.lines);
         let total = |line: &Line| {
             let found = known.iter().find(|total| total.line == line.number);

@@ -81,14 +81,15 @@ fn report_disagreement(
         return;
     };
     let is_newest = |hashes: &BTreeMap<u64, StateHash>| hashes.keys().next_back() == Some(&index);
-    let detail = match is_newest(&left.hashes) && is_newest(&right.hashes) {
-        false => String::new(),
-        true => match differing_tables(*left_tables, *right_tables) {
+    let detail = if is_newest(&left.hashes) && is_newest(&right.hashes) {
+        match differing_tables(*left_tables, *right_tables) {
             Ok(tables) => format!(" {}.", describe_tables(&tables)),
             Err(TableError { reason, .. }) => {
                 format!(" The differences could not be read ({reason}).")
             }
-        },
+        }
+    } else {
+        String::new()
     };
     let message = format!(
         "At log index {index} the state differs from {}.{detail} One of them is wrong. \

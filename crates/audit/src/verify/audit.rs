@@ -196,8 +196,9 @@ impl Audit {
 
 /// Formats a range of entries for the start of a sentence.
 pub fn format_entry_range(from: Seq, to: Seq) -> String {
-    match from == to {
-        true => format!("Entry {from}"),
-        false => format!("Entries {from} to {to}"),
+    if from == to {
+        format!("Entry {from}")
+    } else {
+        format!("Entries {from} to {to}")
     }
 }

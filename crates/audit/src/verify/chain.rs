@@ -77,15 +77,16 @@ impl Chain {
     }
 
     fn check(&self, entry: &Entry) -> Result<(), EntryError> {
-        let hash = match self.linked {
-            true => self.head.hash,
-            false => match entry.body() {
+        let hash = if self.linked {
+            self.head.hash
+        } else {
+            match entry.body() {
                 Ok(body) => body.prev,
                 // The link cannot be decoded without the rest of the entry. The next entry's link verifies
                 // this one.
                 Err(EntryError::UnsupportedVersion { .. }) => return Ok(()),
                 Err(error) => return Err(error),
-            },
+            }
         };
         let before = Head {
             next_seq: entry.seq,

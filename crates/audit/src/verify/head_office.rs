@@ -56,16 +56,17 @@ impl HeadOffice {
         token_file: Option<&Path>,
         lanes: &[PathBuf],
     ) -> anyhow::Result<HeadOffice> {
-        let source = match location.starts_with("http://") || location.starts_with("https://") {
-            true => Source::Address(Address {
+        let source = if location.starts_with("http://") || location.starts_with("https://") {
+            Source::Address(Address {
                 runtime: Runtime::new().context("cannot start the async runtime")?,
                 http: reqwest::Client::builder()
                     .timeout(REQUEST_TIMEOUT)
                     .build()?,
                 url: location.trim_end_matches('/').to_owned(),
                 token: token(token_file, lanes)?,
-            }),
-            false => Source::Dir(PathBuf::from(location)),
+            })
+        } else {
+            Source::Dir(PathBuf::from(location))
         };
         Ok(HeadOffice {
             name: format!("head office ({location})"),

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use devices::is_valid_signature;
 use ledger::{Entry, Fact, text_to_sign};
-use sale::{Event, SignatureLink, SigningEvent};
+use model::{Event, FiscalEvent, SignatureLink, SigningEvent};
 
 /// Verifies one lane's signatures, starting from the first entry of its journal.
 #[derive(Default)]
@@ -26,7 +26,7 @@ impl SignatureAudit {
             return None;
         };
         let mut problem = None;
-        if let Event::Signing { event: what, .. } = &event {
+        if let Event::Fiscal(FiscalEvent::Signing { event: what, .. }) = &event {
             match what {
                 SigningEvent::Started { key, .. } => self.key = Some(key.clone()),
                 SigningEvent::Ended => self.key = None,

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
 use ledger::{DayTotal, Entry, EntryError, Fact, LaneId};
+use model::{BusinessDay, Event, Receipt, SaleEvent};
 use money::Money;
-use sale::{BusinessDay, Event, Receipt};
 
 /// Totals by business day and lane.
 pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
@@ -13,7 +13,7 @@ pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayTotal>;
 /// Returns the receipt in an entry, if the entry completes a sale.
 pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
     Ok(match event(entry)? {
-        Some(Event::Completed { receipt, .. }) => Some(receipt),
+        Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(receipt),
         _ => None,
     })
 }
@@ -64,13 +64,14 @@ impl EntryTally {
             }
         };
         self.move_stock(&event);
-        let Event::Completed { receipt, .. } = event else {
+        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return TallyEffect::NoSale;
         };
         self.add(entry.lane, &receipt);
-        match self.receipts.insert(receipt.id.clone()) {
-            true => TallyEffect::Sale,
-            false => TallyEffect::Duplicate(receipt.id),
+        if self.receipts.insert(receipt.id.clone()) {
+            TallyEffect::Sale
+        } else {
+            TallyEffect::Duplicate(receipt.id)
         }
     }
 

@@ -224,17 +224,15 @@ impl HeadOfficeCheck<'_> {
                 self.audit.lane_name(quarantined.lane),
                 quarantined.reason
             );
-            match quarantined.stored {
-                true => self
-                    .audit
+            if quarantined.stored {
+                self.audit
                     .findings
-                    .note(format!("{}: {description}", self.hq.name())),
-                false => {
-                    let message = format!(
-                        "{description} It is kept at head office and is not included in any total."
-                    );
-                    self.problem(AuditCheck::HeadOffice, message);
-                }
+                    .note(format!("{}: {description}", self.hq.name()))
+            } else {
+                let message = format!(
+                    "{description} It is kept at head office and is not included in any total."
+                );
+                self.problem(AuditCheck::HeadOffice, message);
             }
         }
     }

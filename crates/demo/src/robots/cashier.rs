@@ -9,8 +9,11 @@ use std::time::Duration;
 use api::CommandOutput;
 use baskets::{ShoppingTrip, TripScan};
 use catalog::{CustomerId, EmployeeId, Role};
+use model::{
+    Cart, CartCommand, CartEvent, CartId, Command, CustomerCommand, Event, ItemCommand,
+    LineCommand, Pin, Receipt, Refusal, Register, SaleEvent, SessionCommand, TenderCommand,
+};
 use money::{Currency, Money};
-use sale::{Cart, CartId, Command, Event, Pin, Receipt, Refusal, Register};
 use tokio::sync::watch;
 
 use super::crew::RobotReport;
@@ -229,7 +232,7 @@ impl Shift<'_> {
             return Err(lane_error);
         }
         let ticket = suspended.ticket.clone();
-        let resume = Command::Resume { ticket };
+        let resume = Command::Cart(CartCommand::Resume { ticket });
         let resumed = self.step(&suspended.basket, suspended.attempt, "again", resume);
         let done = match resumed.await {
             Ok(done) => done,
@@ -243,7 +246,7 @@ impl Shift<'_> {
             }
         };
         let cart = done.events.iter().find_map(|event| match event {
-            Event::Resumed { open, .. } => Some(open.id),
+            Event::Sale(SaleEvent::Resumed { open, .. }) => Some(open.id),
             _ => None,
         });
         let Some(cart) = cart else {
@@ -295,8 +298,8 @@ impl Shift<'_> {
         }
         // With no cart open, these commands are refused unless they already ran, in which case the original
         // response is replayed.
-        let pay = Command::TenderCash { amount: None };
-        for (step, command) in [("pay", pay), ("aside", Command::Suspend)] {
+        let pay = Command::Tender(TenderCommand::TenderCash { amount: None });
+        for (step, command) in [("pay", pay), ("aside", Command::Cart(CartCommand::Suspend))] {
             match self.step(basket, attempt, step, command).await {
                 Ok(_) => return Ok(true),
                 Err(RobotError::Refused { .. }) => {}
@@ -319,7 +322,7 @@ impl Shift<'_> {
         let cart = self.open(basket, attempt).await?;
         if let Some(customer) = &basket.customer {
             let customer = CustomerId::from(customer.as_str());
-            let set = Command::SetCustomer { customer };
+            let set = Command::Customer(CustomerCommand::SetCustomer { customer });
             self.optional_step(basket, attempt, "customer", set).await?;
         }
         let mut ages = BTreeSet::new();
@@ -351,14 +354,16 @@ impl Shift<'_> {
                 }
                 // A cart with a reference was left open by an earlier robot.
                 (Some(cart), Some(_)) if cart.reference.is_some() => {
-                    self.send(Command::CancelTender).await?;
+                    self.send(Command::Tender(TenderCommand::CancelTender))
+                        .await?;
                     let reason = "left open by an earlier robot".to_owned();
-                    self.send(Command::VoidCart { reason }).await?;
+                    self.send(Command::Cart(CartCommand::VoidCart { reason }))
+                        .await?;
                 }
                 // A person is selling.
                 (Some(_), Some(_)) => tokio::time::sleep(POLL_INTERVAL).await,
                 (None, Some(cashier)) if cashier.role >= self.cashier.person.role => return Ok(()),
-                (None, Some(_)) => self.send(Command::SignOut).await?,
+                (None, Some(_)) => self.send(Command::Session(SessionCommand::SignOut)).await?,
                 (_, None) => self.sign_in().await?,
             }
         }
@@ -368,10 +373,10 @@ impl Shift<'_> {
     /// yet, so a wrong PIN is retried.
     async fn sign_in(&mut self) -> Result<(), RobotError> {
         let person = &self.cashier.person;
-        let sign_in = Command::SignIn {
+        let sign_in = Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(person.number.as_str()),
             pin: Pin(person.pin.clone()),
-        };
+        });
         for tries in 1.. {
             let answer = self.lane.command(None, sign_in.clone()).await;
             match answer {
@@ -454,15 +459,15 @@ impl Shift<'_> {
     }
 
     async fn open(&mut self, basket: &ShoppingTrip, attempt: u32) -> Result<CartId, BasketError> {
-        let open = Command::OpenCart {
+        let open = Command::Cart(CartCommand::OpenCart {
             reference: Some(basket.id.clone()),
-        };
+        });
         match self.step(basket, attempt, "open", open).await {
             Ok(done) => done
                 .events
                 .iter()
                 .find_map(|event| match event {
-                    Event::CartOpened { cart, .. } => Some(*cart),
+                    Event::Sale(SaleEvent::CartOpened { cart, .. }) => Some(*cart),
                     _ => None,
                 })
                 .ok_or(BasketError::CartGone),
@@ -488,10 +493,10 @@ impl Shift<'_> {
         ring: &TripScan,
         ages: &mut BTreeSet<u8>,
     ) -> Result<Option<u32>, BasketError> {
-        let mut command = Command::Scan {
+        let mut command = Command::Item(ItemCommand::Scan {
             code: ring.code.clone(),
             quantity: ring.quantity.clone(),
-        };
+        });
         let step = place.to_string();
         let mut answer = self.step(basket, attempt, &step, command.clone()).await;
         for _ in 0..PROMPTS_MAX {
@@ -501,7 +506,7 @@ impl Shift<'_> {
             if let Refusal::AgeCheck { years, .. } = refusal
                 && ages.insert(*years)
             {
-                let confirm = Command::ConfirmAge { years: *years };
+                let confirm = Command::Item(ItemCommand::ConfirmAge { years: *years });
                 self.step(basket, attempt, &format!("{place}-age"), confirm)
                     .await?;
             } else if let Some(answered) = answer_prompt(ring, refusal, &command, &basket.id, place)
@@ -525,11 +530,11 @@ impl Shift<'_> {
             return Err(BasketError::CartGone);
         };
         if let Some(wanted) = ring.unit_price.filter(|wanted| *wanted != price) {
-            let set = Command::OverridePrice {
+            let set = Command::Line(LineCommand::OverridePrice {
                 line: number,
                 unit_price: wanted.to_string(),
                 reason: OVERRIDE_REASON.to_owned(),
-            };
+            });
             let step = format!("{place}-price");
             self.optional_step(basket, attempt, &step, set).await?;
         }
@@ -562,17 +567,17 @@ fn approved(command: &Command, refusal: &Refusal) -> Option<Command> {
         _ => return None,
     };
     let asked = match command {
-        Command::Approved { command, .. } => command.clone(),
+        Command::Session(SessionCommand::Approved { command, .. }) => command.clone(),
         _ => Box::new(command.clone()),
     };
     let mut people = sample::people().into_iter();
     let person = people.find(|person| person.role == needs)?;
-    let approved = Command::Approved {
+    let approved = Command::Session(SessionCommand::Approved {
         employee: EmployeeId(person.number),
         pin: Pin(person.pin),
         command: asked,
         reason: APPROVED_REASON.to_owned(),
-    };
+    });
     // Give up if this same approval was already refused.
     (approved != *command).then_some(approved)
 }
@@ -587,23 +592,23 @@ fn answer_prompt(
     place: usize,
 ) -> Option<Command> {
     let mut sell = match before {
-        Command::Sell { .. } => before.clone(),
-        _ => Command::Sell {
+        Command::Item(ItemCommand::Sell { .. }) => before.clone(),
+        _ => Command::Item(ItemCommand::Sell {
             code: ring.code.clone(),
             quantity: ring.quantity.clone(),
             price: None,
             serial: None,
             chosen: Vec::new(),
             lot: None,
-        },
+        }),
     };
-    let Command::Sell {
+    let Command::Item(ItemCommand::Sell {
         price,
         serial,
         chosen,
         lot,
         ..
-    } = &mut sell
+    }) = &mut sell
     else {
         return None;
     };
@@ -637,7 +642,7 @@ fn command_id(basket: &str, attempt: u32, step: &str) -> String {
 
 pub(super) fn receipt_of(done: &CommandOutput) -> Option<&Receipt> {
     done.events.iter().find_map(|event| match event {
-        Event::Completed { receipt, .. } => Some(receipt.as_ref()),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
         _ => None,
     })
 }
@@ -645,7 +650,9 @@ pub(super) fn receipt_of(done: &CommandOutput) -> Option<&Receipt> {
 /// Returns the number and price of the line that a scan added to this cart.
 fn added_line(done: &CommandOutput, to: CartId) -> Option<(u32, Money)> {
     done.events.iter().find_map(|event| match event {
-        Event::LineAdded { cart, line } if *cart == to => Some((line.number, line.unit_price)),
+        Event::Cart(CartEvent::LineAdded { cart, line }) if *cart == to => {
+            Some((line.number, line.unit_price))
+        }
         _ => None,
     })
 }

@@ -22,7 +22,7 @@ pub struct RobotReport {
     pub gross_minor: i64,
     /// The number of requests that were retried because the lane was unavailable.
     pub retries: u64,
-    /// Counts by activity: each tender kind as named by [`sale::Tender::kind`], plus `approvals`,
+    /// Counts by activity: each tender kind as named by [`model::Tender::kind`], plus `approvals`,
     /// `drawers-counted` and `sales-resumed`.
     pub mix: BTreeMap<&'static str, u64>,
     pub problems: Vec<String>,

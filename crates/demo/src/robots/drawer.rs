@@ -6,8 +6,9 @@
 use std::collections::BTreeMap;
 
 use baskets::ShoppingTrip;
+use model::{Command, CountedCash, DrawerCommand, Event, Receipt, SessionEvent};
 use money::{Currency, Money};
-use sale::{Command, CountedCash, Event, Receipt, evolve};
+use sale::evolve;
 
 use super::cashier::{BasketError, Shift};
 use super::retrying_client::RobotError;
@@ -35,11 +36,17 @@ impl Shift<'_> {
             }
             Some(_) => {
                 let amount = DROP_AMOUNT.to_owned();
-                ("cash-drop", Command::CashDrop { amount, kind: None })
+                (
+                    "cash-drop",
+                    Command::Drawer(DrawerCommand::CashDrop { amount, kind: None }),
+                )
             }
             None => {
                 let float = FLOAT.to_owned();
-                ("float", Command::OpenDrawer { float })
+                (
+                    "float",
+                    Command::Drawer(DrawerCommand::OpenDrawer { float }),
+                )
             }
         };
         self.try_step(basket, attempt, step.0, step.1).await?;
@@ -54,7 +61,10 @@ impl Shift<'_> {
         let counted = drawer_count(drawer.cash_minor, &drawer.others, self.currency);
         match self
             .lane
-            .command(None, Command::CountDrawer { counted })
+            .command(
+                None,
+                Command::Drawer(DrawerCommand::CountDrawer { counted }),
+            )
             .await
         {
             Ok(_) => self.report.add_to_mix("drawers-counted"),
@@ -68,7 +78,7 @@ impl Shift<'_> {
     pub(super) fn track(&mut self, done: &api::CommandOutput) {
         for event in &done.events {
             evolve(&mut self.shadow_register, event);
-            if matches!(event, Event::Approved { .. }) {
+            if matches!(event, Event::Session(SessionEvent::Approved { .. })) {
                 self.report.add_to_mix("approvals");
             }
         }

@@ -141,9 +141,10 @@ fn habit(customer: Option<&Customer>, rng: &mut SplitMix64) -> ShopperBehavior {
     if let (Some(known), 0..12) = (customer, roll)
         && !known.detail.is_empty()
     {
-        return match known.detail.on_account {
-            true => ShopperBehavior::PaysOnAccount,
-            false => ShopperBehavior::SplitsTender,
+        return if known.detail.on_account {
+            ShopperBehavior::PaysOnAccount
+        } else {
+            ShopperBehavior::SplitsTender
         };
     }
     match roll {
@@ -181,11 +182,11 @@ fn code_of(item: &Item) -> String {
 /// weight in grams is used as the price in minor units.
 fn label_price(item: &Item, grams: u64) -> Money {
     let grams = i64::try_from(grams).unwrap_or(1000);
-    match item.price.is_zero() {
-        true => Money::from_minor(grams, item.price.currency()),
-        false => item
-            .price
-            .for_quantity(Quantity::grams(grams), Rounding::HalfUp),
+    if item.price.is_zero() {
+        Money::from_minor(grams, item.price.currency())
+    } else {
+        item.price
+            .for_quantity(Quantity::grams(grams), Rounding::HalfUp)
     }
 }
 

@@ -4,8 +4,11 @@
 
 use api::CommandOutput;
 use baskets::{ShopperBehavior, ShoppingTrip};
+use model::{
+    CartCommand, Command, Event, LineCommand, PricingCommand, Receipt, ReturnCommand, SaleEvent,
+    TenderCommand,
+};
 use money::Money;
-use sale::{Command, Event, Receipt};
 
 use super::cashier::{BasketError, Shift, receipt_of};
 use super::retrying_client::RobotError;
@@ -25,16 +28,16 @@ impl Shift<'_> {
     ) -> Result<Option<String>, BasketError> {
         match (basket.behavior, lines) {
             (ShopperBehavior::ChangesMind, [_, .., last]) => {
-                let void = Command::VoidLine { line: *last };
+                let void = Command::Line(LineCommand::VoidLine { line: *last });
                 self.try_step(basket, attempt, "mind", void).await?;
             }
             (ShopperBehavior::FindsDamage, [.., last]) => {
-                let discount = Command::Discount {
+                let discount = Command::Pricing(PricingCommand::Discount {
                     line: Some(*last),
                     percent: Some(DAMAGED_PERCENT.to_owned()),
                     amount: None,
                     reason: "damaged packaging".to_owned(),
-                };
+                });
                 self.try_step(basket, attempt, "damage", discount).await?;
             }
             (ShopperBehavior::SuspendsSale, [_, ..]) => return self.suspend(basket, attempt).await,
@@ -53,10 +56,10 @@ impl Shift<'_> {
         attempt: u32,
     ) -> Result<(), BasketError> {
         for (place, line) in basket.lines.iter().enumerate() {
-            let empties = Command::BottleReturn {
+            let empties = Command::Return(ReturnCommand::BottleReturn {
                 code: line.code.clone(),
                 quantity: None,
-            };
+            });
             let step = format!("empties-{place}");
             let taken = self.try_step(basket, attempt, &step, empties).await?;
             if taken.is_some() {
@@ -72,11 +75,16 @@ impl Shift<'_> {
         basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<Option<String>, BasketError> {
-        let aside = self.try_step(basket, attempt, "aside", Command::Suspend);
+        let aside = self.try_step(
+            basket,
+            attempt,
+            "aside",
+            Command::Cart(CartCommand::Suspend),
+        );
         let done = aside.await?;
         let events = done.into_iter().flat_map(|done| done.events);
         let mut slips = events.filter_map(|event| match event {
-            Event::Suspended { ticket, .. } => Some(ticket),
+            Event::Sale(SaleEvent::Suspended { ticket, .. }) => Some(ticket),
             _ => None,
         });
         Ok(slips.next())
@@ -95,24 +103,24 @@ impl Shift<'_> {
             return Ok(None);
         };
         // Use a reference so that a later robot voids the cart if this one leaves it open.
-        let open = Command::OpenCart {
+        let open = Command::Cart(CartCommand::OpenCart {
             reference: Some(format!("{}-back", basket.id)),
-        };
-        let back = Command::Return {
+        });
+        let back = Command::Return(ReturnCommand::Return {
             receipt: receipt.id.clone(),
             line: line.number,
             quantity: None,
             reason: RETURN_REASON.to_owned(),
             restock: true,
             serial: None,
-        };
-        let refund = Command::TenderCash { amount: None };
+        });
+        let refund = Command::Tender(TenderCommand::TenderCash { amount: None });
         let mut done = None;
         for (step, command) in [("back-open", open), ("back", back), ("refund", refund)] {
             done = self.try_step(basket, attempt, step, command).await?;
             if done.is_none() {
                 let reason = RETURN_REASON.to_owned();
-                let void = Command::VoidCart { reason };
+                let void = Command::Cart(CartCommand::VoidCart { reason });
                 self.try_step(basket, attempt, "back-void", void).await?;
                 break;
             }

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use baskets::{ShopperBehavior, ShoppingTrip};
+use model::{CartCommand, CartId, Command, PaymentMethod, Receipt, Refusal, TenderCommand};
 use money::{Currency, Money};
-use sale::{CartId, Command, PaymentMethod, Receipt, Refusal};
 
 use super::cashier::{BasketError, FinishedBasket, Shift, receipt_of};
 use super::retrying_client::RobotError;
@@ -63,7 +63,7 @@ impl Shift<'_> {
             _ => {}
         }
         for (step, with, amount) in ways {
-            let pay = Command::Tender { with, amount };
+            let pay = Command::Tender(TenderCommand::Tender { with, amount });
             let done = self.try_step(basket, attempt, step, pay).await?;
             if let Some(receipt) = done.as_ref().and_then(receipt_of) {
                 return Ok(Some(receipt.clone()));
@@ -78,10 +78,10 @@ impl Shift<'_> {
         attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, BasketError> {
-        let card = Command::Tender {
+        let card = Command::Tender(TenderCommand::Tender {
             with: PaymentMethod::Card { tip: None },
             amount: None,
-        };
+        });
         let asked = self.try_step(basket, attempt, "card", card).await?;
         if asked.is_none() {
             return Ok(None);
@@ -109,7 +109,7 @@ impl Shift<'_> {
             doubts += u32::from(open.unknown_reason.is_some());
             if doubts > UNKNOWN_POLLS_MAX {
                 let reason = "the terminal did not report a result".to_owned();
-                let leave = Command::DeferCard { reason };
+                let leave = Command::Tender(TenderCommand::DeferCard { reason });
                 self.try_step(basket, attempt, "defer-card", leave).await?;
             }
             tokio::time::sleep(CARD_POLL_INTERVAL).await;
@@ -128,13 +128,13 @@ impl Shift<'_> {
             Some(due) => cash_for(due, &basket.id).map(|cash| cash.to_string()),
             None => None,
         };
-        let pay = Command::TenderCash { amount };
+        let pay = Command::Tender(TenderCommand::TenderCash { amount });
         let mut done = self.step(basket, attempt, "pay", pay).await;
         if let Ok(part) = &done
             && receipt_of(part).is_none()
         {
             // An offer expired between reading the total and paying.
-            let rest = Command::TenderCash { amount: None };
+            let rest = Command::Tender(TenderCommand::TenderCash { amount: None });
             done = self.step(basket, attempt, "pay-rest", rest).await;
         }
         match done {
@@ -156,9 +156,9 @@ impl Shift<'_> {
         basket: &ShoppingTrip,
         attempt: u32,
     ) -> Result<FinishedBasket, BasketError> {
-        let void = Command::VoidCart {
+        let void = Command::Cart(CartCommand::VoidCart {
             reason: "none of the items could be sold".to_owned(),
-        };
+        });
         self.step(basket, attempt, "void", void).await?;
         Ok(FinishedBasket {
             lines: 0,

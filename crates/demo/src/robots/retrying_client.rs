@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use api::{CommandOutput, CommandRequest, LaneProblem, LaneView};
 use lane_http::{ClientError, LaneClient};
+use model::{Command, Refusal};
 use reqwest::StatusCode;
-use sale::{Command, Refusal};
 
 /// How long to wait for a response before retrying.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);

@@ -1,8 +1,8 @@
 //! Executes a sale's card requests on the terminal and translates the outcomes.
 
 use i18n::terminal;
+use model::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
 use money::Money;
-use sale::{CardApproval, CardOperation, CardRequest, CardResponse, CardTransaction};
 
 use super::terminal::{Approval, PaymentNumber, PaymentOutcome, Terminal, TerminalError};
 

@@ -2,8 +2,8 @@
 
 use catalog::Language;
 use i18n::terminal;
+use model::CardTransaction;
 use money::{Currency, Money};
-use sale::CardTransaction;
 
 use super::message::{CardData, PaymentReceipt, PaymentResponse, Response};
 use super::terminal::{Approval, CardDetails, PaymentOutcome, TerminalError};

@@ -315,9 +315,10 @@ fn pay(
     let original = original.map(|original| original.poi_transaction_id.transaction_id.clone());
     let index = guard.payment_count;
     guard.payment_count += 1;
-    let behavior = match guard.unreachable {
-        true => PaymentBehavior::Unreachable,
-        false => (guard.script)(index),
+    let behavior = if guard.unreachable {
+        PaymentBehavior::Unreachable
+    } else {
+        (guard.script)(index)
     };
     let response = match behavior {
         PaymentBehavior::DisconnectBeforeCharge => return None,

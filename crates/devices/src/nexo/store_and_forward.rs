@@ -9,8 +9,8 @@
 use std::net::SocketAddr;
 
 use i18n::terminal;
+use model::{CardResponse, OfflineCardPayment};
 use money::Money;
-use sale::{CardResponse, OfflineCardPayment};
 
 use super::message::{
     Category, DiagnosisRequest, HostStatus, PaymentResponse, TerminalResponse,
@@ -44,8 +44,8 @@ impl Terminal {
 
     /// If the request reverses a charge made on another terminal, returns a client for that terminal that
     /// uses this lane's sale id.
-    pub(super) fn charging_terminal(&self, request: &sale::CardRequest) -> Option<Terminal> {
-        let is_reversal = matches!(request.operation, sale::CardOperation::Reverse { .. });
+    pub(super) fn charging_terminal(&self, request: &model::CardRequest) -> Option<Terminal> {
+        let is_reversal = matches!(request.operation, model::CardOperation::Reverse { .. });
         let mut remote = self.with_route(request.route.as_deref().filter(|_| is_reversal)?)?;
         remote.settings.sale_id.clone_from(&self.settings.sale_id);
         (remote.route() != self.route()).then_some(remote)
@@ -180,9 +180,10 @@ impl Terminal {
         let hosts = self.exchange(request).map_err(text)?.diagnosis_response;
         let hosts = hosts.map_or(Vec::new(), |response| response.host_status);
         let is_unreachable = |host: &HostStatus| host.is_reachable_flag == Some(false);
-        match !hosts.is_empty() && hosts.iter().all(is_unreachable) {
-            true => Err(self.localize(terminal::BANK_UNREACHABLE)),
-            false => Ok(()),
+        if !hosts.is_empty() && hosts.iter().all(is_unreachable) {
+            Err(self.localize(terminal::BANK_UNREACHABLE))
+        } else {
+            Ok(())
         }
     }
 }

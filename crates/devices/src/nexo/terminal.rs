@@ -12,8 +12,8 @@ use std::{fmt, io};
 
 use catalog::Language;
 use i18n::{Text, terminal};
+use model::CardTransaction;
 use money::{Currency, Money};
-use sale::CardTransaction;
 use serde_json::Value;
 
 use super::frame;

@@ -106,9 +106,10 @@ impl fmt::Display for PrinterAddress {
             columns if columns == Roll::MM_58.columns => write!(f, ",{MM_58}")?,
             columns => write!(f, ",{columns}{COLUMNS}")?,
         }
-        match self.roll.has_cutter {
-            true => Ok(()),
-            false => write!(f, ",{NO_CUTTER}"),
+        if self.roll.has_cutter {
+            Ok(())
+        } else {
+            write!(f, ",{NO_CUTTER}")
         }
     }
 }

@@ -167,9 +167,10 @@ impl Printer {
 
     /// Returns the characters of a document that cannot be printed because this machine has no font for them.
     pub fn missing_characters(&self, document: &Document) -> String {
-        match self.address.is_text() {
-            true => String::new(),
-            false => missing_characters(&text::render(document, self.address.roll.columns)),
+        if self.address.is_text() {
+            String::new()
+        } else {
+            missing_characters(&text::render(document, self.address.roll.columns))
         }
     }
 
@@ -193,9 +194,10 @@ impl Printer {
         }
         let mut connection = self.connect()?;
         let state = self.query_status(&mut connection, StatusQuery::Printer)?;
-        let pulse = match state.is_some_and(is_offline) {
-            true => DRAWER_PULSE_REAL_TIME,
-            false => DRAWER_PULSE,
+        let pulse = if state.is_some_and(is_offline) {
+            DRAWER_PULSE_REAL_TIME
+        } else {
+            DRAWER_PULSE
         };
         if connection
             .send_some(&pulse, self.timeouts.stall)
@@ -286,9 +288,10 @@ impl Printer {
         document: &Document,
     ) -> Result<(), PrintError> {
         let roll = self.address.roll;
-        let mut bytes = match self.address.is_text() {
-            true => text::render(document, roll.columns).into_bytes(),
-            false => escpos::render(document, roll),
+        let mut bytes = if self.address.is_text() {
+            text::render(document, roll.columns).into_bytes()
+        } else {
+            escpos::render(document, roll)
         };
         if job.expects_confirmation {
             bytes.extend(QUEUED_STATUS_REQUEST);
@@ -302,9 +305,10 @@ impl Printer {
                 sent => job.sent += sent,
             }
         }
-        match job.expects_confirmation {
-            true => self.wait_for_completion(connection),
-            false => Ok(()),
+        if job.expects_confirmation {
+            self.wait_for_completion(connection)
+        } else {
+            Ok(())
         }
     }
 

@@ -11,13 +11,13 @@ use devices::{
     Bitmap, Document, DocumentFormat, PrintKind, ReceiptAttachment, ReceiptStyle, receipt_document,
     render_text,
 };
-use money::{Currency, Money, Quantity, Rate, Rounding};
-use sale::{
+use model::{
     BusinessDay, CardApproval, CardPayment, CardTransaction, Cart, CartId, CartPhase, DocumentKind,
     LaneId, Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid,
     PromotionTotal, Receipt, SavedDocument, Signature, SignatureLink, TaxDetail, TaxPartTotal,
     TaxTotal, Tender, Terms, Totals,
 };
+use money::{Currency, Money, Quantity, Rate, Rounding};
 
 fn money(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("a literal amount")
@@ -536,11 +536,11 @@ fn a_reprint_is_marked() {
 fn a_training_receipt_is_marked_and_has_no_barcodes() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
     receipt.id = "T3-000042".to_owned();
-    receipt.detail.coupons_printed = vec![sale::PrintedCoupon {
+    receipt.detail.coupons_printed = vec![model::PrintedCoupon {
         code: "SPRING".to_owned(),
         serial: "1-000042-9XW2M4TB".to_owned(),
         until: Some("2026-12-11".to_owned()),
-        ..sale::PrintedCoupon::default()
+        ..model::PrintedCoupon::default()
     }];
     receipt.detail.training = true;
     check("training", &receipt, &style());
@@ -630,11 +630,11 @@ fn each_line_lists_its_discounts() {
         name: "Double points".to_owned(),
         points: 18,
     }];
-    receipt.detail.coupons_printed = vec![sale::PrintedCoupon {
+    receipt.detail.coupons_printed = vec![model::PrintedCoupon {
         code: "AUTUMN".to_owned(),
         serial: "1-000042-9XW2M4TB".to_owned(),
         until: Some("2026-12-11".to_owned()),
-        ..sale::PrintedCoupon::default()
+        ..model::PrintedCoupon::default()
     }];
     check("promotions", &receipt, &style());
 }

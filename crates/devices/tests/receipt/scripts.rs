@@ -185,13 +185,13 @@ fn a_receipt_is_readable_in_every_script_on_every_roll() {
             assert!(!text.contains(['?', '\u{fffd}']), "{text}");
             assert!(text.contains("TOTAL"), "{text}");
             let mut names = store.items.iter().chain([&store.name]);
-            match store.fits_code_page {
+            if store.fits_code_page {
                 // Ignore spaces, because long names are wrapped.
-                true => {
-                    assert!(names.all(|name| without_spaces(&text).contains(&without_spaces(name))))
-                }
+
+                assert!(names.all(|name| without_spaces(&text).contains(&without_spaces(name))))
+            } else {
                 // The store name, the address, four items and the footer each need an image.
-                false => assert!(images(&printout).count() >= 7, "{}", store.language),
+                assert!(images(&printout).count() >= 7, "{}", store.language)
             }
             for picture in images(&printout) {
                 assert!(

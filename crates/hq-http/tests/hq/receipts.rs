@@ -5,10 +5,11 @@ use std::collections::BTreeMap;
 use catalog::TaxId;
 use hq_http::HttpHqLink;
 use ledger::{CartId, Fact, Seq};
-use money::{Currency, Money, Quantity, Rate};
-use sale::{
+use model::{
     Event, Line, LineData, LineTax, LineTotal, LocalTime, ReceiptCode, Refund, ReturnOrigin,
+    SaleEvent,
 };
+use money::{Currency, Money, Quantity, Rate};
 use sync::HqLink;
 use wire::{HoldReturn, ReturnedQuantity};
 
@@ -63,7 +64,7 @@ fn line(pieces: i64, of: Option<&str>) -> Line {
         },
         price_override: None,
         voided: false,
-        detail: sale::LineDetail {
+        detail: model::LineDetail {
             returned,
             ..Default::default()
         },
@@ -122,20 +123,20 @@ impl Branch {
         receipt.detail.refunds = refund.into_iter().collect();
         receipt.lines = vec![line];
         let receipt = Box::new(receipt);
-        self.commit(office, Event::Completed { cart, receipt })
+        self.commit(office, Event::Sale(SaleEvent::Completed { cart, receipt }))
             .await;
     }
 
     /// Voids the open sale.
     async fn void_sale(&mut self, office: &Office) {
-        let event = Event::CartVoided {
+        let event = Event::Sale(SaleEvent::CartVoided {
             cart: self.cart(),
             reason: "left the shop".to_owned(),
             at: LocalTime {
                 unix_ms: 1_795_773_600_000,
                 offset_minutes: 0,
             },
-        };
+        });
         self.commit(office, event).await;
     }
 

@@ -2,8 +2,8 @@
 
 use catalog::{BookVersion, EmployeeId};
 use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, StoreId};
+use model::{BusinessDay, CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
 use money::{Currency, Money};
-use sale::{BusinessDay, CartId, Event, LocalTime, Receipt, Tender, Totals};
 use wire::{HqBatch, HqEntry, HqLane};
 
 pub const DAY: &str = "2026-11-27";
@@ -108,10 +108,10 @@ impl TestStore {
         self.commit(
             lane,
             Fact::Register {
-                event: Event::Completed {
+                event: Event::Sale(SaleEvent::Completed {
                     cart: receipt.cart,
                     receipt: Box::new(receipt),
-                },
+                }),
                 request: None,
             },
         );

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, btree_map};
 
 use ledger::{DayTotal, Entry, EntryHash, Epoch, Fact, Head, LaneId, StoreId};
+use model::{BusinessDay, Event, Receipt, SaleEvent};
 use rusqlite::{Connection, OptionalExtension, params};
-use sale::{BusinessDay, Event, Receipt};
 use wire::{HQ_BATCH_ENTRIES_MAX, HqBatch, HqEntry};
 
 use super::read::{day_total, lane_hash};
@@ -239,7 +239,7 @@ impl Ingestion<'_> {
         if let Some(cart) = receipts::ended_by(&event) {
             receipts::release_holds(self.connection, self.store_id, cart)?;
         }
-        let Event::Completed { receipt, .. } = event else {
+        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return Ok(());
         };
         let from = (self.store, self.store_id);
@@ -320,7 +320,7 @@ impl Ingestion<'_> {
 /// Returns the receipt in an entry, if any. Fails with a reason if the entry cannot be read.
 pub fn receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, String> {
     Ok(match event(entry)? {
-        Some(Event::Completed { receipt, .. }) => Some(receipt),
+        Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(receipt),
         _ => None,
     })
 }

@@ -1,9 +1,9 @@
 //! Read queries on head office's database.
 
 use ledger::{DayTotal, EntryHash, LaneId, Seq, StoreId};
+use model::BusinessDay;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, Row, params};
-use sale::BusinessDay;
 use storage::StorageError;
 use wire::HqReceipt;
 

@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 
 use ledger::{CartId, Entry, LaneId, Seq, StoreId};
+use model::{Event, LINES_MAX, Receipt, ReceiptCode, SaleEvent};
 use rusqlite::{Connection, OptionalExtension, params};
-use sale::{Event, LINES_MAX, Receipt, ReceiptCode};
 use wire::{HoldReturn, HoldReturnResponse, HqReceipt, ReturnedQuantity};
 
 use super::ingest::{self, NUMBER_MAX};
@@ -161,9 +161,10 @@ fn returned(
             continue;
         }
         let is_tender: bool = row.get(1)?;
-        let sums = match is_tender {
-            true => &mut returned.tenders,
-            false => &mut returned.lines,
+        let sums = if is_tender {
+            &mut returned.tenders
+        } else {
+            &mut returned.lines
         };
         let amount: i64 = row.get(3)?;
         let sum = sums.entry(row.get(2)?).or_default();
@@ -297,10 +298,11 @@ fn returnable_milli(
     let mut left = sold.sold_milli(line).saturating_sub(returned);
     while let Some(row) = rows.next()? {
         let (by, of): (StoreId, Vec<u8>) = (StoreId(row.get(0)?), row.get(1)?);
-        let is_other_sale = match by == store {
+        let is_other_sale = if by == store {
             // Lanes of the selling store coordinate their returns among themselves.
-            true => store != sold.by && of != cart,
-            false => sold.is_meant_by(by),
+            store != sold.by && of != cart
+        } else {
+            sold.is_meant_by(by)
         };
         if is_other_sale {
             left = left.saturating_sub(row.get(2)?);
@@ -312,7 +314,8 @@ fn returnable_milli(
 /// Returns the sale that `event` ends, if any.
 pub fn ended_by(event: &Event) -> Option<CartId> {
     match event {
-        Event::Completed { cart, .. } | Event::CartVoided { cart, .. } => Some(*cart),
+        Event::Sale(SaleEvent::Completed { cart, .. })
+        | Event::Sale(SaleEvent::CartVoided { cart, .. }) => Some(*cart),
         _ => None,
     }
 }

@@ -5,8 +5,8 @@
 //! totals from the stores' own counters.
 
 use ledger::{StoreId, Transfer, credited_balances};
+use model::{Receipt, voucher_of};
 use rusqlite::{Connection, OptionalExtension, Params, params};
-use sale::{Receipt, voucher_of};
 use wire::{HQ_TRANSFERS_MAX, HqReservationRequest, HqReservationResponse};
 
 use super::ingest::NUMBER_MAX;

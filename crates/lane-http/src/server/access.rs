@@ -11,7 +11,7 @@ use axum::http::request::Parts;
 use catalog::{EmployeeId, Role};
 use lane::Authorization;
 use ledger::{CredentialHolder, TokenScope};
-use sale::Pin;
+use model::Pin;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -5,7 +5,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::EmployeeId;
-use sale::{ApprovalRequest, Command, Pin};
+use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -10,7 +10,7 @@ use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
 use i18n::missing;
 use lane::{report_names, z_report_document};
 use ledger::StoreView;
-use sale::{Event, LocalTime, Refusal, Register, Sales, Tally};
+use model::{DrawerEvent, Event, LocalTime, Refusal, Register, Sales, Tally};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -99,12 +99,15 @@ async fn report_x(
         &local,
         &query,
         &DocumentTitle::ReportX.localize(view.language),
-        || match register.is_training {
-            true => ReportX::Training {
-                training: true,
-                report: report(),
-            },
-            false => ReportX::Totals(report()),
+        || {
+            if register.is_training {
+                ReportX::Training {
+                    training: true,
+                    report: report(),
+                }
+            } else {
+                ReportX::Totals(report())
+            }
         },
         || render_x(&local, &view, &register),
     )
@@ -122,9 +125,10 @@ fn render_x(local: &ServerState, view: &LaneView, register: &Register) -> Docume
     let tally = &register.period;
     let head = ReportHeader {
         store_name: view.store_name.clone(),
-        kind: match register.is_training {
-            true => ReportKind::TrainingX,
-            false => ReportKind::X,
+        kind: if register.is_training {
+            ReportKind::TrainingX
+        } else {
+            ReportKind::X
         },
         lane_name: view.lane_name.clone(),
         at: view.now,
@@ -190,7 +194,7 @@ fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiE
     let settings = require_permission(local, Permission::ReportZ)?;
     let found = local.lane.report_z(number);
     match found.map_err(unavailable)? {
-        Some(Event::ReportedZ { report, by, at, .. }) => Ok(StoredZReport {
+        Some(Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. })) => Ok(StoredZReport {
             report,
             by,
             at,

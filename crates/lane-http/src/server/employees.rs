@@ -4,7 +4,7 @@ use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::NoContent;
 use catalog::EmployeeId;
-use sale::Pin;
+use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

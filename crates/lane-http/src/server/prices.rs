@@ -3,8 +3,8 @@
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use model::{PriceCheck, PromotionVerdict, Refusal};
 use money::Money;
-use sale::{PriceCheck, PromotionVerdict, Refusal};
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -8,7 +8,8 @@ use catalog::{EmployeeId, Permission, Settings};
 use devices::{Document, DocumentTitle, StoreReportHeader, StoreReportLane};
 use i18n::missing;
 use ledger::{LaneId, LaneRecord, StoreDayRecord};
-use sale::{BusinessDay, LaneAtClose, LaneDayStatus, LocalTime, StoreQueries as _, Sum, Tally};
+use model::{BusinessDay, LaneAtClose, LaneDayStatus, LocalTime, Sum, Tally};
+use sale::StoreQueries as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -9,7 +9,8 @@ use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
 use i18n::missing;
 use ledger::{ReservationTotals, StoreView};
-use sale::{Cart, StoreQueries as _};
+use model::Cart;
+use sale::StoreQueries as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

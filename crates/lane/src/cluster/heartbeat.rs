@@ -178,9 +178,10 @@ impl Heartbeat {
                 (_, 0) => PeerAcceptance::Pending,
                 _ => PeerAcceptance::Accepted,
             });
-            let pause = match accepted < answered {
-                true => HELLO_RETRY_INTERVAL,
-                false => HELLO_INTERVAL,
+            let pause = if accepted < answered {
+                HELLO_RETRY_INTERVAL
+            } else {
+                HELLO_INTERVAL
             };
             self.core.clock.sleep(pause).await;
         }
@@ -278,9 +279,10 @@ impl FencingPoll {
                 .filter(|peer| connected.contains(peer))
                 .cloned()
                 .collect();
-            let (has_all, limit) = match voters.is_empty() {
-                true => (false, ORIGINAL_CONNECT_TIMEOUT),
-                false => (reachable.len() == voters.len(), VOTER_CONNECT_TIMEOUT),
+            let (has_all, limit) = if voters.is_empty() {
+                (false, ORIGINAL_CONNECT_TIMEOUT)
+            } else {
+                (reachable.len() == voters.len(), VOTER_CONNECT_TIMEOUT)
             };
             if has_all || self.age() >= limit {
                 return reachable;

@@ -254,9 +254,10 @@ impl IncarnationRegistry {
         let now = self.clock.monotonic();
         let mut lanes = lock(&self.lanes);
         let known = lanes.entry(lane).or_default();
-        match has_forked {
-            true => known.forked = Some(incarnation),
-            false => known.wait(incarnation, started, now),
+        if has_forked {
+            known.forked = Some(incarnation)
+        } else {
+            known.wait(incarnation, started, now)
         }
     }
 

@@ -4,8 +4,8 @@
 //! replicates only a key derived from the code. A proof is a keyed hash of the two peer ids, which the
 //! encrypted stream has already authenticated, so it is useless to anyone who intercepts or relays it.
 
+use model::LaneId;
 use providers::{PeerId, Random};
-use sale::LaneId;
 
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE_BYTES: usize = 10;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ledger::CLUSTER_VERSION;
+use model::LaneId;
 use providers::{Discovery, DiskError, PeerId, Providers, SharedDisk, StreamClass, timeout};
-use sale::LaneId;
 use wire::{JoinRequest, LaneContact, LaneRequest, LaneResponse, Welcome};
 
 use crate::cluster::address_book::AddressBook;
@@ -173,9 +173,10 @@ async fn request_join(
     match response.await {
         Ok(LaneResponse::Welcome(welcome)) => {
             let expected = proof(&key, Side::Store, &me, peer, lane);
-            match proof_matches(&expected, &welcome.proof) {
-                true => Ok(welcome),
-                false => Err(JoinError::Impostor),
+            if proof_matches(&expected, &welcome.proof) {
+                Ok(welcome)
+            } else {
+                Err(JoinError::Impostor)
             }
         }
         Ok(LaneResponse::JoinRefused(refusal)) => Err(JoinError::Refused(refusal.reason)),

@@ -10,8 +10,8 @@ use std::time::Duration;
 use consensus::ConsensusError;
 use futures::future::join_all;
 use ledger::{Epoch, Head, Hlc, LaneId, LaneRecord, StoreView, TableError};
+use model::{LocalTime, WrongPins};
 use providers::{DiskError, PeerId, Providers, StreamClass, timeout};
-use sale::{LocalTime, WrongPins};
 use serde::Serialize;
 use storage::{Journal, StateDb, StorageError};
 use wire::{Hello, HelloResponse, LaneRequest, LaneResponse};
@@ -221,7 +221,7 @@ async fn probe_lanes(
 pub fn confirm_recovery(
     providers: &Providers,
     pin_check: &PinCheck,
-    by: Option<(&str, &sale::Pin)>,
+    by: Option<(&str, &model::Pin)>,
 ) -> Result<Identity, RecoverError> {
     let disk = &providers.disk;
     let mut identity = Identity::read(disk)?;

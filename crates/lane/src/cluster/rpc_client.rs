@@ -300,9 +300,10 @@ impl Link {
             }
         };
         fail_all(&in_flight, held, &error);
-        match self.is_wrong_incarnation(&remote) {
-            true => CloseReason::WrongIncarnation(error),
-            false => CloseReason::Lost,
+        if self.is_wrong_incarnation(&remote) {
+            CloseReason::WrongIncarnation(error)
+        } else {
+            CloseReason::Lost
         }
     }
 

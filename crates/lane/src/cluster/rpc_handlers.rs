@@ -8,8 +8,8 @@ use bytes::Bytes;
 use catalog::Reference as _;
 use consensus::ProposeError;
 use ledger::{Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView, TableError};
+use model::Approver;
 use providers::{PeerId, StreamClass};
-use sale::Approver;
 use serde_bytes::ByteBuf;
 use storage::StateReader;
 use tokio::sync::watch;
@@ -141,13 +141,14 @@ impl RequestHandler for RpcHandlers {
         let standing = HelloResponse {
             lane: self.core.identity.lane,
             epoch: self.core.identity.epoch,
-            verdict: match self
+            verdict: if self
                 .core
                 .incarnations
                 .is_forked(hello.lane, hello.incarnation)
             {
-                true => Verdict::Forked,
-                false => verdict(hello, record),
+                Verdict::Forked
+            } else {
+                verdict(hello, record)
             },
             nonce: result.ticket,
             applied: *self.core.consensus.applied().borrow(),
@@ -188,17 +189,16 @@ impl RequestHandler for RpcHandlers {
                 let Some(caller) = caller else {
                     return refused("the caller must identify itself first");
                 };
-                match self
+                if self
                     .core
                     .incarnations
                     .wait_until_accepted(caller.lane, caller.incarnation)
                     .await
                 {
-                    true => {
-                        self.handle_peer_request(peer, caller.lane, class, ask)
-                            .await
-                    }
-                    false => refused("another process of your lane is active"),
+                    self.handle_peer_request(peer, caller.lane, class, ask)
+                        .await
+                } else {
+                    refused("another process of your lane is active")
                 }
             }
         }

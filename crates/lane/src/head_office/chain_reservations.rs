@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ledger::{Outcome, Proposal, StoreView};
+use model::LimitedResource;
 use providers::timeout;
-use sale::LimitedResource;
 use sync::HqLink;
 use wire::{HqReservationRequest, HqReservationResponse};
 

@@ -13,8 +13,9 @@ use std::time::Duration;
 use catalog::{Reference as _, Settings};
 use futures::future::join_all;
 use ledger::{LaneId, Seq, StoreId, StoreView};
+use model::{CartId, Event, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
 use providers::{SharedClock, timeout};
-use sale::{CartId, Event, Need, Receipt, ReceiptCode, SoldReceipt, StoreQueries as _};
+use sale::{Need, StoreQueries as _};
 use sync::{HqLink, HqLinkError};
 use wire::{HoldReturn, HoldReturnResponse, HqReceipt};
 
@@ -146,9 +147,10 @@ impl HqReceiptCache {
         let Some(link) = self.link.clone().filter(|_| !needs.is_empty()) else {
             return;
         };
-        let limit = match needs.iter().any(|need| self.concerns_other_store(need)) {
-            true => OTHER_STORE_TIMEOUT,
-            false => OWN_STORE_TIMEOUT,
+        let limit = if needs.iter().any(|need| self.concerns_other_store(need)) {
+            OTHER_STORE_TIMEOUT
+        } else {
+            OWN_STORE_TIMEOUT
         };
         self.state().mark_requested(&needs);
         let request = providers::spawn(self.clone().fetch_all(link, needs, after));
@@ -200,7 +202,7 @@ impl HqReceiptCache {
     /// store's receipt whose own code differs from `code`, because the printed receipt would not show that
     /// code either.
     fn decode(&self, code: &str, found: HqReceipt) -> Option<RemoteReceipt> {
-        let Some(Event::Completed { receipt, .. }) = found.entry.event() else {
+        let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = found.entry.event() else {
             return None;
         };
         let receipt = *receipt;
@@ -290,8 +292,8 @@ impl Lane {
 #[cfg(test)]
 mod tests {
     use futures::future::BoxFuture;
+    use model::ReturnedQuantity;
     use providers::Clock;
-    use sale::ReturnedQuantity;
 
     use super::*;
 

@@ -17,11 +17,11 @@ use catalog::Reference;
 use devices::nexo::TerminalPreferences;
 use futures::future::BoxFuture;
 use ledger::StoreView;
-use providers::SharedClock;
-use sale::{
+use model::{
     CardRequest, CardResponse, CardState, Cart, OfflineCardPayment, PendingCardRequest, Refusal,
     Register,
 };
+use providers::SharedClock;
 use storage::StateReader;
 
 use crate::register::RegisterHandle;
@@ -155,9 +155,10 @@ impl CardTerminalActor {
                 showing = self.display.show(&now);
             }
             let is_waiting = cards.in_flight.is_some() || !cards.deferred.is_empty();
-            let poll_delay = match is_waiting {
-                true => POLL_INTERVAL,
-                false => OFFLINE_POLL_INTERVAL,
+            let poll_delay = if is_waiting {
+                POLL_INTERVAL
+            } else {
+                OFFLINE_POLL_INTERVAL
             };
             let (polled_at, mut answered) = (self.clock.monotonic(), None);
             tokio::select! {
@@ -198,9 +199,10 @@ impl CardTerminalActor {
         is_busy: bool,
     ) -> Option<InFlight> {
         if let Some(ask) = self.next_request(&register.cards, is_busy) {
-            let delivery = match self.sent.contains_key(&ask.number) || ask.inherited.is_some() {
-                true => DeliveryState::MaybeSent,
-                false => DeliveryState::NotSent,
+            let delivery = if self.sent.contains_key(&ask.number) || ask.inherited.is_some() {
+                DeliveryState::MaybeSent
+            } else {
+                DeliveryState::NotSent
             };
             self.sent.insert(ask.number, Duration::MAX);
             let is_new_for_sale =
@@ -323,9 +325,10 @@ impl CardTerminalActor {
                     .in_flight
                     .as_ref()
                     .is_some_and(|o| o.request.number == number);
-                let pause = match is_open {
-                    true => OPEN_RETRY_DELAY,
-                    false => UNRESOLVED_RETRY_DELAY,
+                let pause = if is_open {
+                    OPEN_RETRY_DELAY
+                } else {
+                    UNRESOLVED_RETRY_DELAY
                 };
                 self.sent.insert(number, self.clock.monotonic() + pause);
                 self.register.card_answered(number, answer).await

@@ -189,7 +189,7 @@ impl Lane {
     /// empty. Returns the address once the email is durable.
     pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, LaneProblem> {
         if catalog::contains_card_data(to) {
-            return Err(self.refusal(sale::Refusal::CardData));
+            return Err(self.refusal(model::Refusal::CardData));
         }
         self.require_role(Role::Cashier)?;
         let (sold, settings) = self

@@ -17,8 +17,9 @@ use devices::{Document, DocumentTitle, PrintKind, ReceiptAttachment};
 use futures::future::BoxFuture;
 use i18n::{printer, unsent};
 use ledger::{Fact, LaneId, Seq, StoreView};
+use model::{Event, ReceiptCode, SaleEvent, SoldReceipt};
 use providers::SharedClock;
-use sale::{Event, ReceiptCode, SoldReceipt, StoreQueries as _};
+use sale::StoreQueries as _;
 use storage::Journal;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
@@ -401,7 +402,7 @@ impl PrintSpooler {
             if let Err(QueueFull) = self.enqueue(documents) {
                 tracing::warn!("the print queue is full: a document was dropped");
             }
-        } else if matches!(event, Event::Completed { .. }) {
+        } else if matches!(event, Event::Sale(SaleEvent::Completed { .. })) {
             // Persist the position, so that this receipt is not printed after a restart if automatic printing
             // is turned on.
             self.queue.write();
@@ -609,9 +610,10 @@ impl Lane {
         let last = self.working_register().last_receipt.map(|last| last.id);
         let reprint_log = &self.shared.peripherals.reprint_log;
         let is_reprint = reprint_log.record_receipt(&receipt.id, last.as_deref());
-        let kind = match is_reprint {
-            true => PrintKind::Reprint,
-            false => PrintKind::Original,
+        let kind = if is_reprint {
+            PrintKind::Reprint
+        } else {
+            PrintKind::Original
         };
         let title = DocumentTitle::Receipt(&receipt.id).localize(settings.language);
         let document = receipt_document(&receipt, settings, kind);
@@ -681,7 +683,9 @@ impl Lane {
 /// lane knew about the payment, losing the lane would lose it.
 fn has_offline_card_payment(event: &Event) -> bool {
     match event {
-        Event::Completed { receipt, .. } => receipt.offline_card_payments().next().is_some(),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+            receipt.offline_card_payments().next().is_some()
+        }
         _ => false,
     }
 }

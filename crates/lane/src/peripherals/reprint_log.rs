@@ -5,7 +5,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use ledger::Entry;
-use sale::{BusinessDay, Event, Tally};
+use model::{BusinessDay, DrawerEvent, Event, Tally};
 
 use crate::{Lane, LaneError};
 
@@ -92,7 +92,7 @@ impl Lane {
             let page = journal.read(lane, from, count, usize::MAX)?;
             let mut events = page.iter().rev().filter_map(Entry::event);
             let found = events
-                .find(|event| matches!(event, Event::ReportedZ { number: n, .. } if *n == number));
+                .find(|event| matches!(event, Event::Drawer(DrawerEvent::ReportedZ { number: n, .. }) if *n == number));
             if found.is_some() {
                 return Ok(found);
             }

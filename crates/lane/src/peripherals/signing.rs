@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ledger::{Entry, Fact, Seq, StoreView, text_to_sign};
+use model::{Event, FiscalEvent, Receipt, Signature, SignatureLink, SigningEvent};
 use providers::timeout;
-use sale::{Event, Receipt, Signature, SignatureLink, SigningEvent};
 use storage::StorageError;
 use tokio::sync::watch;
 
@@ -216,7 +216,7 @@ impl FiscalSigner {
                 if let Ok(body) = entry.body()
                     && let Fact::Register { event, .. } = body.fact
                 {
-                    if let Event::Signing { event: what, .. } = &event {
+                    if let Event::Fiscal(FiscalEvent::Signing { event: what, .. }) = &event {
                         self.is_enabled = !matches!(what, SigningEvent::Ended);
                     }
                     if self.is_enabled && event.signing_input().is_some() {

@@ -16,8 +16,9 @@ use catalog::{Employee, EmployeeId, Language, Reference, Role};
 use futures::future::join_all;
 use i18n::approval;
 use ledger::{LaneId, StoreView};
+use model::{ApprovalRequest, Approver, Command, Event, Pin, Refusal, SessionEvent};
 use providers::{PeerId, StreamClass};
-use sale::{ApprovalRequest, Approver, Command, Event, OpenApprovalRequest, Pin, Refusal};
+use sale::OpenApprovalRequest;
 use tokio::sync::watch;
 use wire::LaneRequest;
 
@@ -266,11 +267,13 @@ impl Lane {
         };
         let done = approvals.register.submit(input).await?;
         let by = done.events.iter().find_map(|event| match event {
-            Event::ApprovedRemotely { by, name, role, .. } => Some(Approver {
-                employee: by.clone(),
-                name: name.clone(),
-                role: *role,
-            }),
+            Event::Session(SessionEvent::ApprovedRemotely { by, name, role, .. }) => {
+                Some(Approver {
+                    employee: by.clone(),
+                    name: name.clone(),
+                    role: *role,
+                })
+            }
             _ => None,
         });
         let by = by.ok_or_else(|| self.approval_gone())?;

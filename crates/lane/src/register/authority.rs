@@ -2,7 +2,7 @@
 
 use catalog::{Employee, EmployeeId, Reference};
 use ledger::{StoreView, TableError, Tables};
-use sale::Pin;
+use model::Pin;
 
 use crate::register::PinCheck;
 

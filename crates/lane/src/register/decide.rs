@@ -5,10 +5,10 @@ use std::sync::Arc;
 use api::LaneProblem;
 use catalog::{Reference, Settings};
 use ledger::{Head, StoreView, TableError};
-use sale::{
-    Context, DecideError, Event, LimitedResource, LocalTime, Need, Refusal, Reservations,
-    SigningEvent, price,
+use model::{
+    CardEvent, Event, FiscalEvent, LimitedResource, LocalTime, Refusal, SessionEvent, SigningEvent,
 };
+use sale::{Context, DecideError, Need, Reservations, price};
 
 use super::{CartPricing, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
@@ -114,7 +114,9 @@ impl RegisterTask {
                 set_signing_start(&mut events, self.current.head);
                 set_terminal_route(&mut events, parts.terminal.as_deref());
                 parts.sources.reservations.spend(&events);
-                if let Some(Event::DateConfirmed { at, .. }) = events.last_mut() {
+                if let Some(Event::Session(SessionEvent::DateConfirmed { at, .. })) =
+                    events.last_mut()
+                {
                     *at = self.time.rezoned(*at, &settings.time_zone);
                 }
                 Decision::Made(events, None)
@@ -144,8 +146,8 @@ impl RegisterTask {
         let store = &moment.queries.store;
         let book = self.books.at(cart.book, store)?;
         let (at, newest_total) = match cart.phase {
-            sale::CartPhase::Paying { at, .. } => (at, None),
-            sale::CartPhase::Selling => {
+            model::CartPhase::Paying { at, .. } => (at, None),
+            model::CartPhase::Selling => {
                 let newest = self.books.at(store.version(), store)?;
                 let total = sale::newest_total(cart, store, &newest, moment.now);
                 (moment.now, total)
@@ -182,7 +184,7 @@ fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {
 
 /// Records the journal position at which a signing device was enabled.
 fn set_signing_start(events: &mut [Event], head: Head) {
-    if let [Event::Signing { event, .. }] = events
+    if let [Event::Fiscal(FiscalEvent::Signing { event, .. })] = events
         && let SigningEvent::Started { after, .. } = event
     {
         *after = head.next_seq - 1;
@@ -192,7 +194,7 @@ fn set_signing_start(events: &mut [Event], head: Head) {
 /// Records how a lane that takes over the sale can reach the card terminal.
 fn set_terminal_route(events: &mut [Event], terminal: Option<&dyn CardTerminal>) {
     for event in events {
-        if let Event::CardRequested { request } = event
+        if let Event::Card(CardEvent::CardRequested { request }) = event
             && request.inherited.is_none()
             && request.route.is_none()
         {

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Entry, Fact, Seq};
+use model::{
+    CardResponse, Event, LocalTime, OfflineCardPayment, Register, SigningEvent, Totals,
+    UnavailablePromotion,
+};
 use money::Money;
 use promotions::Hint;
-use sale::{
-    CardResponse, Event, LocalTime, Lookups, Need, OfflineCardPayment, Register, SigningEvent,
-    Totals, UnavailablePromotion,
-};
+use sale::{Lookups, Need};
 use schemars::JsonSchema;
 use serde::Serialize;
 use storage::StorageError;

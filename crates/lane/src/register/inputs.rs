@@ -5,11 +5,14 @@ use std::sync::Arc;
 
 use api::CommandRequest;
 use catalog::{EmployeeId, Role};
+use model::{
+    ApprovalRequest, Approver, CardResponse, Event, OfflineCardPayment, Pin, Refusal, Register,
+    SigningEvent,
+};
 use sale::{
-    ApprovalRequest, Approver, CardResponse, Context, DecideError, Event, OfflineCardPayment,
-    OpenApprovalRequest, Pin, Refusal, Register, SigningEvent, approve_remotely, decide,
-    finish_decision, handle_card_response, handle_offline_charge, refusal_events, signing_events,
-    verify_role, wrong_pin_events,
+    Context, DecideError, OpenApprovalRequest, approve_remotely, decide, finish_decision,
+    handle_card_response, handle_offline_charge, refusal_events, signing_events, verify_role,
+    wrong_pin_events,
 };
 
 pub enum Input {
@@ -17,9 +20,9 @@ pub enum Input {
     /// Another lane may have taken over the open sale.
     Surrender,
     /// The store found that one of this lane's receipts is a duplicate for its sale.
-    Duplicate(sale::DuplicateReceipt),
+    Duplicate(model::DuplicateReceipt),
     /// The store found that this lane charged a card for a sale that had been taken over.
-    StrayCharge(Box<sale::StrayCharge>),
+    StrayCharge(Box<model::StrayCharge>),
     /// The card terminal's response to the request with this number.
     Card {
         number: u64,

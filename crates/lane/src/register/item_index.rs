@@ -127,9 +127,10 @@ impl ItemIndex {
             if !is_word(word) {
                 return self.with_bits(signature(word));
             }
-            let mut rows = match word.len() >= CODE_CHARS_MIN {
-                true => self.with_bits(code_signature(word)),
-                false => self.with_bits(code_signature(&format!("\t{word}\n"))),
+            let mut rows = if word.len() >= CODE_CHARS_MIN {
+                self.with_bits(code_signature(word))
+            } else {
+                self.with_bits(code_signature(&format!("\t{word}\n")))
             };
             self.name_words
                 .mark(&mut rows, |known| matches(known, word));
@@ -150,9 +151,10 @@ impl ItemIndex {
         self.first_words.mark(&mut rows, |known| {
             known.starts_with(first) || (known.is_empty() && !is_word(first))
         });
-        match is_word(word) {
-            true => rows,
-            false => intersect(rows, &self.with_bits(signature(&format!("\n{word}")))),
+        if is_word(word) {
+            rows
+        } else {
+            intersect(rows, &self.with_bits(signature(&format!("\n{word}"))))
         }
     }
 

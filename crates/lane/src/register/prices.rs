@@ -4,11 +4,9 @@ use std::sync::{Mutex, PoisonError};
 
 use catalog::Reference;
 use ledger::StoreView;
+use model::{PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
 use money::Money;
-use sale::{
-    Context, PriceCheck, PromotionVerdict, Refusal, Register, Reservations, explain_promotions,
-    gift_card_key, price_check,
-};
+use sale::{Context, Reservations, explain_promotions, price_check};
 
 use crate::register::books::BookCache;
 use crate::register::reservations::is_offline;
@@ -44,9 +42,10 @@ impl Lane {
             // A query fetches nothing, so a connected lane assumes that it would get the reservations it
             // needs.
             let shares = shared.register.sources.reservations.shares();
-            let reservations = match is_offline(&shared.core.consensus.status().borrow()) {
-                true => Reservations::of(&shares, true),
-                false => Reservations::UNCONTENDED,
+            let reservations = if is_offline(&shared.core.consensus.status().borrow()) {
+                Reservations::of(&shares, true)
+            } else {
+                Reservations::UNCONTENDED
             };
             let result = compute(
                 &state.register,

@@ -1,7 +1,8 @@
 //! Rebuilds the register from its journal at startup, and writes the checkpoints that keep this fast.
 
 use ledger::{Entry, EntryBody, Fact, Head, Hlc, Seq};
-use sale::{Event, Register, evolve};
+use model::{Event, Register, SaleEvent};
+use sale::evolve;
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, mpsc};
 
@@ -162,7 +163,7 @@ impl RegisterTask {
 fn receipt_mark(seq: Seq, fact: &Fact) -> Option<ReceiptMark> {
     match fact {
         Fact::Register {
-            event: Event::Completed { receipt, .. },
+            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
             ..
         } => Some(ReceiptMark {
             seq,

@@ -9,8 +9,9 @@ use consensus::RaftStatus;
 use ledger::{
     Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, TableError, Wallet,
 };
+use model::{CartEvent, Event, LimitedResource, Reservation, Share};
 use providers::timeout;
-use sale::{Event, LimitedResource, Lookups, Reservation, Share};
+use sale::Lookups;
 
 use crate::register::RegisterHandle;
 use crate::register::inputs::Input;
@@ -75,7 +76,7 @@ impl ReservationClient {
     /// along with their shares.
     pub fn spend(&self, events: &[Event]) {
         for event in events {
-            if let Event::ReservationsHeld { drawn, .. } = event {
+            if let Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) = event {
                 self.wallet().spend(drawn, self.now_ms());
             }
         }

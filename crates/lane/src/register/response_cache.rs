@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use api::CommandOutput;
 use ledger::Seq;
-use sale::Event;
+use model::Event;
 
 /// The number of command ids remembered.
 pub const CACHED_RESPONSES_MAX: usize = 1000;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use ledger::{Holder, LaneId, LaneRecord, Proposal, Seq, StoreView, TableError, fence_ms};
+use model::ShareId;
 use providers::{PeerId, StreamClass};
-use sale::ShareId;
 use wire::{LaneRequest, LaneResponse};
 
 use crate::{Core, LaneError};

@@ -44,9 +44,10 @@ mod tests {
         let mut batch = BatchSizer::new();
         let mut after = |arrived: &[bool], expected: usize| {
             for arrived in arrived {
-                match arrived {
-                    true => batch.record_success(),
-                    false => batch.record_failure(),
+                if *arrived {
+                    batch.record_success()
+                } else {
+                    batch.record_failure()
                 }
             }
             assert_eq!(batch.bytes_max(), expected);

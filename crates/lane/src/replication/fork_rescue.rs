@@ -161,9 +161,10 @@ impl ForkRescue {
         let Some(applied) = applied.map(|record| record.head) else {
             return Ok(ReplicaStatus::Undecided);
         };
-        let may_differ = match end.next_seq >= applied.next_seq {
-            true => diverges(&self.core.journal, lane, applied)?,
-            false => self.core.journal.unverified().contains(&lane),
+        let may_differ = if end.next_seq >= applied.next_seq {
+            diverges(&self.core.journal, lane, applied)?
+        } else {
+            self.core.journal.unverified().contains(&lane)
         };
         if !may_differ && end == applied {
             self.core.journal.mark_verified(lane);

@@ -52,15 +52,17 @@ impl HybridClock {
         let (mut followed, mut ahead) = (0, end);
         while followed + 1 < ahead {
             // Try the newest entry first, because it is acceptable unless the peer's clock is far off.
-            let seq = match ahead == end {
-                true => end - 1,
-                false => followed.midpoint(ahead),
+            let seq = if ahead == end {
+                end - 1
+            } else {
+                followed.midpoint(ahead)
             };
             let entry = journal.read(of, seq, 1, 1)?.pop();
             let stamp = entry.and_then(|entry| entry.timestamp().ok());
-            match stamp.is_some_and(|stamp| self.observe(stamp)) {
-                true => followed = seq,
-                false => ahead = seq,
+            if stamp.is_some_and(|stamp| self.observe(stamp)) {
+                followed = seq
+            } else {
+                ahead = seq
             }
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Tests for customer account balances.
 
 use ledger::{ExceptionKind, Fact, Proposal};
-use sale::{CartId, Event, Tender, account_key};
+use model::{CartId, CustomerEvent, Event, Tender, account_key};
 
 use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
 
@@ -53,13 +53,13 @@ fn account_balance_is_purchases_minus_payments() {
         (owed(&store, "700"), owed(&store, "701")),
         (Some(200), Some(100))
     );
-    let merged = Event::CustomersMerged {
+    let merged = Event::Customer(CustomerEvent::CustomersMerged {
         from: "701".into(),
         into: "700".into(),
         reason: "signed up twice".to_owned(),
         by: "103".into(),
         at: at(),
-    };
+    });
     let request = None;
     let event = merged;
     ingest(&mut store, &mut a, Fact::Register { event, request });
@@ -93,12 +93,12 @@ fn exceeding_the_account_limit_raises_an_exception() {
 #[test]
 fn charging_an_erased_customer_raises_an_exception() {
     let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::of('a'));
-    let event = Event::CustomerErased {
+    let event = Event::Customer(CustomerEvent::CustomerErased {
         customer: "700".into(),
         reason: "asked for it".to_owned(),
         by: "101".into(),
         at: at(),
-    };
+    });
     ingest(
         &mut store,
         &mut a,

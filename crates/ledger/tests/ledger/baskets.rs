@@ -11,13 +11,14 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::{Customer, Item, ItemId, Record, Role, TaxCategory, TaxId};
 use ledger::{Entry, Fact, Proposal as StoreCommand, apply, computed_hash, stored_hash};
+use model::{
+    Command, CustomerCommand, Event, ItemCommand, LocalTime, PaymentMethod, Receipt, Refusal,
+    Register, ReturnCommand, SessionCommand, TenderCommand,
+};
 use money::{Currency, Money, Rate};
 use promotions::workload::{self, Product, SplitMix};
 use promotions::{CompiledBook, PromotionFile};
-use sale::{
-    Command, Context, DecideError, Event, LocalTime, PaymentMethod, Receipt, Refusal, Register,
-    Reservations, decide, evolve, handle_card_response,
-};
+use sale::{Context, DecideError, Reservations, decide, evolve, handle_card_response};
 use testkit::syntax::terminal_response;
 
 use crate::fixtures::{Journal, STORE, TestStore, at, employee, item, usd};
@@ -185,10 +186,10 @@ impl Lane {
             register: Register::default(),
             now: at(),
         };
-        let sign_in = Command::SignIn {
+        let sign_in = Command::Session(SessionCommand::SignIn {
             employee: MANAGER.into(),
-            pin: sale::Pin(String::new()),
-        };
+            pin: model::Pin(String::new()),
+        });
         lane.execute(store, &sign_in);
         lane
     }
@@ -255,7 +256,7 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
     let with = match kind {
         "cash" => {
             let amount = amount.map(|amount| amount.to_string());
-            return Command::TenderCash { amount };
+            return Command::Tender(TenderCommand::TenderCash { amount });
         }
         "card" => PaymentMethod::Card { tip: None },
         "account" => PaymentMethod::Account,
@@ -263,10 +264,10 @@ fn tender(kind: &str, number: String, amount: Option<Money>) -> Command {
         "store-credit" => PaymentMethod::StoreCredit { number },
         other => panic!("unknown tender {other}"),
     };
-    Command::Tender {
+    Command::Tender(TenderCommand::Tender {
         with,
         amount: amount.map(|amount| amount.to_string()),
-    }
+    })
 }
 
 /// Sells a basket and pays for it with a random mix of tenders.
@@ -275,13 +276,16 @@ fn sell(store: &mut Store, lane: &mut Lane, basket: &Basket, rng: &mut SplitMix)
     for (product, pieces) in basket {
         lane.execute(
             store,
-            &Command::Scan {
+            &Command::Item(ItemCommand::Scan {
                 code: product.id.clone(),
                 quantity: Some(pieces.to_string()),
-            },
+            }),
         );
     }
-    lane.execute(store, &Command::SetCustomer { customer });
+    lane.execute(
+        store,
+        &Command::Customer(CustomerCommand::SetCustomer { customer }),
+    );
     for kind in ["card", "voucher", "account"] {
         let cart = lane.register.cart.as_ref().expect("the cart is still open");
         let totals = lane.with(store, |context| {
@@ -333,13 +337,15 @@ fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut Spli
         .iter()
         .map(|line| (line.number, line.quantity.pieces().expect("pieces")))
         .collect();
-    let back = |line: u32, pieces: i64| Command::Return {
-        receipt: sold.code(),
-        line,
-        quantity: Some(pieces.to_string()),
-        reason: "does not fit".to_owned(),
-        restock: true,
-        serial: None,
+    let back = |line: u32, pieces: i64| {
+        Command::Return(ReturnCommand::Return {
+            receipt: sold.code(),
+            line,
+            quantity: Some(pieces.to_string()),
+            reason: "does not fit".to_owned(),
+            restock: true,
+            serial: None,
+        })
     };
     let mut given: BTreeMap<&str, i64> = BTreeMap::new();
     while !left.is_empty() {

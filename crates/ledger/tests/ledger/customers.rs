@@ -7,7 +7,7 @@ use ledger::{
     Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPosition, StoreView, computed_hash,
     stored_hash,
 };
-use sale::{BusinessDay, CartId, Event, PointsTotal, PromotionTotal, points_key};
+use model::{BusinessDay, CartId, CustomerEvent, Event, PointsTotal, PromotionTotal, points_key};
 
 use testkit::syntax::fields;
 
@@ -19,27 +19,27 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let words: Vec<&str> = text.split(' ').collect();
     let by = "102".into();
     let event = match words.as_slice() {
-        [how @ ("new" | "edit"), id, rest @ ..] => Event::CustomerSaved {
+        [how @ ("new" | "edit"), id, rest @ ..] => Event::Customer(CustomerEvent::CustomerSaved {
             base: Default::default(),
             customer: (*id).into(),
             created: *how == "new",
             fields: fields(rest),
             by,
             at: at(),
-        },
-        ["forget", id] => Event::CustomerErased {
+        }),
+        ["forget", id] => Event::Customer(CustomerEvent::CustomerErased {
             customer: (*id).into(),
             reason: "asked for it".to_owned(),
             by,
             at: at(),
-        },
-        [from, "is", into] => Event::CustomersMerged {
+        }),
+        [from, "is", into] => Event::Customer(CustomerEvent::CustomersMerged {
             from: (*from).into(),
             into: (*into).into(),
             reason: "twice".to_owned(),
             by,
             at: at(),
-        },
+        }),
         ["sell", id] => {
             let cart = CartId {
                 lane: lane(lane_letter),

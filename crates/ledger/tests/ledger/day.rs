@@ -1,7 +1,10 @@
 //! Tests for business days, report tallies and suspended sales.
 
 use ledger::{Entry, ExceptionKind, Fact, LaneId};
-use sale::{BusinessDay, Cart, CartId, CartPhase, CashMovement, Event, LaneAtClose, LaneDayStatus};
+use model::{
+    BusinessDay, Cart, CartId, CartPhase, CashMovement, DrawerEvent, Event, LaneAtClose,
+    LaneDayStatus, SaleEvent,
+};
 
 use crate::fixtures::{DAY, Journal, TestStore, at, lane, usd};
 
@@ -41,22 +44,22 @@ fn cart(lane: LaneId) -> Cart {
 }
 
 pub fn suspended(letter: char) -> Fact {
-    fact(Event::Suspended {
+    fact(Event::Sale(SaleEvent::Suspended {
         ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
         at: at(),
-    })
+    }))
 }
 
 pub fn resumed(letter: char) -> Fact {
-    fact(Event::Resumed {
+    fact(Event::Sale(SaleEvent::Resumed {
         from: None,
         ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
         at: at(),
-    })
+    }))
 }
 
 #[test]
@@ -101,31 +104,31 @@ fn tracks_days_and_tallies_per_lane() {
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let day = BusinessDay("2026-11-26".to_owned());
     let by = || "103".into();
-    let opened = a.write(fact(Event::DayOpened {
+    let opened = a.write(fact(Event::Drawer(DrawerEvent::DayOpened {
         day: day.clone(),
         by: by(),
         at: at(),
-    }));
-    let float = a.write(fact(Event::DrawerOpened {
+    })));
+    let float = a.write(fact(Event::Drawer(DrawerEvent::DrawerOpened {
         float: usd(10_000),
         by: by(),
         at: at(),
-    }));
-    let dropped = a.write(fact(Event::CashMoved {
+    })));
+    let dropped = a.write(fact(Event::Drawer(DrawerEvent::CashMoved {
         movement: CashMovement::Drop,
         amount: usd(2_000),
         reason: String::new(),
         by: by(),
         at: at(),
-    }));
+    })));
     let sold = a.sell("2026-11-26", &[("milk", 1000, 199)]);
     ingest(&mut store, vec![opened, float, dropped, sold]);
     // A lane with no open business day uses the calendar date.
-    let voided = b.write(fact(Event::NoSale {
+    let voided = b.write(fact(Event::Drawer(DrawerEvent::NoSale {
         reason: "change".to_owned(),
         by: by(),
         at: at(),
-    }));
+    })));
     ingest(&mut store, vec![voided]);
     let tallies = store.view().tallies(&day).unwrap();
     assert_eq!(tallies.len(), 1);
@@ -138,19 +141,19 @@ fn tracks_days_and_tallies_per_lane() {
 
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (Some(day.clone()), None));
-    let closed = a.write(fact(Event::DayClosed {
+    let closed = a.write(fact(Event::Drawer(DrawerEvent::DayClosed {
         day: day.clone(),
         unreplicated_receipts: 1,
         by: by(),
         at: at(),
-    }));
+    })));
     ingest(&mut store, vec![closed]);
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (None, Some(day)));
 }
 
 pub fn store_closed(by: &str) -> Fact {
-    fact(Event::StoreClosed {
+    fact(Event::Drawer(DrawerEvent::StoreClosed {
         day: BusinessDay(DAY.to_owned()),
         lanes: vec![LaneAtClose {
             number: 2,
@@ -160,7 +163,7 @@ pub fn store_closed(by: &str) -> Fact {
         unreplicated_receipts: 0,
         by: by.into(),
         at: at(),
-    })
+    }))
 }
 
 #[test]

@@ -4,7 +4,7 @@ use catalog::ResourceKind;
 use ledger::{
     ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, ShareRequest, Wallet, fence_ms,
 };
-use sale::{LimitedResource, Reservation, Share, ShareId, Shortage};
+use model::{LimitedResource, Reservation, Share, ShareId, Shortage};
 
 use crate::customers::fact;
 use crate::fixtures::{Journal, TestStore, at, lane};

@@ -5,11 +5,11 @@ use ledger::{
     CLUSTER_VERSION, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
     Outcome, Proposal, StoreId, StoreView, apply, computed_hash, stored_hash,
 };
-use money::{Currency, Money, Quantity, Rate, Unit};
-use sale::{
-    BusinessDay, CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, Tender,
-    Totals,
+use model::{
+    BusinessDay, CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, SaleEvent,
+    Tender, Totals,
 };
+use money::{Currency, Money, Quantity, Rate, Unit};
 
 pub const STORE: StoreId = StoreId([0x5a; 16]);
 pub const DAY: &str = "2026-11-27";
@@ -200,10 +200,10 @@ impl Journal {
 
 pub fn completed(receipt: Receipt) -> Fact {
     Fact::Register {
-        event: Event::Completed {
+        event: Event::Sale(SaleEvent::Completed {
             cart: receipt.cart,
             receipt: Box::new(receipt),
-        },
+        }),
         request: None,
     }
 }

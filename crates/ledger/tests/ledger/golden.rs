@@ -103,7 +103,7 @@ fn all_commands() -> Vec<Proposal> {
             accept_published: true,
             settlement: ledger::Settlement {
                 by: by(),
-                at: sale::LocalTime {
+                at: model::LocalTime {
                     unix_ms: now_ms,
                     offset_minutes: -300,
                 },

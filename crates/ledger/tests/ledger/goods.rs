@@ -2,10 +2,11 @@
 
 use catalog::{Record, Settings, UnreceiptedReturns};
 use ledger::{Entry, ExceptionKind, Proposal};
-use money::Money;
-use sale::{
-    CartId, Event, Line, Receipt, ReturnOrigin, Returner, StockOperation, UnreceiptedReturn,
+use model::{
+    CartId, Event, Line, Receipt, ReturnOrigin, Returner, SaleEvent, StockEvent, StockOperation,
+    TrainingEvent, UnreceiptedReturn,
 };
+use money::Money;
 
 use crate::fixtures::{
     DAY, Journal, TestStore, at, completed, lane, line, line_total, receipt, usd,
@@ -76,7 +77,7 @@ fn counts_returns_without_a_receipt_by_person_and_day() {
         ingest(&mut store, vec![entry]);
     }
     let check = |day: &str, from: Returner, expected: i64| {
-        let day = sale::BusinessDay(day.to_owned());
+        let day = model::BusinessDay(day.to_owned());
         let sum = store.view().unreceipted_minor(&day, &from.key());
         assert_eq!(sum.unwrap(), expected, "{day} {from:?}");
     };
@@ -131,7 +132,7 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
 }
 
 fn moved(operation: StockOperation, milli: i64) -> Event {
-    Event::StockMoved {
+    Event::Stock(StockEvent::StockMoved {
         item: "milk".into(),
         code: "4006381333931".to_owned(),
         operation,
@@ -140,7 +141,7 @@ fn moved(operation: StockOperation, milli: i64) -> Event {
         lot: None,
         by: "102".into(),
         at: at(),
-    }
+    })
 }
 
 fn stock_operations() -> [StockOperation; 5] {
@@ -197,11 +198,11 @@ fn training() -> Vec<Event> {
     receipt.id = "T1-000001".to_owned();
     receipt.detail.training = true;
     let receipt = Box::new(receipt);
-    let event = Box::new(Event::Completed { cart, receipt });
+    let event = Box::new(Event::Sale(SaleEvent::Completed { cart, receipt }));
     vec![
-        Event::TrainingStarted { by: by(), at: at() },
-        Event::Training { event },
-        Event::TrainingEnded { by: by(), at: at() },
+        Event::Training(TrainingEvent::TrainingStarted { by: by(), at: at() }),
+        Event::Training(TrainingEvent::Training { event }),
+        Event::Training(TrainingEvent::TrainingEnded { by: by(), at: at() }),
     ]
 }
 
@@ -212,7 +213,7 @@ fn training_does_not_change_the_ledger() {
     ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 99)])]);
     let summary = |store: &TestStore| {
         let view = store.view();
-        let day = sale::BusinessDay(DAY.to_owned());
+        let day = model::BusinessDay(DAY.to_owned());
         (
             view.totals().unwrap(),
             view.tallies(&day).unwrap(),
@@ -237,7 +238,7 @@ fn tracks_stock_by_lot_for_lot_tracked_items() {
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let received = |lot: &str, milli| {
         let mut event = moved(StockOperation::Receive { reference: None }, milli);
-        if let Event::StockMoved { lot: of, .. } = &mut event {
+        if let Event::Stock(StockEvent::StockMoved { lot: of, .. }) = &mut event {
             *of = Some(lot.to_owned());
         }
         ledger::Fact::Register {
@@ -279,7 +280,7 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
     let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::of('a'));
     let mut back = unreceipted_return(1, DAY, document(), 100);
     back.lines[0].detail.marks.serial = Some("u1".to_owned());
-    let piece = sale::LimitedResource::Serial {
+    let piece = model::LimitedResource::Serial {
         item: "milk".into(),
         serial: "U1".to_owned(),
     };

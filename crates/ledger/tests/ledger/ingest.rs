@@ -6,9 +6,9 @@ use catalog::ItemId;
 use ledger::{
     DayTotal, Entry, ExceptionKind, Fact, LaneId, Outcome, Proposal, StoreId, TotalError,
 };
+use model::{BusinessDay, CartId};
 use money::{Currency, Money};
 use proptest::prelude::*;
-use sale::{BusinessDay, CartId};
 
 use crate::fixtures::{DAY, Journal, TestStore, completed, lane, receipt, usd};
 
@@ -207,7 +207,7 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
 
 #[test]
 fn an_uncountable_receipt_does_not_block_others() {
-    let check = |spoil: &dyn Fn(&mut sale::Receipt), expected: &str| {
+    let check = |spoil: &dyn Fn(&mut model::Receipt), expected: &str| {
         let mut store = TestStore::with_lanes("a");
         let mut a = Journal::of('a');
         let number = 2;

@@ -1,7 +1,7 @@
 //! Tests for redemption counts of limited promotions by store, business day and customer, net of returns.
 
 use ledger::{Proposal, REDEMPTION_DAYS_KEPT};
-use sale::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnOrigin};
+use model::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnOrigin};
 
 use crate::fixtures::{self, Journal, TestStore, completed, lane, receipt, usd};
 

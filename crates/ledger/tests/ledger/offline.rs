@@ -1,9 +1,9 @@
 //! Tests for card payments accepted while the acquirer was unreachable.
 
 use ledger::{ExceptionKind, Fact, Proposal};
-use sale::{
-    CardApproval, CardPayment, CardResponse, CardTransaction, CartId, Event, OfflineCardPayment,
-    Receipt, Tender,
+use model::{
+    CardApproval, CardEvent, CardPayment, CardResponse, CardTransaction, CartId, Event,
+    OfflineCardPayment, Receipt, Tender,
 };
 
 use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
@@ -50,11 +50,11 @@ pub fn paid_offline() -> Receipt {
 }
 
 pub fn charged(stored: OfflineCardPayment, response: CardResponse) -> Event {
-    Event::CardCharged {
+    Event::Card(CardEvent::CardCharged {
         payment: Box::new(stored),
         response,
         at: at(),
-    }
+    })
 }
 
 pub fn charge(minor: i64) -> CardResponse {

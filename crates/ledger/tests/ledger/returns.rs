@@ -1,8 +1,8 @@
 //! Tests for returns, store credit, single-use coupons, points and purchase history.
 
 use ledger::{Entry, ExceptionKind, Fact};
-use sale::{
-    CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
+use model::{
+    CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
     CardTransaction, CartId, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Refund,
     ReturnOrigin, Tender, gift_card_key, points_key, voucher_key,
 };
@@ -309,28 +309,30 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
             by: "101".into(),
             at: at(),
         });
-        let answered = |response, late| Event::CardResponded {
-            request: ask.clone(),
-            response,
-            late,
-            at: at(),
+        let answered = |response, late| {
+            Event::Card(CardEvent::CardResponded {
+                request: ask.clone(),
+                response,
+                late,
+                at: at(),
+            })
         };
         let doubtful = CardResponse::Unknown { reason: reason() };
         let events = [
-            Event::CardRequested {
+            Event::Card(CardEvent::CardRequested {
                 request: ask.clone(),
-            },
+            }),
             // A timely response raises no exception: it either appears on the receipt or has no effect.
             answered(approved(), false),
             answered(declined(), false),
             answered(doubtful.clone(), false),
-            Event::CardDeferred {
+            Event::Card(CardEvent::CardDeferred {
                 request: ask.clone(),
                 unknown_reason: reason(),
                 reason: "closing time".to_owned(),
                 by: "102".into(),
                 at: at(),
-            },
+            }),
             answered(doubtful, true),
             answered(approved(), true),
             answered(declined(), true),

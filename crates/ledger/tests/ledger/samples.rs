@@ -5,17 +5,18 @@ use catalog::{
     Purchase, PurchaseRule, Purchases, Role, TaxPart, TaxRounding, Tier, UnitDetails,
 };
 use ledger::{Entry, EntryBody, EntryHash, Fact, Hlc};
+use model::{
+    BusinessDay, CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse,
+    CardTenderRef, CardTransaction, Cart, CartDiscount, CartEvent, CartId, CartPhase, CashMovement,
+    CustomerEvent, CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event,
+    FiscalEvent, LaneAtClose, LaneDayStatus, Line, LineDetail, LineTotal, OfflineCardPayment,
+    OverrideReason, PointsTotal, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory,
+    Receipt, Refund, ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument, SessionEvent,
+    Signature, SignatureLink, SigningEvent, StockEvent, StockOperation, Tally, TaxDetail,
+    TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, TrainingEvent, UnreceiptedReturn,
+};
 use money::{Money, Quantity, Rate, Unit};
 use promotions::PricedUnits;
-use sale::{
-    BusinessDay, CardApproval, CardOperation, CardPayment, CardRequest, CardResponse,
-    CardTenderRef, CardTransaction, Cart, CartDiscount, CartId, CartPhase, CashMovement,
-    CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, Event, LaneAtClose, LaneDayStatus,
-    Line, LineDetail, LineTotal, OfflineCardPayment, OverrideReason, PointsTotal, PostVoid,
-    PresentedCoupon, PromotionTotal, PurchaseHistory, Receipt, Refund, ReturnOrigin, Returner,
-    SaleSite, SavedDocument, Signature, SignatureLink, SigningEvent, StockOperation, Tally,
-    TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, UnreceiptedReturn,
-};
 
 use crate::fixtures::{DAY, STORE, at, lane, line, line_total, receipt, usd};
 
@@ -45,8 +46,8 @@ fn reason(text: &str) -> OverrideReason {
     }
 }
 
-pub fn limited_resources() -> Vec<sale::LimitedResource> {
-    use sale::LimitedResource;
+pub fn limited_resources() -> Vec<model::LimitedResource> {
+    use model::LimitedResource;
     let text = str::to_owned;
     vec![
         LimitedResource::Offer {
@@ -81,33 +82,33 @@ pub fn limited_resources() -> Vec<sale::LimitedResource> {
     ]
 }
 
-pub fn shares() -> Vec<sale::Share> {
-    let share = |(number, resource)| sale::Share {
-        id: sale::ShareId {
+pub fn shares() -> Vec<model::Share> {
+    let share = |(number, resource)| model::Share {
+        id: model::ShareId {
             started: 300,
             number,
         },
-        reservation: sale::Reservation { resource, units: 2 },
+        reservation: model::Reservation { resource, units: 2 },
     };
     (1..).zip(limited_resources()).map(share).collect()
 }
 
-fn demands() -> Vec<sale::Demand> {
-    vec![sale::Demand::new(limited_resources().remove(0), 2, 400)]
+fn demands() -> Vec<model::Demand> {
+    vec![model::Demand::new(limited_resources().remove(0), 2, 400)]
 }
 
 fn reservations_held() -> Event {
-    Event::ReservationsHeld {
+    Event::Cart(CartEvent::ReservationsHeld {
         cart: cart(),
         reservations: vec![shares().remove(0).reservation],
         drawn: shares(),
-        risk: Some(Box::new(sale::Risk {
+        risk: Some(Box::new(model::Risk {
             taken: demands(),
             day: day(),
             by: Some(reason("a regular")),
             seen: vec![(lane('b'), 301)],
         })),
-    }
+    })
 }
 
 /// Returns terms with every pricing input other than the lines.
@@ -416,7 +417,7 @@ fn card_events() -> Vec<Event> {
     let ask = |operation| {
         Box::new(CardRequest {
             route: Some("L1/POI-1@10.0.0.20:10000".to_owned()),
-            inherited: Some(sale::InheritedCardRequest {
+            inherited: Some(model::InheritedCardRequest {
                 number: 5,
                 takeover_id: cart().takeover_id(0),
             }),
@@ -429,30 +430,34 @@ fn card_events() -> Vec<Event> {
         })
     };
     let [pay, ..] = card_operations();
-    let asked = card_operations().map(|operation| Event::CardRequested {
-        request: ask(operation),
+    let asked = card_operations().map(|operation| {
+        Event::Card(CardEvent::CardRequested {
+            request: ask(operation),
+        })
     });
-    let answered = card_responses().map(|response| Event::CardResponded {
-        request: ask(pay.clone()),
-        late: matches!(response, CardResponse::Declined { .. }),
-        response,
-        at: at(),
+    let answered = card_responses().map(|response| {
+        Event::Card(CardEvent::CardResponded {
+            request: ask(pay.clone()),
+            late: matches!(response, CardResponse::Declined { .. }),
+            response,
+            at: at(),
+        })
     });
     let [approved, ..] = card_responses();
     let others = [
-        Event::CardCanceled {
+        Event::Card(CardEvent::CardCanceled {
             number: 7,
             by: by(),
             at: at(),
-        },
-        Event::CardDeferred {
+        }),
+        Event::Card(CardEvent::CardDeferred {
             request: ask(pay),
             unknown_reason: "no answer".to_owned(),
             reason: "closing time".to_owned(),
             by: by(),
             at: at(),
-        },
-        Event::CardCharged {
+        }),
+        Event::Card(CardEvent::CardCharged {
             payment: Box::new(OfflineCardPayment {
                 source: card_source(),
                 card: card_payment(),
@@ -461,7 +466,7 @@ fn card_events() -> Vec<Event> {
             }),
             response: approved,
             at: at(),
-        },
+        }),
     ];
     asked.into_iter().chain(answered).chain(others).collect()
 }
@@ -581,17 +586,17 @@ fn full_receipt() -> Receipt {
 }
 
 fn completed(receipt: Receipt) -> Event {
-    Event::Completed {
+    Event::Sale(SaleEvent::Completed {
         cart: receipt.cart,
         receipt: Box::new(receipt),
-    }
+    })
 }
 
 /// Returns the events of a sale, from opening the cart to the receipt.
 fn sale_events() -> Vec<Event> {
     let cart = cart();
     let mut events = vec![
-        Event::CartOpened {
+        Event::Sale(SaleEvent::CartOpened {
             cart,
             book: BookVersion(7),
             day: day(),
@@ -599,74 +604,74 @@ fn sale_events() -> Vec<Event> {
             reference: Some("basket 9".to_owned()),
             place: terms().place,
             voids: Some(Box::new(voids())),
-        },
-        Event::LineAdded {
+        }),
+        Event::Cart(CartEvent::LineAdded {
             cart,
             line: full_line(),
-        },
-        Event::QuantityChanged {
+        }),
+        Event::Cart(CartEvent::QuantityChanged {
             cart,
             line: 1,
             quantity: Quantity::grams(500),
             reason: Some(Box::new(reason("weighed again"))),
-        },
-        Event::PriceOverridden {
+        }),
+        Event::Cart(CartEvent::PriceOverridden {
             cart,
             line: 1,
             unit_price: usd(500),
             reason: reason("dented tin"),
-        },
-        Event::TaxOverridden {
+        }),
+        Event::Cart(CartEvent::TaxOverridden {
             cart,
             line: 1,
             tax: full_line().tax.clone(),
             reason: reason("exempt"),
-        },
-        Event::LineVoided { cart, line: 1 },
-        Event::AgeConfirmed {
+        }),
+        Event::Cart(CartEvent::LineVoided { cart, line: 1 }),
+        Event::Cart(CartEvent::AgeConfirmed {
             cart,
             years: 21,
             by: "101".into(),
-        },
-        Event::NoteAdded {
+        }),
+        Event::Cart(CartEvent::NoteAdded {
             cart,
             line: Some(1),
             text: "gift".to_owned(),
-        },
-        Event::CustomerSet {
+        }),
+        Event::Cart(CartEvent::CustomerSet {
             cart,
             customer: "700".into(),
             name: "Grace".to_owned(),
             tier: Tier::Gold,
             customer_snapshot: Box::new(terms().customer_snapshot),
-        },
-        Event::CustomerUnset { cart },
+        }),
+        Event::Cart(CartEvent::CustomerUnset { cart }),
     ];
     let lines = special_lines().into_iter();
-    events.extend(lines.map(|line| Event::LineAdded { cart, line }));
+    events.extend(lines.map(|line| Event::Cart(CartEvent::LineAdded { cart, line })));
     events.extend(price_events());
-    events.push(Event::TenderStarted {
+    events.push(Event::Cart(CartEvent::TenderStarted {
         cart,
         at: at(),
         due: usd(1234),
         as_of: Some(at()),
-    });
-    let tendered = |tender| Event::Tendered { cart, tender };
+    }));
+    let tendered = |tender| Event::Cart(CartEvent::Tendered { cart, tender });
     events.extend(tenders().into_iter().map(tendered));
     events.extend([
-        Event::TenderVoided { cart, number: 2 },
-        Event::TendersCanceled { cart },
+        Event::Cart(CartEvent::TenderVoided { cart, number: 2 }),
+        Event::Cart(CartEvent::TendersCanceled { cart }),
         completed(receipt(
             cart,
             DAY,
             &[("milk", 2000, 198), ("ham", 455, 250)],
         )),
         completed(full_receipt()),
-        Event::CartVoided {
+        Event::Sale(SaleEvent::CartVoided {
             cart,
             reason: "left the shop".to_owned(),
             at: at(),
-        },
+        }),
     ]);
     events
 }
@@ -675,37 +680,38 @@ fn sale_events() -> Vec<Event> {
 fn price_events() -> Vec<Event> {
     let cart = cart();
     let coupons = coupons().into_iter();
-    let taken = coupons.map(|coupon| Event::CouponAdded { cart, coupon });
+    let taken = coupons.map(|coupon| Event::Cart(CartEvent::CouponAdded { cart, coupon }));
     let discounts = terms().discounts.into_iter();
-    let given = discounts.map(|discount| Event::DiscountApplied { cart, discount });
+    let given =
+        discounts.map(|discount| Event::Cart(CartEvent::DiscountApplied { cart, discount }));
     let others = [
-        Event::CouponRemoved { cart, number: 1 },
-        Event::DiscountVoided { cart, number: 1 },
-        Event::TenderQuoted {
+        Event::Cart(CartEvent::CouponRemoved { cart, number: 1 }),
+        Event::Cart(CartEvent::DiscountVoided { cart, number: 1 }),
+        Event::Cart(CartEvent::TenderQuoted {
             cart,
             tender: Some("account".to_owned()),
             before: usd(1000),
             due: usd(900),
-        },
-        Event::Repriced {
+        }),
+        Event::Cart(CartEvent::Repriced {
             cart,
             book: BookVersion(9),
             prices: [(1, usd(280)), (3, usd(99))].into(),
             before: usd(640),
             due: usd(579),
             as_of: Some(at()),
-        },
-        Event::LimitsUpdated {
+        }),
+        Event::Cart(CartEvent::LimitsUpdated {
             cart,
             remaining_uses: terms().remaining_uses,
             offers: demands(),
             customer_snapshot: Some(Box::new(terms().customer_snapshot)),
             redemptions: [("tv".to_owned(), 1)].into(),
-        },
-        Event::RefundMethodOverridden {
+        }),
+        Event::Cart(CartEvent::RefundMethodOverridden {
             cart,
             reason: reason("the card is lost"),
-        },
+        }),
     ];
     taken.chain(given).chain(others).collect()
 }
@@ -720,18 +726,18 @@ fn session_events() -> Vec<Event> {
         due: usd(409),
     });
     vec![
-        Event::SignedIn {
+        Event::Session(SessionEvent::SignedIn {
             employee: "101".into(),
             name: "Ada".to_owned(),
             role: Role::Supervisor,
             at: at(),
-        },
-        Event::SignInFailed {
+        }),
+        Event::Session(SessionEvent::SignInFailed {
             employee: "101".into(),
             at: at(),
-        },
-        Event::SignedOut { at: at() },
-        Event::Approved {
+        }),
+        Event::Session(SessionEvent::SignedOut { at: at() }),
+        Event::Session(SessionEvent::Approved {
             by: by(),
             name: name(),
             role: Role::Supervisor,
@@ -740,8 +746,8 @@ fn session_events() -> Vec<Event> {
             at: at(),
             reason: reason(),
             lane: Some(2),
-        },
-        Event::ApprovedRemotely {
+        }),
+        Event::Session(SessionEvent::ApprovedRemotely {
             by: by(),
             name: name(),
             role: Role::Supervisor,
@@ -750,17 +756,17 @@ fn session_events() -> Vec<Event> {
             command: command(),
             reason: reason(),
             at: at(),
-        },
-        Event::Suspended {
+        }),
+        Event::Sale(SaleEvent::Suspended {
             ticket: "S1-1".to_owned(),
             open: Box::new(selling),
             by: by(),
             at: at(),
-        },
-        Event::Resumed {
+        }),
+        Event::Sale(SaleEvent::Resumed {
             ticket: "S1-1".to_owned(),
             open: Box::new(paying.clone()),
-            from: Some(sale::TakeoverSource {
+            from: Some(model::TakeoverSource {
                 lane: lane('b'),
                 number: 2,
                 steps: 7,
@@ -768,12 +774,12 @@ fn session_events() -> Vec<Event> {
             }),
             by: by(),
             at: at(),
-        },
-        Event::Surrendered {
+        }),
+        Event::Sale(SaleEvent::Surrendered {
             open: Box::new(paying),
             to: 2,
             at: at(),
-        },
+        }),
         reservations_held(),
     ]
 }
@@ -788,12 +794,14 @@ fn day_events() -> Vec<Event> {
         CashMovement::PayIn,
         CashMovement::PayOut,
     ];
-    let moved = moved.map(|movement| Event::CashMoved {
-        movement,
-        amount: usd(5000),
-        reason: "stamps".to_owned(),
-        by: by(),
-        at,
+    let moved = moved.map(|movement| {
+        Event::Drawer(DrawerEvent::CashMoved {
+            movement,
+            amount: usd(5000),
+            reason: "stamps".to_owned(),
+            by: by(),
+            at,
+        })
     });
     let euros = DrawerCount {
         pieces: vec![(eur(1000), 1)],
@@ -801,53 +809,53 @@ fn day_events() -> Vec<Event> {
         expected: eur(1500),
     };
     let mut events = vec![
-        Event::DayOpened {
+        Event::Drawer(DrawerEvent::DayOpened {
             day: day(),
             by: by(),
             at,
-        },
-        Event::DrawerOpened {
+        }),
+        Event::Drawer(DrawerEvent::DrawerOpened {
             float: usd(10_000),
             by: by(),
             at,
-        },
-        Event::DrawerAssigned {
+        }),
+        Event::Drawer(DrawerEvent::DrawerAssigned {
             employee: "101".into(),
             by: by(),
             at,
-        },
-        Event::NoSale {
+        }),
+        Event::Drawer(DrawerEvent::NoSale {
             reason: "change".to_owned(),
             by: by(),
             at,
-        },
-        Event::TenderDropped {
+        }),
+        Event::Drawer(DrawerEvent::TenderDropped {
             kind: "EUR".to_owned(),
             amount: eur(1000),
             by: by(),
             at,
-        },
-        Event::DrawerCounted {
+        }),
+        Event::Drawer(DrawerEvent::DrawerCounted {
             pieces: vec![(usd(2000), 3), (usd(25), 4)],
             counted: usd(6100),
             expected: usd(6050),
             others: [("EUR".to_owned(), euros)].into(),
             by: by(),
             at,
-        },
-        Event::ReportedZ {
+        }),
+        Event::Drawer(DrawerEvent::ReportedZ {
             number: 1,
             report: Box::new(report),
             by: by(),
             at,
-        },
-        Event::DayClosed {
+        }),
+        Event::Drawer(DrawerEvent::DayClosed {
             day: day(),
             unreplicated_receipts: 3,
             by: by(),
             at,
-        },
-        Event::StoreClosed {
+        }),
+        Event::Drawer(DrawerEvent::StoreClosed {
             day: day(),
             lanes: vec![LaneAtClose {
                 number: 2,
@@ -857,7 +865,7 @@ fn day_events() -> Vec<Event> {
             unreplicated_receipts: 3,
             by: by(),
             at,
-        },
+        }),
     ];
     events.extend(moved);
     events
@@ -896,50 +904,52 @@ pub fn signings() -> [SigningEvent; 3] {
 /// Returns the events for stock, customers, training and signatures.
 fn other_events() -> Vec<Event> {
     let (by, at) = (by, at());
-    let moved = stock_operations().map(|operation| Event::StockMoved {
-        item: "milk".into(),
-        code: "4006381333931".to_owned(),
-        operation,
-        milli: -1500,
-        before_milli: Some(2000),
-        lot: Some("L7".to_owned()),
-        by: by(),
-        at,
+    let moved = stock_operations().map(|operation| {
+        Event::Stock(StockEvent::StockMoved {
+            item: "milk".into(),
+            code: "4006381333931".to_owned(),
+            operation,
+            milli: -1500,
+            before_milli: Some(2000),
+            lot: Some("L7".to_owned()),
+            by: by(),
+            at,
+        })
     });
-    let signed = signings().map(|event| Event::Signing { event, at });
+    let signed = signings().map(|event| Event::Fiscal(FiscalEvent::Signing { event, at }));
     let said = CustomerField::ALL.map(|field| (field, format!("{} said", field.name())));
     let others = [
-        Event::CustomerSaved {
+        Event::Customer(CustomerEvent::CustomerSaved {
             customer: "700".into(),
             created: true,
             base: [(CustomerField::Name, "Grace H.".to_owned())].into(),
             fields: said.into(),
             by: by(),
             at,
-        },
-        Event::CustomersMerged {
+        }),
+        Event::Customer(CustomerEvent::CustomersMerged {
             from: "701".into(),
             into: "700".into(),
             reason: "signed up twice".to_owned(),
             by: by(),
             at,
-        },
-        Event::CustomerErased {
+        }),
+        Event::Customer(CustomerEvent::CustomerErased {
             customer: "700".into(),
             reason: "asked for it".to_owned(),
             by: by(),
             at,
-        },
-        Event::DateConfirmed {
+        }),
+        Event::Session(SessionEvent::DateConfirmed {
             was: at,
             by: by(),
             at,
-        },
-        Event::TrainingStarted { by: by(), at },
-        Event::Training {
-            event: Box::new(Event::SignedOut { at }),
-        },
-        Event::TrainingEnded { by: by(), at },
+        }),
+        Event::Training(TrainingEvent::TrainingStarted { by: by(), at }),
+        Event::Training(TrainingEvent::Training {
+            event: Box::new(Event::Session(SessionEvent::SignedOut { at })),
+        }),
+        Event::Training(TrainingEvent::TrainingEnded { by: by(), at }),
     ];
     moved.into_iter().chain(signed).chain(others).collect()
 }

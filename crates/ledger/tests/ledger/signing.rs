@@ -1,8 +1,10 @@
 //! Tests for the signed text and for locating a receipt's signature.
 
 use ledger::{Entry, Fact, Proposal, text_to_sign};
+use model::{
+    CartId, Event, FiscalEvent, SaleEvent, SessionEvent, SignatureLink, SigningEvent, TaxTotal,
+};
 use money::Rate;
-use sale::{CartId, Event, SignatureLink, SigningEvent, TaxTotal};
 
 use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
 
@@ -40,11 +42,11 @@ fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
     };
     sold.totals.taxes = vec![tax("7", 13), tax("19.5", 196)];
     let first = journal.write(completed(sold));
-    let voided = Event::CartVoided {
+    let voided = Event::Sale(SaleEvent::CartVoided {
         cart,
         reason: "no money".to_owned(),
         at: at(),
-    };
+    });
     let second = journal.write(register_fact(voided));
 
     let text = text_to_sign(&first, &event_of(&first), None).unwrap();
@@ -74,7 +76,11 @@ fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
 
     let started = journal.write(Fact::LaneClosed);
     assert_eq!(
-        text_to_sign(&started, &Event::SignedOut { at: at() }, None),
+        text_to_sign(
+            &started,
+            &Event::Session(SessionEvent::SignedOut { at: at() }),
+            None
+        ),
         None
     );
 }
@@ -93,7 +99,7 @@ fn records_which_entry_holds_a_signature() {
             signature: "s".to_owned(),
         });
         let event = SigningEvent::Signed { link };
-        register_fact(Event::Signing { event, at: at() })
+        register_fact(Event::Fiscal(FiscalEvent::Signing { event, at: at() }))
     };
     let entries = vec![
         entry,

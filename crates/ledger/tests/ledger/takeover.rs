@@ -1,9 +1,9 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
 use ledger::{ExceptionKind, Fact, Proposal, Settlement};
-use sale::{
-    CardOperation, CardPayment, CardRequest, CardResponse, Cart, CartPhase, Event,
-    InheritedCardRequest, TakeoverSource, Tender,
+use model::{
+    CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart, CartPhase, Event,
+    InheritedCardRequest, SaleEvent, TakeoverSource, Tender,
 };
 
 use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, receipt, usd};
@@ -90,17 +90,19 @@ impl Sale {
     /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale.
     fn step(&mut self, step: &str) {
         let (what, paid) = step.split_once(':').unwrap_or((step, ""));
-        let takes = |from: u32| Event::Resumed {
-            ticket: cart(from, "").takeover_id(),
-            open: cart(from + 1, &paid.replace('?', "")),
-            from: Some(TakeoverSource {
-                lane: lane(['a', 'b'][from as usize]),
-                number: from + 1,
-                steps: 1,
-                has_card: paid.contains('?'),
-            }),
-            by: "101".into(),
-            at: at(),
+        let takes = |from: u32| {
+            Event::Sale(SaleEvent::Resumed {
+                ticket: cart(from, "").takeover_id(),
+                open: cart(from + 1, &paid.replace('?', "")),
+                from: Some(TakeoverSource {
+                    lane: lane(['a', 'b'][from as usize]),
+                    number: from + 1,
+                    steps: 1,
+                    has_card: paid.contains('?'),
+                }),
+                by: "101".into(),
+                at: at(),
+            })
         };
         let inherited = InheritedCardRequest {
             number: 7,
@@ -113,34 +115,36 @@ impl Sale {
             },
             Some(inherited),
         );
-        let hears = |response| Event::CardResponded {
-            request: request.clone(),
-            response,
-            late: false,
-            at: at(),
+        let hears = |response| {
+            Event::Card(CardEvent::CardResponded {
+                request: request.clone(),
+                response,
+                late: false,
+                at: at(),
+            })
         };
         let (unknown_reason, reason) = ("no answer".to_owned(), "a queue".to_owned());
         let (lane, event) = match what {
             "a gives up" => (
                 0,
-                Event::Surrendered {
+                Event::Sale(SaleEvent::Surrendered {
                     open: cart(0, paid),
                     to: 2,
                     at: at(),
-                },
+                }),
             ),
             "b takes" => (1, takes(0)),
             "b hears of" => (1, hears(approved(paid))),
             "b hears of none" => (1, hears(declined())),
             "b leaves it" => (
                 1,
-                Event::CardDeferred {
+                Event::Card(CardEvent::CardDeferred {
                     request,
                     unknown_reason,
                     reason,
                     by: "101".into(),
                     at: at(),
-                },
+                }),
             ),
             "c takes from a" => (2, takes(0)),
             "c takes from b" => (2, takes(1)),
@@ -172,18 +176,18 @@ impl Sale {
         );
         self.write(
             0,
-            Event::CardRequested {
+            Event::Card(CardEvent::CardRequested {
                 request: request.clone(),
-            },
+            }),
         );
         self.write(
             0,
-            Event::CardResponded {
+            Event::Card(CardEvent::CardResponded {
                 request,
                 response,
                 late: true,
                 at: at(),
-            },
+            }),
         );
         Some(charge)
     }
@@ -297,7 +301,7 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
         sale.store.apply(&Proposal::Ingest { entries });
     };
     let mut loaded = receipt(
-        sale::CartId {
+        model::CartId {
             lane: lane('c'),
             number: 99,
         },
@@ -319,13 +323,13 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     let ticket = cart(0, "").takeover_id();
     sale.write(
         1,
-        Event::Resumed {
+        Event::Sale(SaleEvent::Resumed {
             ticket,
             open,
             from: Some(from),
             by: "101".into(),
             at: at(),
-        },
+        }),
     );
     for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
         let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);

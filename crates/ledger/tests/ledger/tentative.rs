@@ -8,11 +8,13 @@ use ledger::{
     Entry, Fact, Journals, LaneId, Proposal, Seq, StoreView, TableError, TentativeState,
     TentativeTables,
 };
-use proptest::prelude::*;
-use sale::{
-    BusinessDay, CardResponse, Event, PresentedCoupon, Receipt, SignatureLink, SigningEvent,
-    StockOperation, StoreQueries, Tender, account_key, gift_card_key, points_key, voucher_key,
+use model::{
+    BusinessDay, CardResponse, DrawerEvent, Event, FiscalEvent, PresentedCoupon, Receipt,
+    SaleEvent, SignatureLink, SigningEvent, StockEvent, StockOperation, Tender, account_key,
+    gift_card_key, points_key, voucher_key,
 };
+use proptest::prelude::*;
+use sale::StoreQueries;
 
 use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, usd};
 use crate::{accounts, customers, day, goods, limits, offline, voids};
@@ -114,12 +116,12 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
         16 => return day::suspended(letter),
         17 => return day::resumed(letter),
         18 => return day::store_closed("103"),
-        19 => Event::DayOpened {
+        19 => Event::Drawer(DrawerEvent::DayOpened {
             day: BusinessDay(format!("2026-11-2{}", 6 + which)),
             by: "103".into(),
             at: at(),
-        },
-        20 => Event::StockMoved {
+        }),
+        20 => Event::Stock(StockEvent::StockMoved {
             item: "tv".into(),
             code: "tv".to_owned(),
             operation: StockOperation::Receive { reference: None },
@@ -128,7 +130,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             lot: Some(format!("L{which}")),
             by: "103".into(),
             at: at(),
-        },
+        }),
         21 => {
             let link = Box::new(SignatureLink {
                 number: seq,
@@ -138,10 +140,10 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
                 signature: id,
             });
             let what = SigningEvent::Signed { link };
-            Event::Signing {
+            Event::Fiscal(FiscalEvent::Signing {
                 event: what,
                 at: at(),
-            }
+            })
         }
         _ => return Fact::LaneClosed,
     };
@@ -217,7 +219,12 @@ fn store() -> TestStore {
 }
 
 fn receipts(entries: &[Entry]) -> u64 {
-    let completed = |entry: &&Entry| matches!(entry.event(), Some(Event::Completed { .. }));
+    let completed = |entry: &&Entry| {
+        matches!(
+            entry.event(),
+            Some(Event::Sale(SaleEvent::Completed { .. }))
+        )
+    };
     entries.iter().filter(completed).count() as u64
 }
 

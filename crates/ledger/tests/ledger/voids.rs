@@ -1,7 +1,7 @@
 //! Tests for voided receipts and how they appear in reports.
 
 use ledger::{Entry, Proposal};
-use sale::{
+use model::{
     BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnOrigin, Sales, Sum, Tender,
     voucher_key,
 };

@@ -187,8 +187,9 @@ fn main() -> ExitCode {
     }
     wrong += crowded.wrong;
     crowded.print("any 6 of 20 products, 100 bundles");
-    match wrong == 0 && proven {
-        true => ExitCode::SUCCESS,
-        false => ExitCode::FAILURE,
-    }
+    if wrong == 0 && proven {
+ExitCode::SUCCESS
+} else {
+ExitCode::FAILURE
+}
 }

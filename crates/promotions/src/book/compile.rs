@@ -170,9 +170,10 @@ impl GroupPhases {
             _ => [self.units, self.totals].into_iter().flatten().min(),
         };
         let together = |first: &PricingPhase| stage_of(*first) < stage_of(own);
-        match is_discount(own) {
-            true => first.filter(together).unwrap_or(own),
-            false => own,
+        if is_discount(own) {
+            first.filter(together).unwrap_or(own)
+        } else {
+            own
         }
     }
 }

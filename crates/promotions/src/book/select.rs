@@ -161,13 +161,14 @@ impl NameTable {
             item: self.items.get(&line.item.0).copied(),
             department: self.departments.get(&line.department.0).copied(),
             brand: brand.and_then(|brand| self.brands.get(brand).copied()),
-            attributes: match self.attributes.is_empty() {
-                true => Vec::new(),
-                false => pairs
+            attributes: if self.attributes.is_empty() {
+                Vec::new()
+            } else {
+                pairs
                     .filter_map(|(key, value)| {
                         self.attributes.get(&(key.clone(), value.clone())).copied()
                     })
-                    .collect(),
+                    .collect()
             },
             fee: line.fee,
         }

@@ -62,9 +62,12 @@ pub(super) fn worst_set<'i>(
     for part in parts {
         let known = matching_items(&part.selector, items);
         let known = known.filter_map(|item| Some((item, item.cost?.minor())));
-        let (item, cost) = known.min_by_key(|(item, cost)| match priced {
-            true => (-cost, &item.item),
-            false => (price_in_set(part, item) - cost, &item.item),
+        let (item, cost) = known.min_by_key(|(item, cost)| {
+            if priced {
+                (-cost, &item.item)
+            } else {
+                (price_in_set(part, item) - cost, &item.item)
+            }
         })?;
         let units = i64::from(part.units);
         set.units.push((item, units));

@@ -221,9 +221,10 @@ impl Pool<'_> {
             let gain =
                 self.off(input, (volume.entrant, volume.reward()), cell) - standalone[cell].sum();
             let count = self.state.cells[cell].count;
-            match gain >= 0 {
-                true => (sum, missing) = (sum + gain * count, missing - count),
-                false => losses.push(Reverse((-gain, count))),
+            if gain >= 0 {
+                (sum, missing) = (sum + gain * count, missing - count)
+            } else {
+                losses.push(Reverse((-gain, count)))
             }
         }
         if missing <= 0 || !volume.plain {

@@ -421,9 +421,10 @@ pub(super) fn greedy(
                 &mut labels,
             );
             work.spend(own.spent() + INSTANCE_WORK);
-            match found.gain > heuristic.0 {
-                true => (found.gain, instance.sets(&found.choices)),
-                false => heuristic,
+            if found.gain > heuristic.0 {
+                (found.gain, instance.sets(&found.choices))
+            } else {
+                heuristic
             }
         });
         if gain < next {

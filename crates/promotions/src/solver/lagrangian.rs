@@ -156,9 +156,10 @@ impl Offers<'_> {
         let (mut gain, mut chosen) = (0, Vec::new());
         for at in order {
             let offer = self.component[at];
-            let sets = match fits || chosen.is_empty() {
-                true => relaxation.sets[at].1.clone(),
-                false => self.best_of(offer, &left, prices, work)?.1,
+            let sets = if fits || chosen.is_empty() {
+                relaxation.sets[at].1.clone()
+            } else {
+                self.best_of(offer, &left, prices, work)?.1
             };
             for set in &sets {
                 gain += gain_of(set, self.kinds, self.offers);

@@ -171,9 +171,10 @@ fn drop_dominated(
         for (_, promotion) in same_size {
             let mut own = BitSet::none(units);
             members[promotion].iter().for_each(|at| own.put(*at, true));
-            match kept.iter().any(|better| own.is_subset(better)) {
-                true => _ = offers.remove(promotion),
-                false => kept.push(own),
+            if kept.iter().any(|better| own.is_subset(better)) {
+                _ = offers.remove(promotion)
+            } else {
+                kept.push(own)
             }
         }
     }

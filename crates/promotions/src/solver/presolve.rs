@@ -87,10 +87,10 @@ impl IncidenceMatrix {
     fn drop_dominated(&mut self, offers: &[SetOffer]) {
         let mut signatures = Vec::new();
         for (at, offer) in offers.iter().enumerate() {
-            match self.has_every_part(at) {
-                true => signatures
-                    .extend(signature(offer).map(|(make, score)| (make, Reverse(score), at))),
-                false => self.rows_mut(at).fill(0),
+            if self.has_every_part(at) {
+                signatures.extend(signature(offer).map(|(make, score)| (make, Reverse(score), at)))
+            } else {
+                self.rows_mut(at).fill(0)
             }
         }
         signatures.sort_unstable();

@@ -142,9 +142,10 @@ impl Example {
 fn instant(text: &str) -> Instant {
     let wall = text.trim_end_matches('Z');
     let seconds = WallTime::parse(wall).expect(text).seconds();
-    let ahead = match text.len() == wall.len() {
-        true => i64::from(NOON.offset_minutes) * 60,
-        false => 0,
+    let ahead = if text.len() == wall.len() {
+        i64::from(NOON.offset_minutes) * 60
+    } else {
+        0
     };
     Instant {
         unix_ms: u64::try_from(seconds - ahead).unwrap() * 1000,

@@ -75,14 +75,13 @@ fn takes(selector: &Selector, line: &BasketLine) -> bool {
         .brand
         .as_ref()
         .is_some_and(|brand| selector.brands.contains(brand));
-    let named = match selector.all {
-        true => {
-            (selector.items.is_empty() || item)
+    let named = if selector.all {
+(selector.items.is_empty() || item)
                 && (selector.departments.is_empty() || department)
                 && (selector.brands.is_empty() || brand)
-        }
-        false => selector.everything || item || department || brand,
-    };
+} else {
+selector.everything || item || department || brand
+};
     named
         && !selector
             .except

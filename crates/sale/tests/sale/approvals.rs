@@ -1,10 +1,8 @@
 //! Tests of remote approval: making a request, approving it and executing the command.
 
 use catalog::{EmployeeId, Role};
-use sale::{
-    ApprovalRequest, Approver, Event, OpenApprovalRequest, Pin, Refusal, approve_remotely,
-    wrong_pin_events,
-};
+use model::{ApprovalRequest, Approver, Event, Pin, Refusal, SessionEvent};
+use sale::{OpenApprovalRequest, approve_remotely, wrong_pin_events};
 use testkit::syntax::{command, show};
 
 use crate::commands::{check, refuse};
@@ -130,7 +128,10 @@ fn approver_authenticates_at_their_own_lane() {
     );
     let lane = Lane::new();
     let noted = wrong_pin_events(&"102".into(), &Refusal::WrongPin, &lane.context());
-    assert!(matches!(noted[..], [Event::SignInFailed { .. }]));
+    assert!(matches!(
+        noted[..],
+        [Event::Session(SessionEvent::SignInFailed { .. })]
+    ));
     let noted = wrong_pin_events(&"102".into(), &Refusal::NoSale, &lane.context());
     assert!(noted.is_empty());
 }
@@ -149,7 +150,9 @@ fn approved_command_runs_only_once() {
             "line 1 now at 1.50 by 102: dented"
         ]
     );
-    assert!(matches!(&done[0], Event::Approved { reason, .. } if reason == "dented"));
+    assert!(
+        matches!(&done[0], Event::Session(SessionEvent::Approved { reason, .. }) if reason == "dented")
+    );
     lane.append(done);
     let again = price.apply_remote_approval(&lane.register, &barbara(), 2, &lane.context());
     assert_eq!(again, Err(Refusal::ApprovalWithdrawn.into()));
@@ -196,7 +199,7 @@ fn every_approval_records_a_reason() {
     );
     let mut lane = Lane::after(MILK);
     let why = |events: Vec<Event>| match &events[0] {
-        Event::Approved { reason, .. } => reason.clone(),
+        Event::Session(SessionEvent::Approved { reason, .. }) => reason.clone(),
         other => panic!("{other:?}"),
     };
     assert_eq!(why(lane.submit("102?: price 1 1.50").unwrap()), "dented");

@@ -1,6 +1,7 @@
 //! Tests of the backoff after wrong PINs: after three free attempts, each failure lengthens the wait.
 
-use sale::{Refusal, Register, evolve};
+use model::{Refusal, Register};
+use sale::evolve;
 
 use crate::fixture::Lane;
 

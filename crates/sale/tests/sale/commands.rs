@@ -1,8 +1,8 @@
 //! Given/when/then tests for every command and refusal.
 
 use catalog::BookVersion;
+use model::{CartEvent, Event, LINES_MAX, Refusal, Register, SaleEvent, SessionEvent};
 use money::Unit;
-use sale::{Event, LINES_MAX, Refusal, Register};
 use testkit::syntax::show;
 
 use crate::fixture::Lane;
@@ -89,7 +89,10 @@ fn former_employee_finishes_the_sale_and_is_signed_out() {
     lane.reference.former_employees.insert("101".into());
     lane.run("scan yogurt / cash");
     assert_eq!(lane.submit("scan yogurt"), Err(Refusal::NotSignedIn));
-    assert!(matches!(lane.journal.last(), Some(Event::SignedOut { .. })));
+    assert!(matches!(
+        lane.journal.last(),
+        Some(Event::Session(SessionEvent::SignedOut { .. }))
+    ));
     assert_eq!(lane.register.cashier, None);
     assert_eq!(lane.submit("in 101 1111"), Err(Refusal::WrongPin));
     lane.run("in 102 1111 / scan yogurt");
@@ -416,7 +419,7 @@ fn a_cart_keeps_the_prices_of_its_first_scan() {
     // The price changes while the cart is open.
     lane.reference.version = BookVersion(5);
     let price_of_bread = |events: Vec<Event>| match events.last() {
-        Some(Event::LineAdded { line, .. }) => line.unit_price.minor(),
+        Some(Event::Cart(CartEvent::LineAdded { line, .. })) => line.unit_price.minor(),
         other => panic!("{other:?}"),
     };
     assert_eq!(price_of_bread(lane.submit("scan bread").unwrap()), 280);
@@ -467,7 +470,7 @@ fn truncates_long_text() {
     let long = "é".repeat(150);
     let mut lane = Lane::after("in 101 1111");
     let events = lane.submit(&format!("open {long}")).unwrap();
-    let Event::CartOpened { reference, .. } = &events[0] else {
+    let Event::Sale(SaleEvent::CartOpened { reference, .. }) = &events[0] else {
         panic!("{events:?}");
     };
     assert_eq!(reference.as_deref(), Some("é".repeat(100).as_str()));

@@ -2,7 +2,7 @@
 //! day and reports.
 
 use catalog::{Permission, Role};
-use sale::{Event, LaneAtClose, LaneDayStatus, Tally};
+use model::{DrawerEvent, Event, LaneAtClose, LaneDayStatus, Tally};
 use testkit::syntax::show;
 
 use crate::commands::{check, refuse};
@@ -304,7 +304,7 @@ fn a_z_report_ends_a_period() {
 fn the_approval_of_a_report_is_in_that_report() {
     let lane = Lane::after("in 101 1111 / scan yogurt / cash / 103: z");
     let report = lane.journal.iter().find_map(|event| match event {
-        Event::ReportedZ { report, .. } => Some(report),
+        Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => Some(report),
         _ => None,
     });
     assert_eq!(report.unwrap().approvals, 1);

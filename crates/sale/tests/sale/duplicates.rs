@@ -1,6 +1,7 @@
 //! Tests of voiding a duplicate receipt, which moves no money.
 
-use sale::{DuplicateReceipt, Event, Refusal, Tender, void_duplicate};
+use model::{CardEvent, CartEvent, DuplicateReceipt, Event, Refusal, Tender};
+use sale::void_duplicate;
 
 use crate::fixture::Lane;
 
@@ -31,8 +32,13 @@ fn reverses_shared_tenders_and_credits_the_rest() {
         let drawer = lane.register.drawer.clone();
         let events =
             void_duplicate(&lane.register, &second(posted_twice), &lane.context()).unwrap();
-        let moves_money =
-            |event: &Event| matches!(event, Event::Tendered { .. } | Event::CardRequested { .. });
+        let moves_money = |event: &Event| {
+            matches!(
+                event,
+                Event::Cart(CartEvent::Tendered { .. })
+                    | Event::Card(CardEvent::CardRequested { .. })
+            )
+        };
         assert!(!events.iter().any(moves_money), "{paid}");
         lane.append(events);
         let (register, report) = (&lane.register, &lane.register.period);

@@ -10,14 +10,17 @@ use catalog::{
     Record, Reference, Role, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart,
     TaxThreshold, Tier,
 };
+use model::{
+    BusinessDay, CardRequest, Cart, CartEvent, CartId, Command, CustomerEvent, DrawerEvent, Event,
+    LaneAtClose, LaneId, LimitedResource, LocalTime, OpenSale, PriceCheck, PromotionUses,
+    PurchaseHistory, Receipt, ReceiptCode, Refusal, Register, SaleEvent, SoldReceipt, StoreId,
+    Totals, account_key, points_key,
+};
 use money::{Currency, Money, Quantity, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    BusinessDay, Cart, CartId, Command, Context, DecideError, Event, LaneAtClose, LaneId,
-    LocalTime, Lookups, Need, PriceCheck, PromotionUses, PurchaseHistory, Receipt, ReceiptCode,
-    Refusal, Register, Reservations, SoldReceipt, StoreId, StoreQueries, Totals, account_key,
-    decide, evolve, handle_card_response, handle_offline_charge, points_key, price, price_check,
-    refusal_events,
+    Context, DecideError, Lookups, Need, Reservations, StoreQueries, decide, evolve,
+    handle_card_response, handle_offline_charge, price, price_check, refusal_events,
 };
 use testkit::syntax::{command, offline_charge_response, terminal_response};
 
@@ -368,19 +371,19 @@ impl FakeStoreState {
             }
         }
         match event {
-            Event::Suspended { ticket, open, .. } => {
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
                 self.suspended.insert(ticket.clone(), open.as_ref().clone());
             }
-            Event::Resumed { ticket, .. } => {
+            Event::Sale(SaleEvent::Resumed { ticket, .. }) => {
                 self.suspended.remove(ticket);
             }
-            Event::Completed { receipt, .. } => self.apply_receipt(receipt),
-            Event::StoreClosed { day, .. } => {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.apply_receipt(receipt),
+            Event::Drawer(DrawerEvent::StoreClosed { day, .. }) => {
                 self.closed.insert(day.clone());
             }
-            Event::CustomerSaved {
+            Event::Customer(CustomerEvent::CustomerSaved {
                 customer, fields, ..
-            } => {
+            }) => {
                 let known = self.customer(catalog_data, customer);
                 let mut known = known.unwrap_or_else(|| Customer::new(customer.clone()));
                 for (field, text) in fields {
@@ -388,10 +391,10 @@ impl FakeStoreState {
                 }
                 self.customers.insert(customer.clone(), Some(known));
             }
-            Event::CustomersMerged { from, into, .. } => {
+            Event::Customer(CustomerEvent::CustomersMerged { from, into, .. }) => {
                 self.merged_into.insert(from.clone(), into.clone());
             }
-            Event::CustomerErased { customer, .. } => {
+            Event::Customer(CustomerEvent::CustomerErased { customer, .. }) => {
                 self.customers.insert(customer.clone(), None);
             }
             _ => {}
@@ -439,7 +442,7 @@ impl FakeStoreState {
         }
         if let Some(customer) = &receipt.customer {
             let history = self.histories.entry(customer.clone()).or_default();
-            history.add(receipt);
+            sale::add_to_history(history, receipt);
             let points = self.credit_minor.entry(points_key(customer));
             *points.or_default() += receipt.totals.points_total();
         }
@@ -452,8 +455,8 @@ impl FakeStoreState {
 }
 
 impl StoreQueries for FakeStoreState {
-    fn is_serial_returned(&self, piece: &sale::LimitedResource, _: Option<&str>) -> bool {
-        matches!(piece, sale::LimitedResource::Serial { serial, .. } if self.returned_serials.contains(serial))
+    fn is_serial_returned(&self, piece: &model::LimitedResource, _: Option<&str>) -> bool {
+        matches!(piece, model::LimitedResource::Serial { serial, .. } if self.returned_serials.contains(serial))
     }
 
     fn is_date_uncertain(&self) -> bool {
@@ -528,7 +531,12 @@ impl StoreQueries for FakeStoreState {
             .values()
             .filter(|sold| sold.receipt.customer.as_ref() == Some(customer))
         {
-            history.deduct_returns(&sold.receipt, &BTreeMap::new(), &sold.returned_milli);
+            sale::deduct_returns(
+                &mut history,
+                &sold.receipt,
+                &BTreeMap::new(),
+                &sold.returned_milli,
+            );
         }
         history
     }
@@ -577,6 +585,42 @@ impl StoreQueries for FakeStoreState {
     fn unreplicated_receipts(&self) -> u64 {
         self.unreplicated_receipts
     }
+
+    fn supply(&self, _what: &LimitedResource) -> i64 {
+        1
+    }
+
+    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn is_unconfirmed(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn reserved_by_orders(&self, _item: &ItemId) -> Option<(String, i64)> {
+        None
+    }
+
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
+    }
+
+    fn open_sale(&self, _lane: u32) -> Option<OpenSale> {
+        None
+    }
+
+    fn taken_over_by(&self, _cart: &Cart) -> Option<u32> {
+        None
+    }
+
+    fn is_card_shared(&self, request: &CardRequest) -> bool {
+        request.inherited.is_some()
+    }
 }
 
 /// A register together with its journal and environment.
@@ -589,7 +633,7 @@ pub struct Lane {
     /// Whether the lane is disconnected from the store.
     pub is_offline: bool,
     /// The shares granted to the lane before it went offline.
-    pub shares: Vec<sale::Share>,
+    pub shares: Vec<model::Share>,
     pub register: Register,
     pub journal: Vec<Event>,
     pub now: LocalTime,
@@ -735,9 +779,10 @@ impl Lane {
             lane_name: "Lane 3",
             queries: &self.shared,
             lookups: None,
-            reservations: match self.is_offline {
-                true => Reservations::of(&self.shares, true),
-                false => Reservations::UNCONTENDED,
+            reservations: if self.is_offline {
+                Reservations::of(&self.shares, true)
+            } else {
+                Reservations::UNCONTENDED
             },
             terminal: self.terminal,
             // Scenarios hard-code store credit numbers, so their secrets are zero. Coupon secrets only need
@@ -762,7 +807,8 @@ impl Lane {
         for event in &events {
             evolve(&mut self.register, event);
             self.shared.apply(event, &self.reference);
-            if let (Event::ReservationsHeld { drawn, .. }, [share]) = (event, &mut self.shares[..])
+            if let (Event::Cart(CartEvent::ReservationsHeld { drawn, .. }), [share]) =
+                (event, &mut self.shares[..])
             {
                 share.reservation.units -=
                     drawn.iter().map(|part| part.reservation.units).sum::<i64>();

@@ -1,6 +1,6 @@
 //! Tests of items with special rules: open prices, serial numbers, linked items, kits and tare weights.
 
-use sale::{Command, Event, Refusal};
+use model::{CartEvent, Command, Event, ItemCommand, Refusal};
 use testkit::syntax::show;
 use testkit::totals::assert_balances;
 
@@ -151,7 +151,7 @@ fn linked_items_are_added_and_voided_together() {
 #[test]
 fn linked_items_count_toward_the_line_limit() {
     let mut lane = Lane::after("in 102 1111");
-    for _ in 0..sale::LINES_MAX - 1 {
+    for _ in 0..model::LINES_MAX - 1 {
         lane.run("scan yogurt");
     }
     let message = lane.submit("scan water").unwrap_err().to_string();
@@ -176,7 +176,7 @@ fn kit_line_records_its_components() {
         item.selling.kit.clear();
     }
     let events = lane.submit("return 3-000001 1 x 1").unwrap();
-    let Some(Event::LineAdded { line, .. }) = events.last() else {
+    let Some(Event::Cart(CartEvent::LineAdded { line, .. })) = events.last() else {
         panic!("{events:?}")
     };
     assert_eq!(line.detail.kit, receipt.lines[0].detail.kit);
@@ -249,14 +249,14 @@ fn checks_age_once_per_sale() {
 
 #[test]
 fn sell_command_can_be_approved() {
-    let command = Command::Sell {
+    let command = Command::Item(ItemCommand::Sell {
         code: "gift".to_owned(),
         quantity: None,
         price: Some("4.50".to_owned()),
         serial: None,
         chosen: Vec::new(),
         lot: None,
-    };
+    });
     assert_eq!(command.name(), "sell");
     check(
         "",

@@ -1,8 +1,8 @@
 //! Tests of localized refusal messages.
 
 use catalog::{Language, Role};
+use model::{Reason, Refusal, tender_name};
 use money::{Currency, Money, Quantity, Unit};
-use sale::{Reason, Refusal, tender_name};
 
 fn dollars(text: &str) -> Money {
     Money::parse(text, Currency::USD).expect("an amount")

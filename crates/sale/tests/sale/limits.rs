@@ -1,8 +1,9 @@
 //! Tests of promotion limits: how a sale learns the remaining uses, and how they affect its price.
 
+use model::Receipt;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::{Receipt, price, unavailable_promotions};
+use sale::{price, unavailable_promotions};
 use testkit::syntax::show;
 
 use crate::fixture::Lane;
@@ -178,19 +179,19 @@ fn offline_lane_uses_no_more_than_its_share() {
         unavailable(&lane),
         ["The first 50: unavailable while this lane is offline"]
     );
-    let resource = sale::LimitedResource::Offer {
+    let resource = model::LimitedResource::Offer {
         promotion: "first-50".to_owned(),
         day: None,
         customer: None,
         limit: 50,
     };
-    let id = sale::ShareId {
+    let id = model::ShareId {
         started: 1,
         number: 1,
     };
-    lane.shares.push(sale::Share {
+    lane.shares.push(model::Share {
         id,
-        reservation: sale::Reservation { resource, units: 2 },
+        reservation: model::Reservation { resource, units: 2 },
     });
     lane.run("scan 4006381333931");
     assert_eq!(discount(&lane), 300);

@@ -1,8 +1,9 @@
 //! Tests of commands that need external data. The data is fetched and the command is decided again. If the
 //! data is unavailable, the command is refused or proceeds without it.
 
+use model::{CartId, ReturnedQuantity, SoldReceipt};
 use money::{Quantity, Unit};
-use sale::{CartId, Need, ReturnedQuantity, SoldReceipt};
+use sale::Need;
 
 use crate::fixture::{HeadOffice, LANE, Lane};
 

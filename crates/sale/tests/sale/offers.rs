@@ -1,8 +1,8 @@
 //! End-to-end tests of realistic promotions at the register.
 
+use model::Receipt;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::Receipt;
 use testkit::totals::assert_adds_up;
 
 use crate::fixture::{Lane, usd};

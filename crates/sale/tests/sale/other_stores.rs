@@ -1,8 +1,8 @@
 //! Tests of returning items sold by another store in the chain. Head office must reserve them, and they are
 //! never refunded twice.
 
+use model::{SoldReceipt, Tender};
 use money::{Currency, Money};
-use sale::{SoldReceipt, Tender};
 
 use crate::fixture::{Lane, usd};
 

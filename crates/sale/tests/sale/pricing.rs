@@ -1,8 +1,9 @@
 //! Tests of cart totals: promotions, deposits, added tax and included tax.
 
 use catalog::Tier;
+use model::{Cart, CartPhase};
 use money::{Currency, Money};
-use sale::{Cart, CartPhase, price};
+use sale::price;
 use testkit::totals::{assert_adds_up, assert_balances};
 
 use crate::fixture::{Lane, usd};

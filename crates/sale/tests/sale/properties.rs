@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
+use model::{CartPhase, DrawerEvent, Event, Refusal, Register, SaleEvent, StockEvent, Tally};
 use money::Quantity;
 use proptest::prelude::*;
-use sale::{CartPhase, Event, Refusal, Register, Tally, evolve, price};
+use sale::{evolve, price};
 use testkit::totals::{assert_adds_up, assert_balances};
 
 use crate::fixture::Lane;
@@ -155,7 +156,7 @@ fn check_cash(lane: &Lane) {
     let Some(drawer) = &lane.register.drawer else {
         return;
     };
-    let opened = |event: &Event| matches!(event, Event::DrawerOpened { .. });
+    let opened = |event: &Event| matches!(event, Event::Drawer(DrawerEvent::DrawerOpened { .. }));
     let since = lane.journal.iter().rposition(opened).unwrap();
     let mut facts = Tally::default();
     lane.journal[since..]
@@ -167,11 +168,13 @@ fn check_cash(lane: &Lane) {
 /// Checks that each Z report equals the merged tallies of its period. The period is split at `cuts`, given in
 /// thousandths of its length.
 fn check_reports(lane: &Lane, cuts: &[usize]) {
-    let is_z = |event: &Event| matches!(event, Event::ReportedZ { .. });
+    let is_z = |event: &Event| matches!(event, Event::Drawer(DrawerEvent::ReportedZ { .. }));
     let mut periods = lane.journal.split_inclusive(is_z).peekable();
     while let Some(period) = periods.next() {
         let (report, facts) = match period.split_last() {
-            Some((Event::ReportedZ { report, .. }, facts)) => (report.as_ref(), facts),
+            Some((Event::Drawer(DrawerEvent::ReportedZ { report, .. }), facts)) => {
+                (report.as_ref(), facts)
+            }
             // The last period is still open, so compare with its X report.
             _ => (lane.register.period.as_ref(), period),
         };
@@ -197,14 +200,14 @@ fn check_stock(lane: &Lane) {
     let mut stock: BTreeMap<&str, i64> = BTreeMap::new();
     for event in &lane.journal {
         let receipt = match event {
-            Event::StockMoved { item, milli, .. } => {
+            Event::Stock(StockEvent::StockMoved { item, milli, .. }) => {
                 *stock.entry(&item.0).or_default() += milli;
                 continue;
             }
-            Event::Completed { receipt, .. } => receipt,
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => receipt,
             _ => continue,
         };
-        let is_stocked = |line: &&sale::Line| !line.detail.fee && !line.is_non_merchandise();
+        let is_stocked = |line: &&model::Line| !line.detail.fee && !line.is_non_merchandise();
         for line in receipt.lines.iter().filter(is_stocked) {
             let back = line.detail.returned.as_ref();
             let held = line.detail.package_quantity.map_or(1000, Quantity::milli);
@@ -244,7 +247,7 @@ proptest! {
                         let (cbor, json) = round_trip(event);
                         prop_assert_eq!(&cbor, event);
                         prop_assert_eq!(&json, event);
-                        if let Event::Completed { receipt, .. } = event {
+                        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                             receipts += 1;
                             assert_balances(receipt);
                             prop_assert_eq!(&receipt.id, &format!("3-{receipts:06}"));

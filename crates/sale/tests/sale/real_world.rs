@@ -1,8 +1,8 @@
 //! Tests of real-world problems: scanners, currencies, restricted items and wrong clocks.
 
 use catalog::{Gtin, Item, ItemCode};
+use model::Receipt;
 use money::{Money, Unit};
-use sale::Receipt;
 use testkit::totals::assert_balances;
 
 use crate::fixture::{Lane, at, usd};

@@ -1,9 +1,10 @@
 //! Tests of prices and promotions that change while a sale is open.
 
 use catalog::{BookVersion, PriceSince};
+use model::Refusal;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::{Refusal, newest_total};
+use sale::newest_total;
 use testkit::syntax::show;
 use testkit::totals::assert_balances;
 

@@ -1,8 +1,8 @@
 //! Tests of returns. Partial returns in any order refund exactly what was paid, and never more.
 
 use catalog::PartialReturns;
+use model::LineTotal;
 use proptest::prelude::*;
-use sale::LineTotal;
 use testkit::totals::{assert_adds_up, assert_balances};
 
 use crate::commands::refuse;
@@ -101,21 +101,21 @@ fn serialized_item_returned_without_a_receipt_is_not_refunded_again() {
     let mut lane = Lane::after(&format!("{sold} / return 3-000001 1 no s1"));
     assert!(matches!(
         lane.submit("back phone no S1 by passport why broken"),
-        Err(sale::Refusal::AlreadyReturned { .. })
+        Err(model::Refusal::AlreadyReturned { .. })
     ));
     lane.shared.returned_serials.insert("S1".to_owned());
     assert!(matches!(
         lane.submit("cash"),
-        Err(sale::Refusal::AlreadyReturned { .. })
+        Err(model::Refusal::AlreadyReturned { .. })
     ));
     lane.run("void sale");
     assert!(matches!(
         lane.submit("void receipt 3-000001 wrong"),
-        Err(sale::Refusal::NotVoidable { .. })
+        Err(model::Refusal::NotVoidable { .. })
     ));
     assert!(matches!(
         lane.submit("return 3-000001 1 no S1"),
-        Err(sale::Refusal::AlreadyReturned { .. })
+        Err(model::Refusal::AlreadyReturned { .. })
     ));
 }
 

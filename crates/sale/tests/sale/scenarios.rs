@@ -2,7 +2,8 @@
 //! format. After each scenario, the register must equal the fold of its journal.
 
 use catalog::Settings;
-use sale::{Event, PriceCheck, Refusal, Register, Totals, evolve};
+use model::{Event, PriceCheck, Refusal, Register, Totals};
+use sale::evolve;
 use testkit::scenario::{File, SaleScript, ScenarioTarget, files, format_failure, run};
 
 use crate::fixture::Lane;

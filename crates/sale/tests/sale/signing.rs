@@ -1,6 +1,7 @@
 //! Tests of the register's fiscal signing state.
 
-use sale::{Event, Signature, SignatureLink, SigningEvent, evolve, signing_events};
+use model::{Event, SessionEvent, Signature, SignatureLink, SigningEvent, TrainingEvent};
+use sale::{evolve, signing_events};
 
 use crate::fixture::{Lane, at};
 
@@ -115,8 +116,8 @@ fn training_receipts_are_signed_and_marked() {
     let id = lane.register.active().last_receipt.as_ref().unwrap();
     assert_eq!(id.id, "T3-000001");
     assert!(matches!(last(&lane), Some(Signature::Signed(_))));
-    let scanned = Event::Training {
-        event: Box::new(Event::SignedOut { at: at(0) }),
-    };
+    let scanned = Event::Training(TrainingEvent::Training {
+        event: Box::new(Event::Session(SessionEvent::SignedOut { at: at(0) })),
+    });
     assert!(scanned.signing_input().is_none());
 }

@@ -2,7 +2,7 @@
 //! deposits, and rounding per line or per receipt.
 
 use catalog::TaxRounding;
-use sale::{Tally, Totals};
+use model::{Tally, Totals};
 use testkit::totals::{assert_adds_up, assert_balances};
 
 use crate::fixture::{Lane, at};

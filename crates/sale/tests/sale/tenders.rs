@@ -1,7 +1,7 @@
 //! Tests of each tender type, split payments, overpayment and cash rounding.
 
 use catalog::{ForeignRate, PointsValue};
-use sale::{Event, Refusal, Tender};
+use model::{CartEvent, Event, Refusal, Tender};
 use testkit::syntax::show;
 use testkit::totals::assert_balances;
 
@@ -170,10 +170,10 @@ fn issues_and_spends_store_credit() {
         shown.join(" / "),
         "due -2.50 / store-credit -2.50 / receipt 3-000002, total -2.50, change 0.00"
     );
-    let Event::Tendered {
+    let Event::Cart(CartEvent::Tendered {
         tender: Tender::StoreCredit { number, .. },
         ..
-    } = &events[1]
+    }) = &events[1]
     else {
         panic!("{events:?}");
     };

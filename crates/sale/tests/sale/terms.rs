@@ -1,9 +1,10 @@
 //! Tests of the promotion inputs other than lines: coupons, manual discounts, customer, location and the
 //! quoted tender.
 
+use model::{Receipt, Totals};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
-use sale::{Receipt, Totals, price};
+use sale::price;
 use testkit::syntax::show;
 use testkit::totals::{assert_adds_up, assert_balances};
 

@@ -435,9 +435,10 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
         assert_eq!(state.reader.damage(), None);
         // Corrupt the key in a way that preserves the sort order.
         let key = row.to_be_bytes();
-        let changed = match sorts_after {
-            true => [&key[..], &[0]].concat(),
-            false => [&(row - 1).to_be_bytes()[..], &[0]].concat(),
+        let changed = if sorts_after {
+            [&key[..], &[0]].concat()
+        } else {
+            [&(row - 1).to_be_bytes()[..], &[0]].concat()
         };
         let connection = Connection::open(dir.file("store.db")).unwrap();
         let change = "UPDATE kv SET key = ?1 WHERE tbl = ?2 AND key = ?3";
@@ -447,9 +448,10 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
         drop(connection);
         let read = state.reader.read(|tables| tables.get(Table::Item, &key));
         // The search ends at the corrupted row only if that row sorts after the original key.
-        match sorts_after {
-            true => assert!(matches!(read, Err(StorageError::Damaged { .. })), "{row}"),
-            false => assert_eq!(read.unwrap().unwrap(), None, "{row}"),
+        if sorts_after {
+            assert!(matches!(read, Err(StorageError::Damaged { .. })), "{row}")
+        } else {
+            assert_eq!(read.unwrap().unwrap(), None, "{row}")
         }
         let written = state.writer.transaction(|tables| {
             let found = tables.get(Table::Item, &key);

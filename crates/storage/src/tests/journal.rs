@@ -95,7 +95,7 @@ fn append_is_atomic() {
 #[test]
 fn an_entry_of_another_store_is_refused() {
     let dir = TestDir::new();
-    let (journal, _) = Journal::open(dir.disk(), sale::StoreId([9; 16])).unwrap();
+    let (journal, _) = Journal::open(dir.disk(), model::StoreId([9; 16])).unwrap();
     let refused = block_on(journal.append(Writer::new(LANE).entries(1))).unwrap_err();
     assert!(matches!(refused, StorageError::Refused(_)), "{refused}");
 }
@@ -106,7 +106,7 @@ fn storing_replicas_is_idempotent_and_skips_gaps() {
     let journal = open(&dir);
     let a = Writer::new(LANE).entries(4);
     let b = Writer::new(PEER).entries(4);
-    let check = |replicas: &[&ledger::Entry], expected: &[(sale::LaneId, u64)]| {
+    let check = |replicas: &[&ledger::Entry], expected: &[(model::LaneId, u64)]| {
         let replicas = replicas.iter().map(|entry| (*entry).clone()).collect();
         let wanted = block_on(journal.store_replicas(replicas)).unwrap();
         assert_eq!(wanted, expected.iter().copied().collect());

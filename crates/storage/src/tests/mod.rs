@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use ledger::{Entry, EntryBody, Fact, Head, Hlc};
+use model::{LaneId, StoreId};
 use providers::SharedDisk;
-use sale::{LaneId, StoreId};
 
 use crate::FileDisk;
 

@@ -255,9 +255,10 @@ impl CommittedState for FakeCommitted {
         Ok(Some(StoreIdentity {
             id: STORE,
             name: "Corner shop".to_owned(),
-            epoch: match self.0.lock().unwrap().recovered {
-                true => recovered,
-                false => Epoch::FIRST,
+            epoch: if self.0.lock().unwrap().recovered {
+                recovered
+            } else {
+                Epoch::FIRST
             },
         }))
     }

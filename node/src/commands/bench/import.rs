@@ -8,7 +8,7 @@ use catalog::Gtin;
 use clap::Args;
 use demo::processes::LaneProcess;
 use measurements::{Measurement, machine, table};
-use sale::Command;
+use model::{Command, TenderCommand};
 use serde_json::json;
 
 use super::store::{execute, print_stage, sample_codes, scan, start_store, wait_for};
@@ -80,7 +80,11 @@ async fn sell(
         execute(&lanes[0].client, scan(&items, n)).await?;
         times.push(started.elapsed());
         if n % 10 == 9 {
-            execute(&lanes[0].client, Command::TenderCash { amount: None }).await?;
+            execute(
+                &lanes[0].client,
+                Command::Tender(TenderCommand::TenderCash { amount: None }),
+            )
+            .await?;
         }
         memory = lanes
             .iter()

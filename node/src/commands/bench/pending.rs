@@ -11,7 +11,7 @@ use demo::sample;
 use futures::future::try_join_all;
 use lane_http::LaneClient;
 use measurements::Measurement;
-use sale::Command;
+use model::{Command, CustomerCommand, ItemCommand, TenderCommand};
 
 use super::store::{
     BenchStoreArgs, CART_LINES, execute, print_stage, restart, scan, sign_in, void, wait_connected,
@@ -123,7 +123,11 @@ impl QueryBench<'_> {
     async fn open_limited_cart(&self) -> anyhow::Result<()> {
         let code = LIMITED_ITEM.to_owned();
         let quantity = None;
-        execute(&self.client, Command::Scan { code, quantity }).await?;
+        execute(
+            &self.client,
+            Command::Item(ItemCommand::Scan { code, quantity }),
+        )
+        .await?;
         execute(&self.client, self.set_customer(0)).await?;
         let totals = self.client.view().await?.totals;
         let mut promotions = totals.iter().flat_map(|totals| &totals.promotions);
@@ -138,7 +142,11 @@ impl QueryBench<'_> {
         execute(&self.client, scan(self.items, 0)).await?;
         for n in 0..self.samples {
             times.push(self.timed(self.set_customer(n)).await?);
-            execute(&self.client, Command::UnsetCustomer).await?;
+            execute(
+                &self.client,
+                Command::Customer(CustomerCommand::UnsetCustomer),
+            )
+            .await?;
         }
         execute(&self.client, void()).await?;
         Ok(times)
@@ -158,7 +166,7 @@ impl QueryBench<'_> {
 
     fn set_customer(&self, n: u32) -> Command {
         let customer = self.customers[n as usize % self.customers.len()].clone();
-        Command::SetCustomer { customer }
+        Command::Customer(CustomerCommand::SetCustomer { customer })
     }
 
     /// Completes sales, sending each sale's scans concurrently, until `pending` entries are pending.
@@ -170,7 +178,11 @@ impl QueryBench<'_> {
             if n.is_multiple_of(CUSTOMER_EVERY) {
                 execute(&self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;
             }
-            execute(&self.client, Command::TenderCash { amount: None }).await?;
+            execute(
+                &self.client,
+                Command::Tender(TenderCommand::TenderCash { amount: None }),
+            )
+            .await?;
             n += 1;
         }
         Ok(())

@@ -10,7 +10,11 @@ use futures::future::try_join_all;
 use lane_http::LaneClient;
 use ledger::{Grant, Wallet};
 use measurements::{Measurement, machine, table};
-use sale::{Command, Event, LimitedResource, PaymentMethod, Refusal, Reservation, Reservations};
+use model::{
+    CartEvent, Command, Event, ItemCommand, LimitedResource, PaymentMethod, Refusal, Reservation,
+    SaleEvent, TenderCommand,
+};
+use sale::Reservations;
 use serde_json::json;
 
 use super::promotions::compiled;
@@ -27,7 +31,7 @@ const SPENDS: u32 = 20_000;
 const GIFT_CARD: &str = "20160";
 /// The pause between timed commands, which lets the other lanes go idle.
 const PAUSE: Duration = Duration::from_millis(20);
-const CASH: Command = Command::TenderCash { amount: None };
+const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None });
 
 #[derive(Debug, Args)]
 pub struct BenchReservationsArgs {
@@ -140,7 +144,7 @@ fn limited_scans() -> anyhow::Result<[Measurement; 3]> {
         sole.push(began.elapsed().as_secs_f64() * 1e6);
         let began = Instant::now();
         for event in other.submit_with(&scan, Reservations::of(&wallet.shares(0), false))? {
-            if let Event::ReservationsHeld { drawn, .. } = event {
+            if let Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) = event {
                 wallet.spend(&drawn, 0);
             }
         }
@@ -213,19 +217,19 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
     for n in 0..count {
         let number = format!("BENCH-{n}");
         let (code, serial) = (GIFT_CARD.to_owned(), Some(number.clone()));
-        let card = Command::Sell {
+        let card = Command::Item(ItemCommand::Sell {
             code,
             serial,
             quantity: None,
             price: None,
             chosen: Vec::new(),
             lot: None,
-        };
+        });
         for command in [
             card,
             CASH,
             scan(&items, n),
-            Command::TenderCash { amount: cent() },
+            Command::Tender(TenderCommand::TenderCash { amount: cent() }),
         ] {
             execute(client, command).await?;
         }
@@ -233,13 +237,25 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         client.wait_committed(seq).await?;
         let (with, amount) = (PaymentMethod::GiftCard { number }, cent());
         let waited_us = read_counter(client, "waited_us").await?;
-        cards.push(timed(client, Command::Tender { with, amount }).await?);
+        cards.push(
+            timed(
+                client,
+                Command::Tender(TenderCommand::Tender { with, amount }),
+            )
+            .await?,
+        );
         waits.push(Duration::from_micros(
             read_counter(client, "waited_us").await? - waited_us,
         ));
         let seq = client.status().await?.journal_seq;
         client.wait_committed(seq).await?;
-        cash.push(timed(client, Command::TenderCash { amount: cent() }).await?);
+        cash.push(
+            timed(
+                client,
+                Command::Tender(TenderCommand::TenderCash { amount: cent() }),
+            )
+            .await?,
+        );
         execute(client, CASH).await?;
     }
     ensure!(
@@ -289,7 +305,7 @@ async fn rush(
                 execute(client, scan(items, 0)).await?;
                 scans.push(scanned.elapsed());
                 for event in execute(client, CASH).await?.events {
-                    if let Event::Completed { receipt, .. } = event {
+                    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
                         redeemed += receipt
                             .totals
                             .promotions

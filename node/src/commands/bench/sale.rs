@@ -17,13 +17,14 @@ use catalog::{
 };
 use clap::Args;
 use measurements::{Measurement, machine, table};
+use model::{
+    CartCommand, Command, Event, ItemCommand, LaneId, LineCommand, LocalTime, Pin, Register,
+    SessionCommand, StoreId, TenderCommand, Totals,
+};
 use money::{Currency, Money, Rate, Unit};
 use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
-use sale::{
-    Command, Context, DecideError, Event, LaneId, LocalTime, NoOtherLanes, Pin, Register,
-    Reservations, StoreId, Totals, decide, evolve, price,
-};
+use sale::{Context, DecideError, NoOtherLanes, Reservations, decide, evolve, price};
 use serde_json::json;
 
 use super::promotions::{Dataset, compiled, store};
@@ -174,10 +175,10 @@ impl<'a> BenchRegister<'a> {
                 offset_minutes: PRICING_TIME.offset_minutes,
             },
         };
-        till.submit(&Command::SignIn {
+        till.submit(&Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(CASHIER),
             pin: Pin(String::new()),
-        })?;
+        }))?;
         Ok(till)
     }
 
@@ -302,16 +303,16 @@ fn scans(
 
 fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> anyhow::Result<Command> {
     let pieces = line.quantity.pieces().unwrap_or(1);
-    Ok(Command::Scan {
+    Ok(Command::Item(ItemCommand::Scan {
         code: inventory.code_of(&line.item)?,
         quantity: (pieces > 1).then(|| pieces.to_string()),
-    })
+    }))
 }
 
 fn void_sale() -> Command {
-    Command::VoidCart {
+    Command::Cart(CartCommand::VoidCart {
         reason: "measured".to_owned(),
-    }
+    })
 }
 
 /// The way that sales end in the throughput measurement.
@@ -332,7 +333,7 @@ impl SaleEnding {
     fn command(self) -> Command {
         match self {
             SaleEnding::Voided => void_sale(),
-            SaleEnding::Paid => Command::TenderCash { amount: None },
+            SaleEnding::Paid => Command::Tender(TenderCommand::TenderCash { amount: None }),
         }
     }
 }
@@ -348,13 +349,13 @@ fn script(
         for line in lines {
             script.push(scan(inventory, line)?);
         }
-        script.push(Command::SetQuantity {
+        script.push(Command::Line(LineCommand::SetQuantity {
             line: 1,
             quantity: "3".to_owned(),
             reason: None,
-        });
+        }));
         if lines.len() > 1 {
-            script.push(Command::VoidLine { line: 2 });
+            script.push(Command::Line(LineCommand::VoidLine { line: 2 }));
         }
         script.push(end.command());
     }

@@ -12,7 +12,7 @@ use demo::processes::LaneProcess;
 use lane::Lane;
 use lane_http::LaneClient;
 use measurements::Measurement;
-use sale::Command;
+use model::{Command, TenderCommand};
 
 use super::store::{CART_LINES, SETTLE_LIMIT, execute, print_stage, scan, start_process, void};
 use crate::production::{LaneOptions, start_lane, wait_until_released};
@@ -47,9 +47,10 @@ impl Transport {
             Transport::InProcess(lane) => lane.wait_committed(seq, COMMIT_TIMEOUT).await?,
             Transport::Http(client) => client.wait_committed(seq).await?,
         };
-        match applied >= seq {
-            true => Ok(()),
-            false => bail!("a receipt was not committed within {COMMIT_TIMEOUT:?}"),
+        if applied >= seq {
+            Ok(())
+        } else {
+            bail!("a receipt was not committed within {COMMIT_TIMEOUT:?}")
         }
     }
 }
@@ -196,7 +197,7 @@ async fn receipt_times(
     for n in 0..count {
         transport.execute(scan(items, n)).await?;
         let paid = transport
-            .execute(Command::TenderCash { amount: None })
+            .execute(Command::Tender(TenderCommand::TenderCash { amount: None }))
             .await?;
         let started = Instant::now();
         transport.wait_committed(paid.seq).await?;

@@ -13,8 +13,8 @@ use demo::processes::{LaneProcess, Process, program};
 use demo::sample;
 use lane_http::LaneClient;
 use measurements::{Measurement, machine, table};
+use model::{CartCommand, Command, ItemCommand, LineCommand, Pin, SessionCommand};
 use money::Unit;
-use sale::{Command, Pin};
 use serde_json::json;
 use tokio::task::JoinSet;
 
@@ -224,10 +224,10 @@ pub(super) fn sample_codes() -> Vec<String> {
 pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
     let people = sample::people();
     let person = people.first().context("the sample store has employees")?;
-    let command = Command::SignIn {
+    let command = Command::Session(SessionCommand::SignIn {
         employee: EmployeeId(person.number.clone()),
         pin: Pin(person.pin.clone()),
-    };
+    });
     if client.view().await?.register.cashier.is_none() {
         execute(client, command).await?;
     }
@@ -276,16 +276,16 @@ pub(super) async fn execute(
 }
 
 pub(super) fn scan(items: &[String], n: u32) -> Command {
-    Command::Scan {
+    Command::Item(ItemCommand::Scan {
         code: items[n as usize % items.len()].clone(),
         quantity: None,
-    }
+    })
 }
 
 pub(super) fn void() -> Command {
-    Command::VoidCart {
+    Command::Cart(CartCommand::VoidCart {
         reason: "bench".to_owned(),
-    }
+    })
 }
 
 async fn throughputs(lanes: &[LaneProcess], items: &[String]) -> anyhow::Result<Vec<Measurement>> {
@@ -326,11 +326,11 @@ async fn throughput(
             while !stop.load(Ordering::Relaxed) {
                 n += 1;
                 let quantity = (n % 9 + 1).to_string();
-                let command = Command::SetQuantity {
+                let command = Command::Line(LineCommand::SetQuantity {
                     line: 1,
                     quantity,
                     reason: None,
-                };
+                });
                 execute(&client, command).await?;
             }
             anyhow::Ok(())

@@ -14,9 +14,9 @@ use clap::Args;
 use lane::{ItemIndex, Lane};
 use ledger::Outcome;
 use measurements::{Measurement, machine, table};
+use model::{CartCommand, Command, ItemCommand, Pin, SessionCommand};
 use money::Rate;
 use promotions::workload;
-use sale::{Command, Pin};
 use serde_json::json;
 use tokio::runtime::Handle;
 use ui::{Context, Event, Key, Modifiers};
@@ -181,10 +181,10 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
         change(lane, records.to_vec()).await?;
     }
     change(lane, vec![Record::Promotions(promotions)]).await?;
-    let sign_in = Command::SignIn {
+    let sign_in = Command::Session(SessionCommand::SignIn {
         employee: CASHIER.into(),
         pin: Pin(PIN.to_owned()),
-    };
+    });
     command(lane, sign_in).await?;
     let sold = products.iter().take(LINES);
     sold.map(|product| inventory.code_of(&product.id.as_str().into()))
@@ -242,14 +242,14 @@ impl Typist {
             0 => {
                 self.sales -= 1;
                 // Add the first line directly, because the window may not be ready for key presses yet.
-                self.command(Command::Scan {
+                self.command(Command::Item(ItemCommand::Scan {
                     code: self.codes[0].clone(),
                     quantity: None,
-                });
+                }));
             }
-            LINES => self.command(Command::VoidCart {
+            LINES => self.command(Command::Cart(CartCommand::VoidCart {
                 reason: "measured".to_owned(),
-            }),
+            })),
             _ => {
                 self.typed_at = Some(Instant::now());
                 let [pressed, released] = [true, false].map(|pressed| Event::Key {

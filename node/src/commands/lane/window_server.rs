@@ -10,7 +10,7 @@ use api::{CommandRequest, LaneProblem, Query, QueryReply, RequestId, Update};
 use catalog::Reference;
 use lane::{Lane, report_names, z_report_document};
 use ledger::StoreView;
-use sale::Event;
+use model::{CardEvent, DrawerEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::{Mutex, watch};
@@ -230,10 +230,10 @@ pub(super) fn unavailable(message: impl Into<String>) -> LaneProblem {
 /// decline reason or a Z report.
 fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
     match event {
-        Event::Training { event } => update_for_event(lane, event),
-        Event::ReportedZ {
+        Event::Training(TrainingEvent::Training { event }) => update_for_event(lane, event),
+        Event::Drawer(DrawerEvent::ReportedZ {
             number, report, at, ..
-        } => {
+        }) => {
             let read = lane.read(|tables| {
                 let store = StoreView::new(tables);
                 Ok((store.settings(), report_names(report, &store)?))
@@ -250,7 +250,8 @@ fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
             );
             Some(Update::ReportZ(devices::render_text(&document)))
         }
-        Event::Surrendered { .. } | Event::CardResponded { .. } => {
+        Event::Sale(SaleEvent::Surrendered { .. })
+        | Event::Card(CardEvent::CardResponded { .. }) => {
             Some(Update::TerminalEvent(Box::new(event.clone())))
         }
         _ => None,

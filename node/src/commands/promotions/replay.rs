@@ -199,9 +199,10 @@ impl<'b> Replay<'b> {
     }
 
     fn report(&self, read: &PastBasketFile) -> Report {
-        let exit = match read.bad.is_empty() {
-            true => Exit::Done,
-            false => Exit::RowsSkipped,
+        let exit = if read.bad.is_empty() {
+            Exit::Done
+        } else {
+            Exit::RowsSkipped
         };
         Report {
             text: self.text(read),

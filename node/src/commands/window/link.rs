@@ -76,9 +76,10 @@ pub async fn connect(dir: &Path) -> io::Result<(LinkReader, LinkWriter)> {
 
 async fn expect(stream: &mut TcpStream, secret: [u8; 16]) -> io::Result<()> {
     let received = tokio::time::timeout(HANDSHAKE_TIMEOUT, stream.read_u128()).await??;
-    match received == u128::from_be_bytes(secret) {
-        true => Ok(()),
-        false => Err(io::ErrorKind::PermissionDenied.into()),
+    if received == u128::from_be_bytes(secret) {
+        Ok(())
+    } else {
+        Err(io::ErrorKind::PermissionDenied.into())
     }
 }
 

@@ -11,7 +11,7 @@ use devices::SoftwareSigner;
 use futures::future::BoxFuture;
 use lane::{SignRequest, Signer};
 use lane_http::LaneClient;
-use sale::{Command, Pin, Signature};
+use model::{Command, ItemCommand, Pin, SessionCommand, Signature, TenderCommand};
 
 use crate::commands::store;
 use crate::production::{
@@ -89,8 +89,12 @@ async fn sell(lane: &RunningLane) -> String {
     });
     let code = CODE.clone();
     let quantity = None;
-    execute(lane, Command::Scan { code, quantity }).await;
-    execute(lane, Command::TenderCash { amount: None }).await;
+    execute(lane, Command::Item(ItemCommand::Scan { code, quantity })).await;
+    execute(
+        lane,
+        Command::Tender(TenderCommand::TenderCash { amount: None }),
+    )
+    .await;
     let last = lane.lane.working_register().last_receipt;
     last.expect("a receipt").id
 }
@@ -131,10 +135,10 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
     })
     .await;
     let person = sample::people().remove(0);
-    let sign_in = Command::SignIn {
+    let sign_in = Command::Session(SessionCommand::SignIn {
         employee: person.number.as_str().into(),
         pin: Pin(person.pin),
-    };
+    });
     execute(&lane, sign_in).await;
     let printed = || std::fs::read_to_string(&printer_file).unwrap_or_default();
     sell(&lane).await;

@@ -204,9 +204,10 @@ fn parse_scale_label(text: &str, code: &str, store: Store<'_>) -> Option<(u32, E
     let settings = store.filter(|_| (9..14).contains(&text.len()))?.settings();
     text.parse::<u64>().ok()?;
     // In North America, twelve digits are a complete UPC, even if its check digit is zero.
-    let whole = match text.len() == 12 && matches!(settings.currency.code(), "USD" | "CAD") {
-        true => format!("0{text}"),
-        false => code.replace("i:", ""),
+    let whole = if text.len() == 12 && matches!(settings.currency.code(), "USD" | "CAD") {
+        format!("0{text}")
+    } else {
+        code.replace("i:", "")
     };
     let twelve = whole
         .get(..EmbeddedLayout::DIGITS)

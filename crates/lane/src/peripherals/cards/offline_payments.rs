@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
-use sale::{CardTenderRef, CartPhase, OfflineCardPayment, Register};
+use model::{CardTenderRef, CartPhase, OfflineCardPayment, Register};
 
 use crate::{Core, LaneError};
 
@@ -96,9 +96,10 @@ impl OfflinePaymentQueue {
                 .iter()
                 .filter(|(_, since)| now.saturating_sub(**since) >= patience);
             let long: BTreeSet<LaneId> = long.map(|(lane, _)| *lane).collect();
-            let left = match long.is_empty() {
-                true => Vec::new(),
-                false => store.offline_cards()?,
+            let left = if long.is_empty() {
+                Vec::new()
+            } else {
+                store.offline_cards()?
             };
             let left = left.into_iter().filter(|card| long.contains(&card.lane));
             let left = left.map(|card| card.payment).collect();

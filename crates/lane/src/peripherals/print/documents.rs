@@ -8,8 +8,10 @@ use devices::{
     ReportKind, ReportNames,
 };
 use ledger::{StoreView, TableError};
+use model::{
+    CartEvent, DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, Tender, TrainingEvent,
+};
 use promotions::PromotionFile;
-use sale::{Event, LocalTime, Receipt, Tally, Tender};
 use storage::StateReader;
 
 use super::{ReprintLog, Signatures};
@@ -26,8 +28,8 @@ impl Layout {
     /// Returns the documents to print for an event, with their titles.
     pub fn documents_for(&self, event: &Event) -> Vec<(String, Document)> {
         match event {
-            Event::Training { event } => self.documents_for(event),
-            Event::Completed { receipt, .. } => {
+            Event::Training(TrainingEvent::Training { event }) => self.documents_for(event),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let signed =
                     Signatures::is_due(receipt).then(|| self.signatures.with_signature(receipt));
                 let receipt = signed.as_ref().unwrap_or(receipt);
@@ -57,9 +59,9 @@ impl Layout {
                 });
                 receipt.into_iter().chain(due).collect()
             }
-            Event::Suspended {
+            Event::Sale(SaleEvent::Suspended {
                 ticket, open, at, ..
-            } => {
+            }) => {
                 let Settings {
                     store_name,
                     language,
@@ -71,9 +73,9 @@ impl Layout {
                     document,
                 )]
             }
-            Event::ReportedZ {
+            Event::Drawer(DrawerEvent::ReportedZ {
                 number, report, at, ..
-            } => {
+            }) => {
                 let reprint = self.reprint_log.record_z(*number);
                 let settings = self.settings();
                 let title = DocumentTitle::ReportZ(*number).localize(settings.language);
@@ -146,9 +148,10 @@ pub fn report_names(report: &Tally, store: &StoreView<'_>) -> Result<ReportNames
         let department = store.department(&id.as_str().into())?;
         Some((id.clone(), department.name))
     });
-    let file = match report.promotions.is_empty() {
-        true => None,
-        false => store.promotions_at(store.version())?,
+    let file = if report.promotions.is_empty() {
+        None
+    } else {
+        store.promotions_at(store.version())?
     };
     // If a newer release wrote the promotion file, only the ids are available.
     let file = file.and_then(|text| PromotionFile::parse(&text).ok());
@@ -194,8 +197,8 @@ pub fn receipt_style(settings: Settings, kind: PrintKind) -> ReceiptStyle {
 /// Whether printing for this event waits until the signing device has signed it or failed.
 pub fn waits_for_signature(event: &Event) -> bool {
     match event {
-        Event::Completed { receipt, .. } => Signatures::is_due(receipt),
-        Event::Training { event } => waits_for_signature(event),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Signatures::is_due(receipt),
+        Event::Training(TrainingEvent::Training { event }) => waits_for_signature(event),
         _ => false,
     }
 }
@@ -203,18 +206,18 @@ pub fn waits_for_signature(event: &Event) -> bool {
 /// Whether this event opens the cash drawer. The drawer never opens in training mode.
 pub fn opens_drawer(event: &Event) -> bool {
     match event {
-        Event::Tendered { tender, .. } => matches!(
+        Event::Cart(CartEvent::Tendered { tender, .. }) => matches!(
             tender,
             Tender::Cash { .. }
                 | Tender::ForeignCash { .. }
                 | Tender::Check { .. }
                 | Tender::Voucher { .. }
         ),
-        Event::NoSale { .. }
-        | Event::CashMoved { .. }
-        | Event::DrawerOpened { .. }
-        | Event::TenderVoided { .. }
-        | Event::TendersCanceled { .. } => true,
+        Event::Drawer(DrawerEvent::NoSale { .. })
+        | Event::Drawer(DrawerEvent::CashMoved { .. })
+        | Event::Drawer(DrawerEvent::DrawerOpened { .. })
+        | Event::Cart(CartEvent::TenderVoided { .. })
+        | Event::Cart(CartEvent::TendersCanceled { .. }) => true,
         _ => false,
     }
 }

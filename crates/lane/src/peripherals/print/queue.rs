@@ -93,9 +93,10 @@ impl QueueState {
             Some(logo) => job.document.with_logo(logo.clone()),
             None => job.document.clone(),
         };
-        match job.reprint {
-            true => document.as_reprint(),
-            false => document,
+        if job.reprint {
+            document.as_reprint()
+        } else {
+            document
         }
     }
 }

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use devices::{Bitmap, Document};
+use model::{Event, Tender, TrainingEvent};
 use providers::SharedDisk;
-use sale::{Event, Tender};
 use storage::FileDisk;
 
 use super::PrintProgress;
@@ -271,14 +271,14 @@ fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
     let check = |event: &str, expected: bool| {
         let event: Event = serde_json::from_str(event).unwrap();
         assert_eq!(opens_drawer(&event), expected, "{event:?}");
-        let event = Event::Training {
+        let event = Event::Training(TrainingEvent::Training {
             event: Box::new(event),
-        };
+        });
         assert!(!opens_drawer(&event), "{event:?}");
     };
     let money = money::Money::from_minor(500, money::Currency::USD);
     let tendered = |tender: &Tender| {
-        let cart = sale::CartId {
+        let cart = model::CartId {
             lane: ledger::LaneId([1; 16]),
             number: 1,
         };

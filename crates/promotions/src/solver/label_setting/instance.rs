@@ -467,9 +467,10 @@ impl Instance {
             }
             OfferKind::Cheapest { of, units, reward } => {
                 let count_so_far = state[rules.at];
-                let off = match count_so_far >= of - units {
-                    true => capped(reward.discount_on(kind.value), state),
-                    false => 0,
+                let off = if count_so_far >= of - units {
+                    capped(reward.discount_on(kind.value), state)
+                } else {
+                    0
                 };
                 state[rules.at] = (count_so_far + 1) % of;
                 if count_so_far + 1 == *of {
@@ -685,9 +686,10 @@ impl OfferModel {
                 if count_so_far == 0 || price == 0 {
                     return 0;
                 }
-                let times = match count_so_far <= of - units {
-                    true => count_so_far * units,
-                    false => (of - count_so_far) * (of - units),
+                let times = if count_so_far <= of - units {
+                    count_so_far * units
+                } else {
+                    (of - count_so_far) * (of - units)
                 };
                 price * i128::from(times)
             }

@@ -56,9 +56,10 @@ impl Instance {
                 let price = rules.prices[kind];
                 let free = off - alone - price * i128::from(of - units);
                 let paid = price * i128::from(*units) - alone;
-                match free > paid {
-                    true => (free, of - units),
-                    false => (paid, -units),
+                if free > paid {
+                    (free, of - units)
+                } else {
+                    (paid, -units)
                 }
             }
             OfferKind::Different { .. } => (off - alone, 0),
@@ -74,13 +75,10 @@ impl Instance {
             return self.net_gain(kind, number).0;
         };
         let (price, alone) = (rules.prices[kind], i128::from(unit.standalone) * SCALE);
-        match free {
-            true => {
-                self.discounts[unit.discounts_offset + number]
-                    - alone
-                    - price * i128::from(of - units)
-            }
-            false => price * i128::from(*units) - alone,
+        if free {
+            self.discounts[unit.discounts_offset + number] - alone - price * i128::from(of - units)
+        } else {
+            price * i128::from(*units) - alone
         }
     }
 
@@ -372,9 +370,10 @@ impl Checkpoint {
 /// Returns `off / of`, scaled by `SCALE`: the initial dual price for a free unit in a set of `of` units.
 fn scaled_share(off: i64, of: i64) -> i128 {
     // Realistic prices fit in 64 bits, so avoid slow 128-bit arithmetic.
-    match (0..1 << 42).contains(&off) {
-        true => i128::from(off * SCALE as i64 / of),
-        false => i128::from(off) * SCALE / i128::from(of),
+    if (0..1 << 42).contains(&off) {
+        i128::from(off * SCALE as i64 / of)
+    } else {
+        i128::from(off) * SCALE / i128::from(of)
     }
 }
 
@@ -391,10 +390,11 @@ fn initial_part_prices(
     let surplus = sums.sum::<i128>() - i128::from(cost);
     let price = |part: usize| {
         let own = i128::from(best[part]) * SCALE;
-        match scarcest == Some(part) {
+        if scarcest == Some(part) {
             // Round down, so that the positions never cost more than the set.
-            true => own - div_ceil(surplus * SCALE, i128::from(parts[part].0)),
-            false => own,
+            own - div_ceil(surplus * SCALE, i128::from(parts[part].0))
+        } else {
+            own
         }
     };
     (0..parts.len()).map(price).collect()

@@ -1,0 +1,364 @@
+//! Card payments: requests to the terminal, its responses, and offline payments.
+
+use std::collections::BTreeMap;
+
+use catalog::EmployeeId;
+use money::Money;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::terms::is_default;
+use crate::{CartId, InheritedCardRequest, LocalTime, Receipt, Tender, truncate_text};
+
+/// The maximum number of deferred requests that are still retried. Older ones are left to manual review.
+pub const DEFERRED_CARDS_MAX: usize = 100;
+
+/// Limits on the number and length of lines in a card slip. Real slips are well below them.
+const SLIP_LINES_MAX: usize = 60;
+const SLIP_CHARS_MAX: usize = 60;
+
+/// The terminal's identifier for a transaction.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CardTransaction {
+    pub id: String,
+    /// The timestamp in the terminal's own format.
+    pub time: String,
+}
+
+/// A reference to a card tender on a receipt.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+pub struct CardTenderRef {
+    pub receipt: String,
+    /// The 1-based position among the receipt's tenders.
+    pub tender: u32,
+}
+
+/// An operation for the card terminal to perform. All amounts are positive.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CardOperation {
+    /// Charge a card with `amount` and the tip.
+    Pay {
+        amount: Money,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        tip: Option<Money>,
+    },
+    /// Refund the card of an earlier sale.
+    Refund {
+        amount: Money,
+        /// The tip and surcharge to refund.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        tip: Option<Money>,
+        source: CardTenderRef,
+        original: CardTransaction,
+        /// The terminal that made the original charge, if it differs from this one.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        charged_at: Option<String>,
+    },
+    /// Reverse a whole charge.
+    Reverse {
+        amount: Money,
+        original: CardTransaction,
+        /// The 1-based position among the open sale's tenders. `None` for a charge that was discovered after
+        /// its request was deferred.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        tender: Option<u32>,
+        /// The original tender, if this reversal is part of voiding a receipt.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        source: Option<CardTenderRef>,
+    },
+}
+
+impl CardOperation {
+    pub fn amount(&self) -> Money {
+        match self {
+            CardOperation::Pay { amount, .. }
+            | CardOperation::Refund { amount, .. }
+            | CardOperation::Reverse { amount, .. } => *amount,
+        }
+    }
+}
+
+/// A request to the card terminal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CardRequest {
+    /// The request's sequence number on this lane, starting at 1. Never reused.
+    pub number: u64,
+    pub cart: CartId,
+    /// The terminal's name.
+    pub terminal: String,
+    /// The address at which other lanes can reach the terminal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub route: Option<String>,
+    /// Set if another lane made the original request. In that case the terminal is only queried for the
+    /// outcome.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited: Option<InheritedCardRequest>,
+    pub operation: CardOperation,
+    pub by: EmployeeId,
+    pub at: LocalTime,
+}
+
+/// The details of a transaction that the terminal approved.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CardApproval {
+    /// The total charge or refund, with the tip.
+    pub amount: Money,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tip: Option<Money>,
+    pub transaction: CardTransaction,
+    pub brand: Option<String>,
+    /// The last four digits of the card's number.
+    pub last_four: Option<String>,
+    /// The acquirer's token for the card.
+    pub token: Option<String>,
+    pub approval_code: Option<String>,
+    /// Whether the transaction was approved without the acquirer. The risk lies with the store if `charge_at`
+    /// is set, and with the terminal otherwise.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub offline: bool,
+    /// Set if the card was read but not yet charged. This is the address of the terminal that will charge it
+    /// once the acquirer is reachable. In that case `transaction` identifies the card read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub charge_at: Option<String>,
+    /// The store's copy of the terminal's slip, line by line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub slip: Vec<String>,
+    /// The customer's copy, line by line.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub customer_slip: Vec<String>,
+    /// Whether the cardholder must sign the store's copy.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub signature: bool,
+}
+
+impl CardApproval {
+    /// Removes anything that looks like a card number and truncates long text.
+    pub fn sanitized(mut self) -> CardApproval {
+        let clean = |text: &mut Option<String>| {
+            *text = text.take().filter(|t| !catalog::code_contains_card_data(t));
+            *text = text.take().map(|t| truncate_text(&t));
+        };
+        clean(&mut self.brand);
+        clean(&mut self.token);
+        clean(&mut self.approval_code);
+        let tip = self
+            .tip
+            .filter(|tip| !tip.is_negative() && *tip < self.amount);
+        self.tip = tip.filter(|tip| !tip.is_zero());
+        self.last_four = self.last_four.filter(|digits| {
+            digits.chars().count() == 4 && digits.bytes().all(|b| b.is_ascii_digit())
+        });
+        for slip in [&mut self.slip, &mut self.customer_slip] {
+            slip.truncate(SLIP_LINES_MAX);
+            slip.retain(|line| !catalog::code_contains_card_data(line));
+            for line in slip {
+                *line = line.chars().take(SLIP_CHARS_MAX).collect();
+            }
+        }
+        self.transaction.id = escape_transaction_id(&self.transaction.id);
+        self.transaction.time = truncate_text(&self.transaction.time);
+        self
+    }
+}
+
+/// The separator inserted into a transaction id that looks like a card number. No terminal uses this
+/// character in its ids.
+const ID_SEPARATOR: char = '~';
+
+/// Returns a transaction id in the form that is stored. An id that happens to look like a card number is
+/// split in two.
+fn escape_transaction_id(id: &str) -> String {
+    let id = truncate_text(id);
+    if catalog::code_contains_card_data(&id) && id.is_ascii() {
+        format!(
+            "{}{ID_SEPARATOR}{}",
+            &id[..id.len() / 2],
+            &id[id.len() / 2..]
+        )
+    } else {
+        id
+    }
+}
+
+impl CardTransaction {
+    /// Returns the transaction id in the terminal's original form.
+    pub fn terminal_id(&self) -> String {
+        self.id.replace(ID_SEPARATOR, "")
+    }
+}
+
+/// The outcome of a card request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CardResponse {
+    /// The operation succeeded.
+    Approved { approval: Box<CardApproval> },
+    /// The operation definitely failed.
+    Declined { reason: String },
+    /// The terminal did not report the outcome, so the operation may have succeeded.
+    Unknown { reason: String },
+}
+
+/// A card payment, or a refund if the tender's amount is negative.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CardPayment {
+    /// The request's sequence number on the lane.
+    pub number: u64,
+    pub terminal: String,
+    /// See [`CardRequest::route`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub route: Option<String>,
+    /// The approved amount includes the tip, unlike the tender's amount.
+    pub approval: CardApproval,
+    /// The tender that was refunded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund_of: Option<CardTenderRef>,
+}
+
+impl CardPayment {
+    /// Returns the tip that the cardholder added to the amount due.
+    pub fn tip(&self) -> Option<Money> {
+        self.approval.tip
+    }
+}
+
+/// A card request that is in flight or was deferred for manual review.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PendingCardRequest {
+    pub request: CardRequest,
+    /// The reason the outcome is unknown, if the terminal could not report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unknown_reason: Option<String>,
+    /// Whether the cashier has asked to cancel the request.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub canceled: bool,
+}
+
+/// The register's state for card payments.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct CardState {
+    /// The number of the last request.
+    pub last_number: u64,
+    /// The request that the open sale is waiting for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_flight: Option<Box<PendingCardRequest>>,
+    /// Deferred requests from earlier sales whose outcome is still unknown, by request number.
+    #[schemars(extend("maxProperties" = DEFERRED_CARDS_MAX))]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub deferred: BTreeMap<u64, PendingCardRequest>,
+    /// Offline payments on this lane's receipts that have not been charged yet, by request number.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub uncharged: BTreeMap<u64, OfflineCardPayment>,
+    /// The last response, for display.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_response: Option<CardResponse>,
+}
+
+impl CardState {
+    pub fn is_default(&self) -> bool {
+        is_default(self)
+    }
+
+    /// Returns the request with this number if its outcome is still unknown.
+    pub fn pending(&self, number: u64) -> Option<&PendingCardRequest> {
+        let open = self.in_flight.as_deref();
+        let open = open.filter(|open| open.request.number == number);
+        open.or_else(|| self.deferred.get(&number))
+    }
+}
+
+impl CardState {
+    pub fn defer(&mut self, open: PendingCardRequest) {
+        self.deferred.insert(open.request.number, open);
+        while self.deferred.len() > DEFERRED_CARDS_MAX {
+            self.deferred.pop_first();
+        }
+    }
+
+    pub fn record_response(&mut self, number: u64, response: &CardResponse) {
+        let is_open = self
+            .in_flight
+            .as_ref()
+            .is_some_and(|o| o.request.number == number);
+        if is_open {
+            self.last_response = Some(response.clone());
+        }
+        match (response, self.in_flight.as_deref_mut().filter(|_| is_open)) {
+            (CardResponse::Unknown { reason }, Some(open)) => {
+                open.unknown_reason = Some(reason.clone())
+            }
+            (CardResponse::Unknown { .. }, None) => {}
+            (_, Some(_)) => self.in_flight = None,
+            (_, None) => {
+                self.deferred.remove(&number);
+            }
+        }
+    }
+}
+
+/// An offline card payment on a receipt that has not been charged yet.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OfflineCardPayment {
+    pub source: CardTenderRef,
+    pub card: CardPayment,
+    /// The time of the sale.
+    pub at: LocalTime,
+    /// Whether the delay has been reported for manual review.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reported: bool,
+}
+
+impl Receipt {
+    /// Returns this receipt's card payments that have not been charged yet.
+    pub fn offline_card_payments(&self) -> impl Iterator<Item = OfflineCardPayment> {
+        (1..)
+            .zip(&self.tenders)
+            .filter_map(|(tender, paid)| match paid {
+                Tender::Card { card, .. } if card.approval.charge_at.is_some() => {
+                    Some(OfflineCardPayment {
+                        source: CardTenderRef {
+                            receipt: self.id.clone(),
+                            tender,
+                        },
+                        card: card.as_ref().clone(),
+                        at: self.priced_at,
+                        reported: false,
+                    })
+                }
+                _ => None,
+            })
+    }
+}
+
+impl Tender {
+    /// Whether this is an offline card payment that is charged later.
+    pub fn is_charged_later(&self) -> bool {
+        matches!(self, Tender::Card { card, .. } if card.approval.charge_at.is_some())
+    }
+}
+
+impl CardState {
+    /// Records a receipt's uncharged payments.
+    pub fn record_uncharged(&mut self, receipt: &Receipt) {
+        let stored = receipt.offline_card_payments();
+        self.uncharged
+            .extend(stored.map(|stored| (stored.card.number, stored)));
+    }
+
+    /// Records the outcome of charging an offline payment. Payments from other lanes are ignored.
+    pub fn record_charge(&mut self, source: &CardTenderRef, response: &CardResponse) {
+        match response {
+            CardResponse::Unknown { .. } => {
+                let mut own = self.uncharged.values_mut();
+                if let Some(own) = own.find(|own| own.source == *source) {
+                    own.reported = true;
+                }
+            }
+            CardResponse::Approved { .. } | CardResponse::Declined { .. } => {
+                self.uncharged.retain(|_, own| own.source != *source);
+            }
+        }
+    }
+}

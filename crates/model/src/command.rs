@@ -1,0 +1,382 @@
+//! The commands that a cashier, a robot or a kiosk can give to a lane.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::topics::by_topic;
+use crate::{BusinessDay, CartId, DocumentKind, PaymentMethod, StockOperation};
+
+/// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
+/// journaled.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(transparent)]
+pub struct Pin(pub String);
+
+impl Pin {
+    /// Badge codes contain only digits, which scanners type correctly in most keyboard layouts.
+    const BADGE_PREFIX: &str = "99";
+    const BADGE_RANDOM_DIGITS: usize = 20;
+
+    /// Creates the code for a new badge.
+    pub fn badge(random: u64) -> Pin {
+        Pin(format!(
+            "{}{random:01$}",
+            Pin::BADGE_PREFIX,
+            Pin::BADGE_RANDOM_DIGITS
+        ))
+    }
+
+    pub fn is_badge(&self) -> bool {
+        self.0.strip_prefix(Pin::BADGE_PREFIX).is_some_and(|rest| {
+            rest.len() == Pin::BADGE_RANDOM_DIGITS && rest.bytes().all(|b| b.is_ascii_digit())
+        })
+    }
+}
+
+impl fmt::Debug for Pin {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Pin(…)")
+    }
+}
+
+by_topic! {
+    /// A request to a lane. Amounts and quantities are strings as typed: `12.34`, `3`, `0.455`.
+    #[serde(tag = "type", rename_all = "kebab-case", deny_unknown_fields)]
+    pub enum Command {
+        /// Signing in, approvals, the date and training mode.
+        Session(SessionCommand) {
+            SignIn { employee: EmployeeId, pin: Pin },
+            SignOut,
+            /// Executes a command with the approval of someone who enters their PIN on this lane.
+            Approved {
+                employee: EmployeeId,
+                pin: Pin,
+                command: Box<Command>,
+                /// The reason for the approval, used if the command has no reason of its own.
+                #[serde(default)]
+                reason: String,
+            },
+            /// Executes a command even though the other lanes cannot confirm that the resources it spends are still
+            /// available.
+            AtRisk { command: Box<Command>, reason: String },
+            /// Sets the store's local date and time, such as `2026-11-27` and `09:30`. Use this after a
+            /// `date-uncertain` refusal.
+            ConfirmDate { day: BusinessDay, time: String },
+            /// Starts training mode, in which transactions have no effect. Requires a supervisor.
+            BeginTraining,
+            /// Ends training mode and discards its state. Requires a supervisor.
+            EndTraining,
+        }
+
+        /// Opening, voiding, suspending and resuming a sale.
+        Cart(CartCommand) {
+            /// Opens a cart before the first scan, with an optional caller-defined reference that is stored on the
+            /// receipt.
+            OpenCart {
+                #[serde(default)]
+                reference: Option<String>,
+            },
+            VoidCart { reason: String },
+            /// Suspends the open sale, including any payments so far, so that any lane can resume it.
+            Suspend,
+            /// Saves the open sale as a quote, whose prices are valid until a given day, or as an order, which the
+            /// customer picks up on a given day. Both are resumed like a suspended sale.
+            SaveDocument {
+                kind: DocumentKind,
+                #[serde(default)]
+                until: Option<BusinessDay>,
+            },
+            /// Resumes a suspended sale by its ticket number. Scanning the ticket has the same effect.
+            Resume { ticket: String },
+            /// Takes over the open sale of the lane with this number.
+            TakeOver {
+                lane: u32,
+                /// The expected cart. This prevents taking over the next customer's sale by accident.
+                #[serde(default)]
+                cart: Option<CartId>,
+            },
+        }
+
+        /// Adding items to a sale.
+        Item(ItemCommand) {
+            /// Adds an item by its code. `quantity` is a count or a weight, either in the item's own unit or with an
+            /// explicit one (`1.25 lb`). Scanning a loyalty card sets the customer, unless an item has the same code.
+            Scan {
+                code: String,
+                #[serde(default)]
+                quantity: Option<String>,
+            },
+            /// Adds an item together with the details that scanning it prompted for: an open price (per piece or
+            /// kilogram), a serial number, or the choices for a kit.
+            Sell {
+                code: String,
+                #[serde(default)]
+                quantity: Option<String>,
+                #[serde(default)]
+                price: Option<String>,
+                #[serde(default)]
+                serial: Option<String>,
+                /// The codes of the items that the customer chose for a kit, one per piece.
+                #[serde(default)]
+                chosen: Vec<String>,
+                /// The lot number, for lot-tracked items whose code does not include it.
+                #[serde(default)]
+                lot: Option<String>,
+            },
+            /// Confirms that the customer is at least `years` old. Applies to the whole sale.
+            ConfirmAge { years: u8 },
+            /// Confirms the customer's age from a date of birth such as `1999-12-31`. Only the age is stored.
+            ConfirmBirthDate { born: String },
+        }
+
+        /// Changing the lines of a sale.
+        Line(LineCommand) {
+            /// Changes the quantity of a line; some stores require a reason.
+            SetQuantity {
+                line: u32,
+                quantity: String,
+                #[serde(default)]
+                reason: Option<String>,
+            },
+            VoidLine { line: u32 },
+            /// Overrides the unit price of a line; needs a supervisor.
+            OverridePrice { line: u32, unit_price: String, reason: String },
+            /// Overrides the tax of a line.
+            OverrideTax { line: u32, tax: TaxId, reason: String },
+            /// Adds a note to a line or to the whole sale.
+            Note {
+                #[serde(default)]
+                line: Option<u32>,
+                text: String,
+            },
+        }
+
+        /// Customer records, and the customer of a sale.
+        Customer(CustomerCommand) {
+            SetCustomer { customer: CustomerId },
+            /// Removes the customer from the open sale.
+            UnsetCustomer,
+            /// Creates a customer. If no customer number is given, the lane assigns one.
+            CreateCustomer {
+                #[serde(default)]
+                customer: Option<CustomerId>,
+                /// The customer's details. The name is required.
+                fields: BTreeMap<CustomerField, String>,
+            },
+            /// Updates a customer. An empty string clears a field, and fields that are not listed are unchanged.
+            EditCustomer { customer: CustomerId, fields: BTreeMap<CustomerField, String> },
+            /// Merges two customers. Afterward, `from` is an alias for `into`.
+            MergeCustomers { from: CustomerId, into: CustomerId, reason: String },
+            /// Erases a customer's data at their request.
+            EraseCustomer { customer: CustomerId, reason: String },
+        }
+
+        /// Discounts, coupons and repricing.
+        Pricing(PricingCommand) {
+            /// Applies a manual discount to a line or to the whole sale, as a percentage or an amount.
+            Discount {
+                #[serde(default)]
+                line: Option<u32>,
+                #[serde(default)]
+                percent: Option<String>,
+                #[serde(default)]
+                amount: Option<String>,
+                reason: String,
+            },
+            /// Removes a manual discount by its 1-based position.
+            VoidDiscount { number: u32 },
+            /// Adds a coupon. Scanning the coupon has the same effect.
+            Coupon { code: String },
+            /// Removes a coupon by its 1-based position.
+            VoidCoupon { number: u32 },
+            /// Prices the sale for a specific tender, such as `account`. `None` resets it to the price for any
+            /// tender.
+            Quote {
+                #[serde(default)]
+                tender: Option<String>,
+            },
+            /// Applies the latest prices and promotions to the open sale, even if the total goes up. If the total
+            /// would go down, this happens automatically when payment begins.
+            Reprice,
+        }
+
+        /// Payments.
+        Tender(TenderCommand) {
+            /// Pays with cash. The amount defaults to the exact amount due.
+            TenderCash {
+                #[serde(default)]
+                amount: Option<String>,
+            },
+            /// Pays or refunds with any tender other than cash in the store's currency. The amount defaults to the
+            /// amount due, or to the most that can be refunded with this tender.
+            Tender {
+                with: PaymentMethod,
+                #[serde(default)]
+                amount: Option<String>,
+            },
+            /// Adds a payment on the customer's account. The amount defaults to the full balance.
+            PayAccount {
+                #[serde(default)]
+                amount: Option<String>,
+            },
+            /// Voids one tender by its 1-based position.
+            VoidTender { number: u32 },
+            /// Cancels all tenders and goes back to scanning.
+            CancelTender,
+            /// Asks the card terminal to cancel its current request, if that is still possible.
+            CancelCard,
+            /// Continues the sale without a card payment whose outcome is unknown, and defers that payment for manual
+            /// review.
+            DeferCard { reason: String },
+        }
+
+        /// Returns, refunds and receipt voids.
+        Return(ReturnCommand) {
+            /// Returns items from a receipt issued by any lane. The quantity defaults to everything on the line that
+            /// has not been returned yet. With a gift receipt, the refund is store credit.
+            Return {
+                receipt: String,
+                line: u32,
+                #[serde(default)]
+                quantity: Option<String>,
+                reason: String,
+                /// Whether the items go back into stock.
+                #[serde(default)]
+                restock: bool,
+                /// The item's serial number, if it has one.
+                #[serde(default)]
+                serial: Option<String>,
+            },
+            /// Returns items without a receipt, at their current price. Requires a manager. The person returning them
+            /// must be the sale's customer or show an identity document.
+            ReturnUnreceipted {
+                code: String,
+                #[serde(default)]
+                quantity: Option<String>,
+                /// The price of an open-price item, per piece or kilogram.
+                #[serde(default)]
+                price: Option<String>,
+                #[serde(default)]
+                serial: Option<String>,
+                /// The document that was shown, such as `passport C01X0006H`; never a card number.
+                #[serde(default)]
+                document: Option<String>,
+                reason: String,
+                /// Whether the items go back into stock. False for damaged items.
+                #[serde(default)]
+                restock: bool,
+            },
+            /// Refunds a bottle deposit, given the code of the item or of the deposit itself.
+            BottleReturn {
+                code: String,
+                /// The number of bottles. Defaults to one.
+                #[serde(default)]
+                quantity: Option<String>,
+            },
+            /// Allows the open sale to be refunded to a tender other than the original one. Requires a manager.
+            OverrideRefundMethod { reason: String },
+            /// Voids a receipt from the current business day. Refunds its tenders and undoes its effects on stock,
+            /// points, coupons, limits and cards. Requires a supervisor.
+            VoidReceipt { receipt: String, reason: String },
+        }
+
+        /// The cash drawer and the business day.
+        Drawer(DrawerCommand) {
+            /// Opens a business day on this lane. The date defaults to today.
+            OpenDay {
+                #[serde(default)]
+                day: Option<BusinessDay>,
+            },
+            /// Ends the lane's business day. The drawer must have been counted.
+            CloseDay,
+            /// Closes a business day for the whole store. The date defaults to this lane's current business day.
+            /// Lanes that are unreachable or have not closed the day are listed, and any sales they replicate later
+            /// are marked as late.
+            CloseStore {
+                #[serde(default)]
+                day: Option<BusinessDay>,
+            },
+            /// Opens the drawer with a float and assigns it to the cashier who is signed in.
+            OpenDrawer { float: String },
+            AssignDrawer { employee: EmployeeId },
+            /// Opens the drawer without a sale.
+            NoSale { reason: String },
+            /// Moves cash, checks or vouchers from the drawer to the safe.
+            CashDrop {
+                amount: String,
+                /// The currency code, `check` or `voucher`. `None` means cash in the store's currency.
+                #[serde(default)]
+                kind: Option<String>,
+            },
+            PayIn { amount: String, reason: String },
+            PayOut { amount: String, reason: String },
+            /// Records a blind count and closes the drawer. Anything that is not listed counts as zero.
+            CountDrawer { counted: Vec<CountedCash> },
+            /// Ends the reporting period of this lane and begins the next.
+            ReportZ,
+        }
+
+        /// Inventory.
+        Stock(StockCommand) {
+            /// Records a stock movement other than a sale: a delivery, a count, an adjustment or a transfer.
+            Stock {
+                code: String,
+                /// The quantity in pieces or kilograms. It may be negative only for an adjustment, and zero only for
+                /// a count.
+                quantity: String,
+                operation: StockOperation,
+                /// The lot number, for lot-tracked items whose code does not include it.
+                #[serde(default)]
+                lot: Option<String>,
+            },
+        }
+    }
+}
+
+/// One row of a drawer count: a number of coins, bills, checks or vouchers of the same value.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CountedCash {
+    /// The denomination, such as `0.25`.
+    pub value: String,
+    pub pieces: u32,
+    /// A currency code such as `EUR`, or `check` or `voucher`. `None` means cash in the store's currency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kind: Option<String>,
+}
+
+impl Command {
+    /// Returns the reason given with the command, if any.
+    pub fn reason(&self) -> Option<&str> {
+        match self {
+            Command::Line(LineCommand::SetQuantity {
+                reason: Some(reason),
+                ..
+            })
+            | Command::Line(LineCommand::OverridePrice { reason, .. })
+            | Command::Line(LineCommand::OverrideTax { reason, .. })
+            | Command::Pricing(PricingCommand::Discount { reason, .. })
+            | Command::Cart(CartCommand::VoidCart { reason })
+            | Command::Drawer(DrawerCommand::NoSale { reason })
+            | Command::Drawer(DrawerCommand::PayIn { reason, .. })
+            | Command::Drawer(DrawerCommand::PayOut { reason, .. })
+            | Command::Return(ReturnCommand::Return { reason, .. })
+            | Command::Return(ReturnCommand::ReturnUnreceipted { reason, .. })
+            | Command::Return(ReturnCommand::OverrideRefundMethod { reason })
+            | Command::Return(ReturnCommand::VoidReceipt { reason, .. })
+            | Command::Customer(CustomerCommand::MergeCustomers { reason, .. })
+            | Command::Customer(CustomerCommand::EraseCustomer { reason, .. })
+            | Command::Tender(TenderCommand::DeferCard { reason })
+            | Command::Session(SessionCommand::AtRisk { reason, .. })
+            | Command::Stock(StockCommand::Stock {
+                operation: StockOperation::Adjust { reason },
+                ..
+            }) => Some(reason),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,66 @@
+//! Customer accounts.
+
+use catalog::CustomerId;
+
+use crate::{CustomerEvent, Event, Line, Receipt, Tender};
+
+/// A prefix that no store credit number starts with.
+const KEY_PREFIX: &str = "account:";
+
+/// The item id, department and code of an account payment line. No real item uses this value.
+pub const ACCOUNT_LINE: &str = "account";
+
+/// Returns the key of a customer's account balance. See [`crate::StoreQueries::credit_minor`].
+pub fn account_key(customer: &CustomerId) -> String {
+    format!("{KEY_PREFIX}{customer}")
+}
+
+/// Returns the customer id in a key created by [`account_key`].
+pub fn customer_of_account(key: &str) -> Option<&str> {
+    key.strip_prefix(KEY_PREFIX)
+}
+
+impl Receipt {
+    /// Returns the changes this receipt makes to customers' debts, in minor units. Payments are negative.
+    pub fn account_changes(&self) -> impl Iterator<Item = (&CustomerId, i64)> {
+        let bought = self.tenders.iter().filter_map(|tender| match tender {
+            Tender::Account { customer, amount } => Some((customer, amount.minor())),
+            _ => None,
+        });
+        let paid = self.lines.iter().filter_map(|line| {
+            let customer = line.detail.account.as_ref()?;
+            Some((customer, line.loaded_minor().saturating_neg()))
+        });
+        bought.chain(paid)
+    }
+}
+
+impl Line {
+    /// Whether this line is a gift card load or an account payment. Such lines cannot be discounted, changed
+    /// or returned.
+    pub fn is_non_merchandise(&self) -> bool {
+        self.detail.gift_card.is_some() || self.detail.account.is_some()
+    }
+
+    /// Returns the amount this line adds to a gift card or account, in minor units. Negative when voiding a
+    /// receipt.
+    pub(crate) fn loaded_minor(&self) -> i64 {
+        let price = self.unit_price.minor();
+        match self.detail.returned {
+            None => price,
+            Some(_) => price.saturating_neg(),
+        }
+    }
+}
+
+impl Event {
+    /// Whether this event changes customer data, which every lane needs.
+    pub fn changes_customers(&self) -> bool {
+        matches!(
+            self,
+            Event::Customer(CustomerEvent::CustomerSaved { .. })
+                | Event::Customer(CustomerEvent::CustomersMerged { .. })
+                | Event::Customer(CustomerEvent::CustomerErased { .. })
+        )
+    }
+}

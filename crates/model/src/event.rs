@@ -1,0 +1,692 @@
+//! The register events that make up the journal. Once released, a variant or field must never change its
+//! meaning.
+
+use std::collections::BTreeMap;
+use std::ops::{Deref, DerefMut};
+use std::sync::Arc;
+
+use catalog::{
+    Attributes, BookVersion, CustomerField, CustomerId, DepartmentId, EmployeeId, ItemId, KitPart,
+    Role, TaxCategory, TaxId, TaxPart, Tier, UnitDetails,
+};
+use money::{Money, Quantity, Rate};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::terms::is_default;
+use crate::topics::by_topic;
+use crate::{
+    BusinessDay, CardPayment, CardRequest, CardResponse, Cart, CartDiscount, CartId,
+    CustomerSnapshot, Demand, DrawerCount, LocalTime, OfflineCardPayment, PostVoid,
+    PresentedCoupon, Receipt, Reservation, ReturnOrigin, Risk, SaleSite, Share, SigningEvent,
+    StockOperation, TakeoverSource, Tally,
+};
+
+/// A line's tax category, as it was when the item was scanned.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LineTax {
+    pub id: TaxId,
+    pub name: String,
+    pub rate: Rate,
+    pub included: bool,
+    /// The tax of each authority, if there are several.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<TaxPart>,
+}
+
+impl From<TaxCategory> for LineTax {
+    fn from(tax: TaxCategory) -> LineTax {
+        LineTax {
+            id: tax.id,
+            name: tax.name,
+            rate: tax.rate,
+            included: tax.included,
+            parts: tax.parts,
+        }
+    }
+}
+
+/// The employee who made an override, such as a price override, and their reason.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct OverrideReason {
+    pub by: EmployeeId,
+    pub reason: String,
+}
+
+/// One line of a cart. A line is self-contained: it can be displayed, priced and printed without the catalog.
+// Lines are cloned from events into carts and receipts, so the data is copy-on-write.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(transparent)]
+pub struct Line(Arc<LineData>);
+
+/// The fields of a [`Line`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LineData {
+    /// The 1-based line number, in scan order. Never reused within a cart.
+    pub number: u32,
+    pub item: ItemId,
+    /// The code that was scanned or typed.
+    pub code: String,
+    pub description: String,
+    pub department: DepartmentId,
+    pub brand: Option<String>,
+    pub quantity: Quantity,
+    /// The price per piece or per kilogram.
+    pub unit_price: Money,
+    /// The deposit per piece, charged on top of the price.
+    pub deposit: Option<Money>,
+    pub tax: LineTax,
+    #[serde(default)]
+    pub price_override: Option<OverrideReason>,
+    #[serde(default)]
+    pub voided: bool,
+    #[serde(default, skip_serializing_if = "LineDetail::is_default")]
+    pub detail: LineDetail,
+}
+
+impl From<LineData> for Line {
+    fn from(text: LineData) -> Line {
+        Line(Arc::new(text))
+    }
+}
+
+impl Deref for Line {
+    type Target = LineData;
+
+    fn deref(&self) -> &LineData {
+        &self.0
+    }
+}
+
+impl DerefMut for Line {
+    fn deref_mut(&mut self) -> &mut LineData {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+impl Line {
+    /// Returns the item's best-before date if it is earlier than `day`.
+    pub fn past_best_before(&self, day: &BusinessDay) -> Option<&str> {
+        let best_before = self.detail.marks.best_before.as_deref()?;
+        // ISO dates can be compared as strings.
+        (best_before < day.0.as_str()).then_some(best_before)
+    }
+}
+
+/// Optional line data that most lines do not have.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct LineDetail {
+    /// The lot, dates and serial number read from the barcode.
+    pub marks: UnitDetails,
+    pub notes: Vec<String>,
+    /// Whether a promotion added this line as a free gift.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub free_gift: bool,
+    /// Set if the item's tax was overridden.
+    pub tax_override: Option<OverrideReason>,
+    /// Set if the line is a return.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub returned: Option<Box<ReturnOrigin>>,
+    /// The number of the parent line. Linked lines are changed and voided together with their parent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub linked_to: Option<u32>,
+    /// For a kit, the components deducted from stock per unit instead of the item itself.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub kit: Vec<KitPart>,
+    /// The packaging weight, which is subtracted from the gross weight.
+    #[serde(skip_serializing_if = "is_default")]
+    pub tare_grams: i64,
+    /// The minimum price per piece or kilogram after all discounts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub floor: Option<Money>,
+    /// The number of the gift card that this line loads.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gift_card: Option<String>,
+    /// The item's attributes for promotions.
+    #[serde(skip_serializing_if = "Attributes::is_empty")]
+    pub attributes: Attributes,
+    /// Whether this line is a fee, such as for delivery or a service.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub fee: bool,
+    /// The quantity contained in a package with a price label, unless it is exactly one unit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub package_quantity: Option<Quantity>,
+    /// Whether stock is also tracked by lot.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub by_lot: bool,
+    /// The customer whose account this line pays off.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub account: Option<CustomerId>,
+}
+
+impl LineDetail {
+    pub fn is_default(&self) -> bool {
+        *self == LineDetail::default()
+    }
+}
+
+/// A payment or refund.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Tender {
+    Cash {
+        amount: Money,
+    },
+    /// The difference from rounding to the smallest coin.
+    Rounding {
+        amount: Money,
+    },
+    ForeignCash {
+        given: Money,
+        /// The exchange rate to the store's currency.
+        rate: String,
+        amount: Money,
+    },
+    Voucher {
+        number: String,
+        /// The face value printed on the voucher.
+        face: Money,
+        amount: Money,
+    },
+    Check {
+        number: String,
+        amount: Money,
+    },
+    /// Store credit that is spent, or issued if the amount is negative.
+    StoreCredit {
+        number: String,
+        amount: Money,
+    },
+    Account {
+        customer: CustomerId,
+        amount: Money,
+    },
+    /// A gift card that is debited, or credited if the amount is negative.
+    GiftCard {
+        number: String,
+        amount: Money,
+        /// The remaining balance, as far as the lane knew.
+        balance: Money,
+    },
+    /// Loyalty points that are spent, or credited if the amount is negative.
+    Points {
+        customer: CustomerId,
+        points: i64,
+        amount: Money,
+        /// The customer's remaining balance as far as the lane knew, excluding points earned by this sale.
+        balance: i64,
+    },
+    /// EBT (SNAP benefits), charged or refunded at a separate terminal.
+    Ebt {
+        amount: Money,
+        /// The amount covered on each line, by line number.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        lines: Vec<(u32, Money)>,
+    },
+    /// A card charge, or a refund if the amount is negative.
+    Card {
+        amount: Money,
+        card: Box<CardPayment>,
+    },
+}
+
+impl Tender {
+    pub fn amount(&self) -> Money {
+        match self {
+            Tender::Cash { amount }
+            | Tender::Rounding { amount }
+            | Tender::ForeignCash { amount, .. }
+            | Tender::Voucher { amount, .. }
+            | Tender::Check { amount, .. }
+            | Tender::StoreCredit { amount, .. }
+            | Tender::Account { amount, .. }
+            | Tender::GiftCard { amount, .. }
+            | Tender::Points { amount, .. }
+            | Tender::Ebt { amount, .. }
+            | Tender::Card { amount, .. } => *amount,
+        }
+    }
+
+    /// Returns the amount a terminal charged on top of the tender amount and tip. Negative for a refund.
+    pub fn surcharge(&self) -> Option<Money> {
+        let Tender::Card { amount, card } = self else {
+            return None;
+        };
+        let known = amount
+            .minor()
+            .saturating_abs()
+            .saturating_add(card.tip().map_or(0, Money::minor));
+        let extra = card.approval.amount.minor().saturating_sub(known);
+        (extra > 0).then(|| Money::from_minor(extra * amount.minor().signum(), amount.currency()))
+    }
+
+    /// Returns the id of this tender's kind, as used in totals and reports.
+    pub fn kind(&self) -> &'static str {
+        match self {
+            Tender::Cash { .. } => "cash",
+            Tender::Rounding { .. } => "rounding",
+            Tender::ForeignCash { .. } => "foreign-cash",
+            Tender::Voucher { .. } => "voucher",
+            Tender::Check { .. } => "check",
+            Tender::StoreCredit { .. } => "store-credit",
+            Tender::Account { .. } => "account",
+            Tender::GiftCard { .. } => "gift-card",
+            Tender::Points { .. } => "points",
+            Tender::Ebt { .. } => "ebt",
+            Tender::Card { .. } => "card",
+        }
+    }
+}
+
+by_topic! {
+    /// Something that happened at a register, as recorded in the lane's journal.
+    #[serde(rename_all = "kebab-case")]
+    pub enum Event {
+        /// Sign-ins, approvals and date confirmations.
+        Session(SessionEvent) {
+            SignedIn { employee: EmployeeId, name: String, role: Role, at: LocalTime },
+            /// A wrong PIN was entered for this employee. Neither the PIN nor an unknown employee number is stored.
+            SignInFailed { employee: EmployeeId, at: LocalTime },
+            SignedOut { at: LocalTime },
+            /// Someone approved the command whose events follow.
+            Approved {
+                by: EmployeeId,
+                name: String,
+                role: Role,
+                /// The cashier who requested approval.
+                requested_by: EmployeeId,
+                /// The command's name, such as `override-price`.
+                command: String,
+                at: LocalTime,
+                /// The reason, or an empty string if none was required.
+                #[serde(default, skip_serializing_if = "String::is_empty")]
+                reason: String,
+                /// The lane where the approval was given, if it was remote.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                lane: Option<u32>,
+            },
+            /// Someone at this lane approved another lane's request. The other lane's journal records whether the
+            /// command was executed.
+            ApprovedRemotely {
+                by: EmployeeId,
+                name: String,
+                role: Role,
+                /// The number of the requesting lane.
+                lane: u32,
+                /// The cashier who requested approval.
+                requested_by: EmployeeId,
+                /// The command's name, such as `override-price`.
+                command: String,
+                reason: String,
+                at: LocalTime,
+            },
+            /// Someone confirmed the date and time.
+            DateConfirmed {
+                /// The lane's clock before the confirmation.
+                was: LocalTime,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+        }
+
+        /// A sale starts, ends or moves to another lane.
+        Sale(SaleEvent) {
+            CartOpened {
+                cart: CartId,
+                /// The price book version that applies to the whole cart.
+                book: BookVersion,
+                day: BusinessDay,
+                at: LocalTime,
+                reference: Option<String>,
+                #[serde(default, skip_serializing_if = "is_default")]
+                place: SaleSite,
+                /// Set if the cart was opened to void a receipt.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                voids: Option<Box<PostVoid>>,
+            },
+            CartVoided { cart: CartId, reason: String, at: LocalTime },
+            /// The sale was paid in full. The receipt is printed once this event is durable.
+            Completed { cart: CartId, receipt: Box<Receipt> },
+            /// A sale was suspended.
+            Suspended {
+                /// The ticket number, which is unique in the store.
+                ticket: String,
+                open: Box<Cart>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// The lane gave up its open sale because lane number `to` took it over.
+            Surrendered { open: Box<Cart>, to: u32, at: LocalTime },
+            /// A suspended sale was resumed here, or another lane's open sale was taken over.
+            Resumed {
+                /// The ticket number, or the takeover id for a takeover.
+                ticket: String,
+                open: Box<Cart>,
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                from: Option<TakeoverSource>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+        }
+
+        /// Changes to the open cart.
+        Cart(CartEvent) {
+            LineAdded { cart: CartId, line: Line },
+            QuantityChanged {
+                cart: CartId,
+                line: u32,
+                quantity: Quantity,
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                reason: Option<Box<OverrideReason>>,
+            },
+            PriceOverridden { cart: CartId, line: u32, unit_price: Money, reason: OverrideReason },
+            LineVoided { cart: CartId, line: u32 },
+            TaxOverridden { cart: CartId, line: u32, tax: LineTax, reason: OverrideReason },
+            NoteAdded { cart: CartId, line: Option<u32>, text: String },
+            AgeConfirmed { cart: CartId, years: u8, by: EmployeeId },
+            CustomerSet {
+                cart: CartId,
+                customer: CustomerId,
+                name: String,
+                tier: Tier,
+                #[serde(default, skip_serializing_if = "is_default")]
+                customer_snapshot: Box<CustomerSnapshot>,
+            },
+            /// The customer was removed from the sale.
+            CustomerUnset { cart: CartId },
+            CouponAdded { cart: CartId, coupon: PresentedCoupon },
+            CouponRemoved {
+                cart: CartId,
+                /// The 1-based position among the coupons.
+                number: u32,
+            },
+            /// A manual discount was applied.
+            DiscountApplied { cart: CartId, discount: CartDiscount },
+            DiscountVoided {
+                cart: CartId,
+                /// The 1-based position among the manual discounts.
+                number: u32,
+            },
+            /// The sale was priced for a specific tender, or for any tender if `tender` is `None`.
+            TenderQuoted { cart: CartId, tender: Option<String>, before: Money, due: Money },
+            /// The latest prices and promotions were applied to the open sale.
+            Repriced {
+                cart: CartId,
+                book: BookVersion,
+                /// The new prices, by line.
+                prices: BTreeMap<u32, Money>,
+                /// The total before repricing. `due` is the new total.
+                before: Money,
+                due: Money,
+                /// The time at which promotions are now evaluated.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                as_of: Option<LocalTime>,
+            },
+            /// The sale's view of the remaining promotion limits was updated.
+            LimitsUpdated {
+                cart: CartId,
+                /// The remaining uses of each promotion with a store or daily limit. Replaces the sale's previous
+                /// values.
+                remaining_uses: BTreeMap<String, u32>,
+                /// The amount of each limit that the sale uses.
+                #[serde(default, skip_serializing_if = "Vec::is_empty")]
+                offers: Vec<Demand>,
+                /// The number of times the sale's customer has redeemed each promotion with a per-customer limit.
+                #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+                redemptions: BTreeMap<String, u32>,
+                /// The customer's data, if it has changed since the customer was set.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                customer_snapshot: Option<Box<CustomerSnapshot>>,
+            },
+            /// The open sale now holds these reservations.
+            ReservationsHeld {
+                cart: CartId,
+                reservations: Vec<Reservation>,
+                /// The amounts drawn from this lane's shares.
+                drawn: Vec<Share>,
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                risk: Option<Box<Risk>>,
+            },
+            /// The open sale may be refunded to a tender other than the original one.
+            RefundMethodOverridden { cart: CartId, reason: OverrideReason },
+            /// Payment began, which fixes the prices.
+            TenderStarted {
+                cart: CartId,
+                at: LocalTime,
+                due: Money,
+                /// The time at which the sale's promotions are evaluated. Set if the active promotions have changed
+                /// since then.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                as_of: Option<LocalTime>,
+            },
+            Tendered { cart: CartId, tender: Tender },
+            /// One tender was voided. If it was the only one, the sale goes back to scanning.
+            TenderVoided {
+                cart: CartId,
+                /// The 1-based position among the tenders.
+                number: u32,
+            },
+            TendersCanceled { cart: CartId },
+        }
+
+        /// Requests to the card terminal, and their outcomes.
+        Card(CardEvent) {
+            /// A request was made to the card terminal. It is sent once this event is durable.
+            CardRequested { request: Box<CardRequest> },
+            /// The cashier asked to cancel the request in flight.
+            CardCanceled { number: u64, by: EmployeeId, at: LocalTime },
+            /// The card terminal responded to a request.
+            CardResponded {
+                request: Box<CardRequest>,
+                response: CardResponse,
+                /// Whether the request had already been deferred for manual review.
+                #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+                late: bool,
+                at: LocalTime,
+            },
+            /// A request with an unknown outcome was deferred for manual review. The sale continues as if the request
+            /// had not been made.
+            CardDeferred {
+                request: Box<CardRequest>,
+                /// Why the outcome is unknown.
+                unknown_reason: String,
+                reason: String,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// The outcome of charging an offline card payment. The payment was taken by this lane or by a lane that
+            /// can no longer charge it.
+            CardCharged {
+                payment: Box<OfflineCardPayment>,
+                response: CardResponse,
+                at: LocalTime,
+            },
+        }
+
+        /// The cash drawer and the business day.
+        Drawer(DrawerEvent) {
+            DayOpened { day: BusinessDay, by: EmployeeId, at: LocalTime },
+            DayClosed {
+                day: BusinessDay,
+                /// The number of this lane's receipts that the store had not applied yet.
+                unreplicated_receipts: u64,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// A business day was closed for the whole store.
+            StoreClosed {
+                day: BusinessDay,
+                /// The status of every lane as far as this lane knew, ordered by lane number.
+                lanes: Vec<LaneAtClose>,
+                /// The number of this lane's receipts that the store had not applied yet.
+                unreplicated_receipts: u64,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            DrawerOpened { float: Money, by: EmployeeId, at: LocalTime },
+            DrawerAssigned { employee: EmployeeId, by: EmployeeId, at: LocalTime },
+            NoSale { reason: String, by: EmployeeId, at: LocalTime },
+            CashMoved {
+                movement: CashMovement,
+                /// Always positive.
+                amount: Money,
+                reason: String,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// Foreign cash, checks or vouchers were moved to the safe.
+            TenderDropped {
+                /// A currency code, `check` or `voucher`.
+                kind: String,
+                /// Always positive.
+                amount: Money,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// The drawer was counted and closed.
+            DrawerCounted {
+                /// Each denomination and its count, highest denomination first.
+                pieces: Vec<(Money, u32)>,
+                counted: Money,
+                expected: Money,
+                /// The counts of everything other than local cash, keyed by currency code, `check` or `voucher`.
+                #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+                others: BTreeMap<String, DrawerCount>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// The lane's reporting period ended.
+            ReportedZ {
+                /// The report's sequence number on this lane, starting at 1.
+                number: u64,
+                report: Box<Tally>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+        }
+
+        /// Inventory.
+        Stock(StockEvent) {
+            /// Stock changed for a reason other than a sale.
+            StockMoved {
+                item: ItemId,
+                /// The code that was scanned or typed.
+                code: String,
+                operation: StockOperation,
+                /// The change in stock, in thousandths of the item's unit.
+                milli: i64,
+                /// The previous stock level as far as the lane knew. `None` if the item had no stock movements.
+                before_milli: Option<i64>,
+                /// The lot, for lot-tracked items. `before_milli` then refers to this lot.
+                #[serde(default, skip_serializing_if = "Option::is_none")]
+                lot: Option<String>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+        }
+
+        /// Changes to customer records.
+        Customer(CustomerEvent) {
+            /// A customer was added or changed.
+            CustomerSaved {
+                customer: CustomerId,
+                /// Whether the customer was new, as far as the lane knew.
+                created: bool,
+                /// The changed fields. An empty string clears a field.
+                fields: BTreeMap<CustomerField, String>,
+                /// The previous values of the changed fields, as the lane knew them.
+                #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+                base: BTreeMap<CustomerField, String>,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// Two customers were merged.
+            CustomersMerged {
+                /// The customer number that becomes an alias for `into`.
+                from: CustomerId,
+                into: CustomerId,
+                reason: String,
+                by: EmployeeId,
+                at: LocalTime,
+            },
+            /// A customer's data was erased at their request.
+            CustomerErased { customer: CustomerId, reason: String, by: EmployeeId, at: LocalTime },
+        }
+
+        /// Training mode.
+        Training(TrainingEvent) {
+            /// Training mode started.
+            TrainingStarted { by: EmployeeId, at: LocalTime },
+            /// Training mode ended and its state was discarded.
+            TrainingEnded { by: EmployeeId, at: LocalTime },
+            /// An event in training mode, which has no effect outside the training register.
+            Training { event: Box<Event> },
+        }
+
+        /// Fiscal signatures.
+        Fiscal(FiscalEvent) {
+            /// An event from the fiscal signing device.
+            Signing { event: SigningEvent, at: LocalTime },
+        }
+    }
+}
+
+/// The status of a lane when the store's business day is closed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LaneAtClose {
+    pub number: u32,
+    pub name: String,
+    pub status: LaneDayStatus,
+}
+
+/// The status of a lane for a business day.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum LaneDayStatus {
+    /// The lane has closed the day, or never opened it.
+    Closed,
+    /// The day is still open.
+    Open,
+    /// The lane is unreachable, so its latest sales may be missing.
+    Missing,
+}
+/// Cash that enters or leaves a drawer without a sale.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CashMovement {
+    /// Cash moved to the safe.
+    Drop,
+    PayIn,
+    PayOut,
+}
+
+impl CartEvent {
+    /// Returns the cart that this event changes.
+    pub fn cart(&self) -> CartId {
+        match self {
+            CartEvent::LineAdded { cart, .. }
+            | CartEvent::QuantityChanged { cart, .. }
+            | CartEvent::PriceOverridden { cart, .. }
+            | CartEvent::LineVoided { cart, .. }
+            | CartEvent::AgeConfirmed { cart, .. }
+            | CartEvent::CustomerSet { cart, .. }
+            | CartEvent::CustomerUnset { cart }
+            | CartEvent::TenderStarted { cart, .. }
+            | CartEvent::Tendered { cart, .. }
+            | CartEvent::TaxOverridden { cart, .. }
+            | CartEvent::NoteAdded { cart, .. }
+            | CartEvent::TenderVoided { cart, .. }
+            | CartEvent::CouponAdded { cart, .. }
+            | CartEvent::CouponRemoved { cart, .. }
+            | CartEvent::DiscountApplied { cart, .. }
+            | CartEvent::DiscountVoided { cart, .. }
+            | CartEvent::TenderQuoted { cart, .. }
+            | CartEvent::Repriced { cart, .. }
+            | CartEvent::LimitsUpdated { cart, .. }
+            | CartEvent::ReservationsHeld { cart, .. }
+            | CartEvent::RefundMethodOverridden { cart, .. }
+            | CartEvent::TendersCanceled { cart } => *cart,
+        }
+    }
+}

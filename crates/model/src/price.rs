@@ -1,0 +1,276 @@
+//! The result of pricing a cart or checking a price.
+
+use std::collections::BTreeMap;
+
+use catalog::{BookVersion, ItemId, Settings, TaxId, TaxRounding};
+use money::{Money, Quantity, Rate};
+use promotions::{Hint, PricedUnits};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::terms::is_default;
+use crate::{Line, LineTax};
+
+/// The amounts for one line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LineTotal {
+    pub line: u32,
+    /// Unit price × quantity.
+    pub extended: Money,
+    /// The total discount from promotions, as a positive amount.
+    pub discount: Money,
+    pub deposit: Money,
+    /// The tax on `extended - discount`, and on the deposit if the store taxes deposits. The tax category
+    /// determines whether it is added or included.
+    pub tax: Money,
+    /// Each promotion's discount on this line, as positive amounts ordered by promotion id. They add up to
+    /// `discount`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub promotions: Vec<PromotionTotal>,
+    #[serde(default, skip_serializing_if = "TaxDetail::is_default")]
+    pub tax_detail: TaxDetail,
+    /// The prices of the individual units before added tax and deposit, in the order in which they are
+    /// returned. Empty if all units cost the same.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub units: Vec<PricedUnits>,
+}
+
+impl LineTotal {
+    /// The price of the line before added tax and deposit.
+    pub fn net(&self) -> Money {
+        self.extended - self.discount
+    }
+}
+
+/// The discount from one promotion.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PromotionTotal {
+    pub promotion: String,
+    pub name: String,
+    /// The discount, as a positive amount.
+    pub amount: Money,
+    /// The number of times the promotion was applied. Zero in the per-line breakdown.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub times: u32,
+    /// The party that reimburses the store: `manufacturer` or a supplier's name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub funded_by: Option<String>,
+}
+
+/// Loyalty points awarded by a promotion.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PointsTotal {
+    pub promotion: String,
+    pub name: String,
+    pub points: i64,
+}
+
+/// The tax of one category.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TaxTotal {
+    pub tax: TaxId,
+    pub name: String,
+    pub rate: Rate,
+    pub included: bool,
+    pub taxable: Money,
+    pub amount: Money,
+    /// Whether the customer is exempt.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub exempt: bool,
+    /// The tax of each authority, if there are several. They add up to `amount`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<TaxPartTotal>,
+}
+
+/// A sale's total and its breakdown.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Totals {
+    pub lines: Vec<LineTotal>,
+    pub promotions: Vec<PromotionTotal>,
+    pub taxes: Vec<TaxTotal>,
+    /// The sum of the lines' extended prices.
+    pub gross: Money,
+    /// The sum of all discounts, as a positive amount.
+    pub discount: Money,
+    /// The sum of all deposits.
+    pub deposits: Money,
+    /// Tax added on top, minus included tax that exempt customers do not pay.
+    pub tax_added: Money,
+    /// Tax included in the prices.
+    pub tax_included: Money,
+    /// gross − discount + deposits + tax added.
+    pub total: Money,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub points: Vec<PointsTotal>,
+    /// The codes of coupons issued for a future purchase.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub next_coupons: Vec<String>,
+    /// The number of times each promotion with a cross-sale limit was applied, for promotions that award only
+    /// points or coupons.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub gifts: BTreeMap<String, u32>,
+}
+
+impl Totals {
+    /// Returns the ids of the promotions that awarded a discount or points.
+    pub fn applied_promotions(&self) -> impl Iterator<Item = &str> {
+        let money = self.promotions.iter().map(|p| p.promotion.as_str());
+        money.chain(self.points.iter().map(|p| p.promotion.as_str()))
+    }
+
+    /// Returns the number of times each promotion was applied, as counted toward its limits. Returned items
+    /// are not counted.
+    pub fn redemptions(&self) -> impl Iterator<Item = (&str, u32)> {
+        let off = self.promotions.iter().filter(|part| part.times > 0);
+        let off = off.map(|part| (part.promotion.as_str(), part.times));
+        off.chain(self.gifts.iter().map(|(id, times)| (id.as_str(), *times)))
+    }
+
+    /// Returns the total loyalty points earned.
+    pub fn points_total(&self) -> i64 {
+        let points = self.points.iter().map(|points| points.points);
+        points.fold(0, i64::saturating_add)
+    }
+}
+
+/// The current price of an item at a lane.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PriceCheck {
+    pub item: ItemId,
+    pub description: String,
+    /// One piece, one kilogram, or the quantity in the code.
+    pub quantity: Quantity,
+    /// The price per piece or per kilogram, before promotions.
+    pub unit_price: Money,
+    /// The amount the customer would pay after promotions, including deposit, added tax and linked items.
+    pub total: Money,
+    /// The version of the prices and promotions.
+    pub book: BookVersion,
+    /// The minimum age of the buyer, in years.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub age_min: Option<u8>,
+    /// The stock level in thousandths, as far as this lane knows. `None` if the item has no stock movements.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock_milli: Option<i64>,
+    /// The item and its linked items.
+    pub lines: Vec<Line>,
+    /// The totals for `lines`, including each promotion that applies.
+    pub totals: Totals,
+    /// Promotions that buying more would unlock, closest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hints: Vec<Hint>,
+}
+
+/// The tax rules of a store. A sale keeps the rules that it began with.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct TaxRules {
+    #[serde(skip_serializing_if = "is_default")]
+    pub rounding: TaxRounding,
+    /// Whether a deposit is taxed at the same rate as its item.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub deposits_taxed: bool,
+    /// Whether tax exemptions also apply to tax included in prices.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub exempt_from_included: bool,
+    /// Whether a manufacturer coupon reduces the taxable amount.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub manufacturer_coupons_reduce_tax: bool,
+}
+
+impl TaxRules {
+    pub(crate) fn of(settings: &Settings) -> TaxRules {
+        TaxRules {
+            rounding: settings.tax_rounding,
+            deposits_taxed: settings.deposits_taxed,
+            manufacturer_coupons_reduce_tax: settings.manufacturer_coupons_reduce_tax,
+            exempt_from_included: settings.exempt_from_included,
+        }
+    }
+}
+
+/// The tax of one authority.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TaxPartTotal {
+    /// The authority, such as a state or a city.
+    pub name: String,
+    pub rate: Rate,
+    /// The taxable amount, which is zero below the authority's threshold and during its tax holidays.
+    pub taxable: Money,
+    pub amount: Money,
+}
+
+/// Special cases that affect a line's tax.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct TaxDetail {
+    /// Whether the customer is exempt: no tax is added, and included tax is subtracted as a negative tax.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub exempt: bool,
+    /// Whether the deposit was taxed, too.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub deposit_taxed: bool,
+    /// Whether the amount covered by manufacturer coupons was also taxed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub coupons_taxed: bool,
+    /// The tax of each authority, if there are several, in the tax category's order.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<TaxPartTotal>,
+    /// The part of the line that was paid with EBT and is therefore not taxed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ebt_paid: Option<Money>,
+}
+
+impl TaxDetail {
+    pub fn is_default(&self) -> bool {
+        is_default(self)
+    }
+}
+
+impl LineTotal {
+    /// The taxable amount, whether or not there is any tax on it.
+    pub fn taxable(&self) -> Money {
+        let base = self.tax_base();
+        match self.tax_detail.ebt_paid {
+            None => base,
+            Some(paid) if paid.minor().unsigned_abs() < base.minor().unsigned_abs() => base - paid,
+            Some(_) => Money::zero(base.currency()),
+        }
+    }
+
+    pub fn tax_base(&self) -> Money {
+        if self.tax_detail.deposit_taxed {
+            self.taxed_price() + self.deposit
+        } else {
+            self.taxed_price()
+        }
+    }
+
+    /// Returns the price of the items for tax purposes.
+    pub fn taxed_price(&self) -> Money {
+        if self.tax_detail.coupons_taxed {
+            self.net() + self.paid_by_manufacturers()
+        } else {
+            self.net()
+        }
+    }
+
+    pub fn paid_by_manufacturers(&self) -> Money {
+        let funded = self
+            .promotions
+            .iter()
+            .filter(|off| off.funded_by.as_deref() == Some(promotions::MANUFACTURER));
+        funded.fold(Money::zero(self.extended.currency()), |sum, off| {
+            sum + off.amount
+        })
+    }
+
+    /// The tax that is added to the price of the line.
+    pub fn added_tax(&self, tax: &LineTax) -> Money {
+        if tax.included && !self.tax_detail.exempt {
+            Money::zero(self.tax.currency())
+        } else {
+            self.tax
+        }
+    }
+}

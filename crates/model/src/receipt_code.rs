@@ -1,0 +1,313 @@
+//! Receipt numbers, barcodes and store credit numbers.
+//!
+//! Every store numbers its receipts from 1, so a store mark disambiguates them: `1-000042-K7QF`. A number
+//! without a mark belongs to this store, and a `G` prefix denotes the gift receipt. Staff use these codes to
+//! look up receipts.
+//!
+//! The barcode proves possession of the printed receipt. It contains the lane number, `R` (or `G` on a gift
+//! receipt), the sequence number in base 32, the store mark and 40 secret bits: `1R1AK7QF9XW2M4TB`. This fits
+//! on an 80 mm roll. The barcode, or a URL that ends in it, is accepted wherever a receipt number is.
+//!
+//! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
+//! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
+
+use crate::{Receipt, StoreId};
+
+/// Crockford's base 32 alphabet, which omits letters that look like digits.
+pub const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+const MARK_CHARS: usize = 4;
+/// The prefix of a store credit number.
+pub const STORE_CREDIT: char = 'C';
+/// The character after the lane number in a receipt's barcode.
+const RECEIPT: char = 'R';
+/// The character after the lane number in a gift receipt's barcode.
+const GIFT: char = 'G';
+
+/// The length of a secret. Each character carries five bits.
+pub(crate) const SECRET_CHARS: usize = 8;
+
+/// Removes the secret from a store credit number or barcode, so that it is safe to display or print.
+pub fn store_credit_label(number: &str) -> String {
+    let mut parts: Vec<&str> = number.split('-').collect();
+    if parts.get(2).is_some_and(|part| part.len() == SECRET_CHARS) {
+        parts.remove(2);
+    }
+    parts.join("-")
+}
+
+impl StoreId {
+    /// Returns the four-character mark that identifies this store on printed documents.
+    pub fn mark(&self) -> String {
+        let first = u32::from_be_bytes([self.0[0], self.0[1], self.0[2], self.0[3]]);
+        let places = (0..MARK_CHARS).map(|place| (first >> (27 - 5 * place)) & 31);
+        let letters = places.filter_map(|place| ALPHABET.get(usize::try_from(place).ok()?));
+        letters.map(|letter| char::from(*letter)).collect()
+    }
+}
+
+impl Receipt {
+    /// Returns the receipt number followed by the store mark.
+    pub fn code(&self) -> String {
+        self.with_mark(&self.id)
+    }
+
+    /// Returns the contents of the gift receipt's barcode.
+    pub fn gift_code(&self) -> String {
+        self.barcode_of(GIFT)
+            .unwrap_or_else(|| format!("{GIFT}{}", self.code()))
+    }
+
+    /// Returns the contents of the receipt's barcode.
+    pub fn barcode(&self) -> String {
+        self.barcode_of(RECEIPT).unwrap_or_else(|| self.code())
+    }
+
+    /// Returns `None` if the receipt has no secret, as in training mode.
+    fn barcode_of(&self, kind: char) -> Option<String> {
+        let (mark, secret) = (&self.detail.store, self.detail.secret.as_ref()?);
+        let (lane, number) = self.id.split_once('-')?;
+        let number: usize = number.parse().ok()?;
+        let places = (0..=number.checked_ilog(32)?).rev();
+        let number: String = places
+            .map(|place| char::from(ALPHABET[(number >> (5 * place)) & 31]))
+            .collect();
+        Some(format!("{lane}{kind}{number}{mark}{secret}"))
+    }
+
+    /// Appends this receipt's store mark to another document number.
+    pub fn with_mark(&self, number: &str) -> String {
+        match self.detail.store.as_str() {
+            "" => number.to_owned(),
+            mark => format!("{number}-{mark}"),
+        }
+    }
+}
+
+/// A parsed receipt number, with the store mark if one was given.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReceiptCode<'a> {
+    pub id: String,
+    pub mark: Option<&'a str>,
+    /// Only present in a barcode.
+    pub secret: Option<&'a str>,
+    pub is_gift: bool,
+}
+
+impl<'a> ReceiptCode<'a> {
+    /// Parses a typed or scanned receipt number or barcode. Returns `None` if the text is neither.
+    pub fn parse(text: &'a str) -> Option<ReceiptCode<'a>> {
+        let text = text.trim();
+        // Require a store mark in a URL, because unrelated URLs may also end in a number.
+        if let Some((_, end)) = text.rsplit_once('/') {
+            return ReceiptCode::parse(end).filter(|code| code.mark.is_some());
+        }
+        if !text.contains('-') {
+            return ReceiptCode::parse_barcode(text);
+        }
+        let of_gift = text.strip_prefix([GIFT, GIFT.to_ascii_lowercase()]);
+        let text = of_gift.unwrap_or(text);
+        let is_number = |part: &str, chars_min: usize| {
+            (chars_min..=18).contains(&part.len()) && part.bytes().all(|b| b.is_ascii_digit())
+        };
+        let (lane, rest) = text.split_once('-')?;
+        let (number, mark) = match rest.split_once('-') {
+            Some((number, mark)) => (number, Some(mark)),
+            None => (rest, None),
+        };
+        let is_mark = |mark: &str| {
+            let is_letter = |b: u8| ALPHABET.contains(&b.to_ascii_uppercase());
+            mark.len() == MARK_CHARS && mark.bytes().all(is_letter)
+        };
+        let is_one = is_number(lane, 1) && is_number(number, 6) && mark.is_none_or(is_mark);
+        is_one.then(|| ReceiptCode {
+            id: format!("{lane}-{number}"),
+            mark,
+            secret: None,
+            is_gift: of_gift.is_some(),
+        })
+    }
+
+    fn parse_barcode(text: &'a str) -> Option<ReceiptCode<'a>> {
+        let value = |letter: u8| {
+            ALPHABET
+                .iter()
+                .position(|known| *known == letter.to_ascii_uppercase())
+        };
+        if !text.bytes().all(|letter| value(letter).is_some()) {
+            return None;
+        }
+        let (lane, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
+        let (lane, kind) = (
+            lane.parse::<u16>().ok()?,
+            rest.chars().next()?.to_ascii_uppercase(),
+        );
+        let (number, rest) =
+            rest[1..].split_at(rest.len().checked_sub(1 + MARK_CHARS + SECRET_CHARS)?);
+        let number = number.bytes().try_fold(0_usize, |sum, letter| {
+            Some(sum.checked_mul(32)? + value(letter)?)
+        })?;
+        let (mark, secret) = rest.split_at(MARK_CHARS);
+        (number > 0 && [RECEIPT, GIFT].contains(&kind)).then(|| ReceiptCode {
+            id: format!("{lane}-{number:06}"),
+            mark: Some(mark),
+            secret: Some(secret),
+            is_gift: kind == GIFT,
+        })
+    }
+
+    /// Returns the name of the gift receipt for the receipt called `name`.
+    pub fn gift_name(name: &str) -> String {
+        format!("{GIFT}{name}")
+    }
+
+    /// Whether `text` is the code of a gift receipt.
+    pub fn is_gift(text: &str) -> bool {
+        ReceiptCode::parse(text).is_some_and(|code| code.is_gift)
+    }
+
+    /// Returns the receipt that issued a store credit, given the credit's [`store_credit_label`].
+    pub fn from_store_credit(text: &'a str) -> Option<ReceiptCode<'a>> {
+        ReceiptCode::parse(text.trim().strip_prefix(STORE_CREDIT)?)
+    }
+
+    /// Returns the full code if the receipt is from another store, or `None` if it is from `store`.
+    pub fn other_store_code(&self, store: StoreId) -> Option<String> {
+        let mark = self.mark?.to_ascii_uppercase();
+        (mark != store.mark()).then(|| format!("{}-{mark}", self.id))
+    }
+
+    /// Converts a receipt's local name (see [`ReceiptCode::name`]) to its number with a store mark.
+    pub fn full(name: &str, store: StoreId) -> String {
+        match ReceiptCode::parse(name) {
+            Some(ReceiptCode { id, mark, .. }) => {
+                let mark = mark.map_or_else(|| store.mark(), str::to_ascii_uppercase);
+                format!("{id}-{mark}")
+            }
+            None => name.to_owned(),
+        }
+    }
+
+    /// Converts typed or scanned text to a receipt's local name: the number for this store's receipts, or the
+    /// full code for another store's. Any other text is returned as is and matches no receipt.
+    pub fn name(text: &str, store: StoreId) -> String {
+        match ReceiptCode::parse(text) {
+            Some(ReceiptCode { id, mark, .. }) => match mark {
+                Some(mark) if !mark.eq_ignore_ascii_case(&store.mark()) => {
+                    ReceiptCode::full(text, store)
+                }
+                _ => id,
+            },
+            None => text.trim().to_owned(),
+        }
+    }
+
+    /// Whether a local name refers to another store's receipt.
+    pub fn is_from_other_store(name: &str) -> bool {
+        ReceiptCode::parse(name).is_some_and(|code| code.mark.is_some())
+    }
+}
+
+/// Whether `text` looks like the code of a receipt or a suspend ticket.
+pub fn is_bearer_code(text: &str) -> bool {
+    crate::is_ticket(text.trim()) || ReceiptCode::parse(text).is_some()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn derives_the_store_mark_from_its_id() {
+        let check = |first: [u8; 4], expected: &str| {
+            let mut id = [0xff; 16];
+            id[..4].copy_from_slice(&first);
+            assert_eq!(StoreId(id).mark(), expected);
+        };
+        check([0, 0, 0, 0], "0000");
+        check([0xff, 0xff, 0xff, 0xff], "ZZZZ");
+        check([0x08, 0x86, 0x40, 0], "1234");
+    }
+
+    #[test]
+    fn parses_the_number_and_store_mark() {
+        let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
+            let code = ReceiptCode::parse(text);
+            assert_eq!(
+                code.as_ref().map(|code| (&*code.id, code.mark)),
+                expected,
+                "{text}"
+            );
+        };
+        check("1R1AK7QF9XW2M4TB", Some(("1-000042", Some("K7QF"))));
+        check("12gygj0k7qf9xw2m4tb", Some(("12-1000000", Some("k7qf"))));
+        check("1-000042", Some(("1-000042", None)));
+        check("12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
+        check("12-1000042-k7qf", Some(("12-1000042", Some("k7qf"))));
+        let link = "https://example.com/r/1-000042-K7QF";
+        check(link, Some(("1-000042", Some("K7QF"))));
+        check("https://example.com/r/1-000042", None);
+        // Gift receipts.
+        check("G12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
+        check("g1-000042", Some(("1-000042", None)));
+        // A suspend ticket, a store credit, a training receipt, and malformed numbers and marks.
+        for other in [
+            "S1-000042",
+            "C1-000042",
+            "T1-000042",
+            "GG1-000042",
+            "G-1",
+            "1-42",
+            "1RK7QF9XW2M4TB",
+            "1X1AK7QF9XW2M4TB",
+            "1R1AK7QF9XW2M4Té",
+            "1-000042-K7Q",
+            "1-000042-K7QU",
+            "1-000042-K7QF-1",
+            "4006381333931",
+            "-",
+            "",
+        ] {
+            check(other, None);
+        }
+    }
+
+    #[test]
+    fn finds_the_receipt_that_issued_a_store_credit() {
+        let mut own = StoreId([0; 16]);
+        own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
+        let check = |text: &str, expected: Option<(&str, Option<&str>)>| {
+            let made_by = ReceiptCode::from_store_credit(text);
+            let got = made_by.map(|code| (code.id.clone(), code.other_store_code(own)));
+            let got = got
+                .as_ref()
+                .map(|(id, code)| (id.as_str(), code.as_deref()));
+            assert_eq!(got, expected, "{text}");
+        };
+        check("C1-000042", Some(("1-000042", None)));
+        check("C1-000042-k7qf", Some(("1-000042", None)));
+        check("C1-000042-k7qg", Some(("1-000042", Some("1-000042-K7QG"))));
+        check("1-000042-K7QG", None);
+        check("G-1", None);
+        check("", None);
+    }
+
+    #[test]
+    fn local_name_includes_the_mark_only_for_other_stores() {
+        let mut own = StoreId([0; 16]);
+        own.0[..3].copy_from_slice(&[0x99, 0xee, 0xf0]);
+        let check = |text: &str, name: &str, full: &str| {
+            assert_eq!(ReceiptCode::name(text, own), name, "{text}");
+            assert_eq!(ReceiptCode::full(text, own), full, "{text}");
+            let is_from_other_store = name.ends_with("K7QG");
+            assert_eq!(
+                ReceiptCode::is_from_other_store(name),
+                is_from_other_store,
+                "{text}"
+            );
+        };
+        check("1-000042", "1-000042", "1-000042-K7QF");
+        check("1-000042-k7qf", "1-000042", "1-000042-K7QF");
+        check("1-000042-k7qg", "1-000042-K7QG", "1-000042-K7QG");
+        check("T1-000042", "T1-000042", "T1-000042");
+    }
+}

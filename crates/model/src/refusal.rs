@@ -1,0 +1,252 @@
+//! The reasons a command can be refused. Each refusal has a message and a hint in `i18n`, under an id derived
+//! from its name.
+
+mod why;
+mod worded;
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerField, ItemId, Language, Role};
+use i18n::TEXTS;
+use money::{Money, Unit};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::BusinessDay;
+pub use why::Reason;
+use worded::worded;
+
+worded! {
+    /// The reason a command was refused. A refused command has no effect.
+    // The API adds a `message` and a `hint`, so no field may have these names.
+    #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+    #[serde(tag = "code", rename_all = "kebab-case")]
+    pub enum Refusal in "refusal-" {
+        NotSignedIn,
+        AlreadySignedIn { name: String },
+        WrongPin,
+        TooManyWrongPins { seconds: u32 },
+        TooManyWrongNumbers { seconds: u32 },
+        InvalidBarcode,
+        CardData,
+        SaleOpen,
+        NoSale,
+        Paying { paid: Money, due: Money },
+        NotPaying,
+        UnknownCode { scanned: String },
+        BadCode { scanned: String, reason: Box<Reason> },
+        WeightNeeded {
+            scanned: String,
+            description: String,
+            /// The unit of the weight.
+            unit: Unit,
+        },
+        MeasureNeeded {
+            scanned: String,
+            description: String,
+            /// Meters, liters or hours.
+            unit: Unit,
+        },
+        LabelNotForPieces { description: String },
+        ScannerLayout { meant: String },
+        NotSoldNow { description: String },
+        DateUncertain {
+            /// The lane's best guess at the date. `time` is in `hh:mm` format.
+            day: BusinessDay,
+            time: String,
+        },
+        BadDate,
+        TenderNotEligible { tender: String, left: Money },
+        EbtNotAccepted,
+        EbtExchange,
+        PriceNeeded {
+            scanned: String,
+            description: String,
+        },
+        PriceIsFixed { description: String },
+        SerialNeeded {
+            scanned: String,
+            description: String,
+        },
+        DuplicateSerial { description: String, serial: String },
+        LotNeeded {
+            scanned: String,
+            description: String,
+        },
+        InvalidKitChoice { description: String, chosen: String },
+        ChoiceNeeded {
+            scanned: String,
+            description: String,
+            pieces: u32,
+            // Boxed to keep `Refusal` small.
+            of: Box<BTreeMap<ItemId, String>>,
+        },
+        SerialMismatch { description: String },
+        LinkedLine { with: u32 },
+        LinkedMissing { description: String, item: String },
+        BadBirthDate { born: String },
+        AgeCheck {
+            scanned: String,
+            description: String,
+            years: u8,
+        },
+        Expired {
+            description: String,
+            expires: String,
+        },
+        Recalled { description: String, reason: String },
+        PastBestBefore {
+            description: String,
+            best_before: String,
+        },
+        CouponUnknown { coupon: String },
+        CouponOutsideValidity { coupon: String, good: Box<Reason> },
+        DuplicateCoupon { coupon: String },
+        CouponUsed { coupon: String, receipt: String },
+        CouponNotIssued { coupon: String },
+        CouponItemsReturned { coupon: String },
+        NoSuchOffer { number: u32 },
+        DiscountLimit { needs: Role, left: Money },
+        DiscountTooLarge,
+        BadTender,
+        TenderChangesPrice {
+            tender: String,
+            told: Money,
+            due: Money,
+        },
+        NoNewerPrices,
+        BadQuantity { reason: Box<Reason> },
+        BadAmount { reason: Box<Reason> },
+        NoSuchLine { line: u32 },
+        UnknownCustomer { customer: String },
+        CustomerNeeded,
+        NoCustomer,
+        CustomerExists { customer: String },
+        BadCustomer {
+            field: CustomerField,
+            reason: Box<Reason>,
+        },
+        CustomerUnchanged { name: String },
+        SameCustomer { customer: String },
+        NotAllowed { needs: Role },
+        RoleLimit { most: Money },
+        CartFull { lines: usize },
+        NothingToPay,
+        TaxMissing { tax: String },
+        ReasonNeeded,
+        NotApprovable,
+        NoApprovalNeeded,
+        ApprovalWithdrawn,
+        BadNote { reason: Box<Reason> },
+        UnknownTicket { slip: String },
+        DayOpen { day: BusinessDay },
+        StoreClosed { day: BusinessDay },
+        NoDayOpen,
+        BadDay { day: BusinessDay },
+        DrawerOpen,
+        NoDrawer,
+        DrawerNotAssigned { employee: String },
+        UnknownEmployee { employee: String },
+        BadPin,
+        LastManager,
+        UnknownReceipt { receipt: String },
+        OtherStore { receipt: String },
+        HeadOfficeUnreachable { receipt: String },
+        ReceiptScanned { receipt: String },
+        NotReturnable { description: String },
+        AlreadyReturned { description: String, left: String },
+        ReceiptVoided { receipt: String, by: String },
+        NotVoidable { receipt: String, why: Box<Reason> },
+        NotIdentified,
+        NoDeposit { description: String },
+        ReturnLimit { left: Money },
+        RefundLimit { tender: String, left: Money },
+        RefundFirst { tender: String, left: Money },
+        KitStock { description: String },
+        FeeStock { description: String },
+        TransferStoreNeeded,
+        InTraining,
+        NotInTraining,
+        ReturnLine,
+        OverTender { left: Money },
+        TenderTooSmall { tender: String, least: Money },
+        TenderTooLarge { tender: String, left: Money },
+        TenderMustCoverTotal { tender: String, left: Money },
+        NotForRefunds,
+        CurrencyNotAccepted { currency: String },
+        BadNumber,
+        DuplicateVoucher { number: String },
+        VoucherUsed { number: String, receipt: String },
+        UnknownCredit { number: String },
+        OtherStoreCredit { number: String, store: String },
+        InsufficientCredit { left: Money },
+        UnknownGiftCard { number: String },
+        InsufficientGiftCardBalance { left: Money },
+        GiftCardNeeded {
+            scanned: String,
+            description: String,
+        },
+        GiftCardLine { description: String },
+        NoPoints,
+        InsufficientPoints { points: i64, step: u32 },
+        NoAccount,
+        AccountLimit { left: Money },
+        AccountPaymentOnAccount,
+        AccountLine,
+        NothingOwed,
+        AccountOwed { owed: Money },
+        NoSuchTender { number: u32 },
+        NoTerminal,
+        TerminalBusy { amount: Money },
+        NoCardRequest,
+        PaidByCard { number: u32 },
+        CardRefunded,
+        NoCardToRefund,
+        NoTips,
+        InUse { what: String, lane: u32 },
+        InUseBySuspendedSale { what: String, slip: String },
+        NotConfirmed { what: String },
+        Offline { what: String },
+        RiskNeeded { what: String, amount: Money },
+        RiskLimit { what: String, left: Money },
+        SerialSold { serial: String },
+        ReservedForOrder { item: String, slip: String },
+        BalanceAtOtherStore { what: String },
+        CouponAtOtherStore { coupon: String },
+        CouponUnconfirmed { coupon: String },
+        NoSaleAtLane { lane: u32 },
+        TakenOver { lane: u32 },
+    }
+}
+
+impl Refusal {
+    /// Returns the message and the hint in the given language, with localized numbers and dates.
+    pub fn localize(&self, language: Language) -> (String, &'static str) {
+        (self.words(language), self.hint_in(language))
+    }
+
+    /// Returns a suggestion for what the user can do next, in English.
+    pub fn hint(&self) -> &'static str {
+        self.hint_in(Language::English)
+    }
+
+    fn hint_in(&self, language: Language) -> &'static str {
+        let hint = TEXTS.find(language, &format!("{}.hint", self.id()));
+        hint.unwrap_or_default()
+    }
+
+    pub fn amount(reason: impl Into<Reason>) -> Refusal {
+        let reason = Box::new(reason.into());
+        Refusal::BadAmount { reason }
+    }
+
+    pub fn quantity(reason: impl Into<Reason>) -> Refusal {
+        let reason = Box::new(reason.into());
+        Refusal::BadQuantity { reason }
+    }
+
+    pub fn note(reason: Reason) -> Refusal {
+        let reason = Box::new(reason);
+        Refusal::BadNote { reason }
+    }
+}

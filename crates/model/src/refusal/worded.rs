@@ -1,0 +1,341 @@
+//! Maps refusals and reasons to their Fluent messages by variant and field name.
+
+use std::collections::BTreeMap;
+
+use catalog::{CodeError, CustomerField, ItemId, Language, Role};
+use i18n::{TEXTS, amount, code, quantity, role, with};
+use money::{Money, MoneyError, Quantity, QuantityError, Unit};
+
+use super::Reason;
+use crate::BusinessDay;
+
+/// Declares an enum with a Fluent message for every variant. The message id is a prefix plus the variant's
+/// name in kebab case: `NoSale` with the prefix "refusal-" becomes `refusal-no-sale`. The variant's fields
+/// are the message's arguments, so tuple fields must be given a name too.
+macro_rules! worded {
+    (
+        $(#[$meta:meta])*
+        pub enum $name:ident in $family:literal {
+            $(
+                $(#[$about:meta])*
+                $variant:ident
+                $({ $($(#[$field_about:meta])* $field:ident: $type:ty),* $(,)? })?
+                $(($argument:ident: $inner:ty))?
+            ),* $(,)?
+        }
+    ) => {
+        $(#[$meta])*
+        pub enum $name {
+            $(
+                $(#[$about])*
+                $variant $({ $($(#[$field_about])* $field: $type),* })? $(($inner))?
+            ),*
+        }
+
+        impl $name {
+            /// The message name and argument names of each variant.
+            #[cfg(test)]
+            pub(super) const TEXTS: &[(&str, &[&str])] = &[$((
+                concat!($family, stringify!($variant)),
+                &[$($(stringify!($field)),*)? $(stringify!($argument))?],
+            )),*];
+
+            /// Returns the message name and arguments for this value.
+            fn parts(&self) -> (&'static str, Vec<(&'static str, &dyn $crate::refusal::worded::MessageArgument)>) {
+                match self {
+                    $($name::$variant $({ $($field),* })? $(($argument))? => (
+                        concat!($family, stringify!($variant)),
+                        vec![
+                            $($((stringify!($field), $field as _)),*)?
+                            $((stringify!($argument), $argument as _))?
+                        ],
+                    )),*
+                }
+            }
+
+            /// Returns the Fluent message id.
+            fn id(&self) -> String {
+                $crate::refusal::worded::id(self.parts().0)
+            }
+
+            pub fn words(&self, language: ::catalog::Language) -> String {
+                let parts = self.parts().1.into_iter();
+                let with = parts.map(|(name, value)| (name, ::i18n::text(value.format_argument(name, language))));
+                ::i18n::TEXTS.format(language, &self.id(), with)
+            }
+        }
+
+        impl ::std::fmt::Display for $name {
+            fn fmt(&self, f: &mut ::std::fmt::Formatter<'_>) -> ::std::fmt::Result {
+                f.write_str(&self.words(::catalog::Language::English))
+            }
+        }
+
+        impl ::std::error::Error for $name {}
+    };
+}
+
+pub(super) use worded;
+
+/// Turns `refusal-NoSale` into the id `refusal-no-sale`.
+pub(super) fn id(name: &str) -> String {
+    let mut id = String::with_capacity(name.len() + 8);
+    for letter in name.chars() {
+        if letter.is_ascii_uppercase() && !id.ends_with('-') {
+            id.push('-');
+        }
+        id.push(letter.to_ascii_lowercase());
+    }
+    id
+}
+
+/// A value that can be formatted as a message argument. Dates, quantities and tender kinds are plain strings,
+/// so they are recognized by field name.
+pub(super) trait MessageArgument {
+    fn format_argument(&self, name: &str, language: Language) -> String;
+}
+
+impl MessageArgument for String {
+    fn format_argument(&self, name: &str, language: Language) -> String {
+        match name {
+            "left" => language.format_decimal(self),
+            "day" | "expires" | "best_before" => language.format_date(self),
+            "tender" => match TEXTS.find(language, &format!("with-{self}")) {
+                Some(known) => known.to_owned(),
+                // A tender kind from a later release, or one defined by the store.
+                None => with::Other { tender: self }.localize(language),
+            },
+            _ => self.clone(),
+        }
+    }
+}
+
+impl MessageArgument for Money {
+    fn format_argument(&self, name: &str, language: Language) -> String {
+        let amount = language.format_decimal(&self.to_string());
+        match name {
+            // This amount is in a foreign currency.
+            "given" => format!("{amount} {}", self.currency()),
+            _ => amount,
+        }
+    }
+}
+
+impl MessageArgument for Quantity {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        language.format_decimal(&self.to_string())
+    }
+}
+
+impl MessageArgument for BusinessDay {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        language.format_date(&self.0)
+    }
+}
+
+impl MessageArgument for Role {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        let role = match self {
+            Role::Cashier => role::CASHIER,
+            Role::Supervisor => role::SUPERVISOR,
+            Role::Manager => role::MANAGER,
+        };
+        role.localize(language).to_owned()
+    }
+}
+
+impl MessageArgument for CustomerField {
+    /// Formats the field's expected format for the `form` argument, and its name otherwise.
+    fn format_argument(&self, name: &str, language: Language) -> String {
+        let field = self.name().replace('_', "-");
+        let id = match name {
+            "form" => format!("form-{field}"),
+            _ => format!("field-{field}"),
+        };
+        TEXTS.format(language, &id, [])
+    }
+}
+
+/// Formats kit choices as a comma-separated list.
+impl MessageArgument for BTreeMap<ItemId, String> {
+    fn format_argument(&self, _: &str, _: Language) -> String {
+        let names: Vec<&str> = self.values().map(String::as_str).collect();
+        names.join(", ")
+    }
+}
+
+impl MessageArgument for Reason {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        self.words(language)
+    }
+}
+
+impl<T: MessageArgument> MessageArgument for Box<T> {
+    fn format_argument(&self, name: &str, language: Language) -> String {
+        self.as_ref().format_argument(name, language)
+    }
+}
+
+macro_rules! as_displayed {
+    ($($type:ty),*) => {
+        $(impl MessageArgument for $type {
+            fn format_argument(&self, _: &str, _: Language) -> String {
+                self.to_string()
+            }
+        })*
+    };
+}
+
+as_displayed!(u8, u32, usize, i64);
+
+impl MessageArgument for Unit {
+    fn format_argument(&self, _: &str, _: Language) -> String {
+        self.symbol().to_owned()
+    }
+}
+
+impl MessageArgument for MoneyError {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        match self {
+            MoneyError::NotACurrency(text) => amount::NotACurrency { text }.localize(language),
+            MoneyError::NotAnAmount(text) => amount::NotAnAmount { text }.localize(language),
+            MoneyError::OutOfRange(text) => amount::OutOfRange { text }.localize(language),
+            MoneyError::NotARate(text) => amount::NotARate { text }.localize(language),
+            MoneyError::TooPrecise {
+                text,
+                digits,
+                currency,
+            } => {
+                let too_precise = amount::TooPrecise {
+                    text,
+                    digits,
+                    currency,
+                };
+                too_precise.localize(language)
+            }
+        }
+    }
+}
+
+impl MessageArgument for QuantityError {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        match self {
+            QuantityError::NotAQuantity(text) => quantity::NotAQuantity { text }.localize(language),
+            QuantityError::OutOfRange(text) => quantity::OutOfRange { text }.localize(language),
+            QuantityError::NotWhole(text) => quantity::NotWhole { text }.localize(language),
+            QuantityError::TooPrecise(text) => quantity::TooPrecise { text }.localize(language),
+        }
+    }
+}
+
+impl MessageArgument for CodeError {
+    fn format_argument(&self, _: &str, language: Language) -> String {
+        match self {
+            CodeError::Empty => code::EMPTY.localize(language).to_owned(),
+            CodeError::TooLong => code::TOO_LONG.localize(language).to_owned(),
+            CodeError::NotACode(text) => code::NotACode { text }.localize(language),
+            CodeError::NotAPlu(text) => code::NotAPlu { text }.localize(language),
+            CodeError::NothingEmbedded(text) => code::NothingEmbedded { text }.localize(language),
+            CodeError::InvalidElement { ai, .. } => code::WrongElement { ai }.localize(language),
+            CodeError::WrongCheckDigit { text, expected } => {
+                code::WrongCheckDigit { text, expected }.localize(language)
+            }
+            CodeError::WrongValueDigit {
+                text,
+                found,
+                expected,
+            } => {
+                let wrong = code::WrongValueDigit {
+                    text,
+                    found,
+                    expected,
+                };
+                wrong.localize(language)
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::{BTreeMap, BTreeSet};
+
+    use super::*;
+    use crate::Refusal;
+
+    /// Returns the messages with this prefix and their arguments.
+    fn texts(family: &str) -> BTreeMap<String, BTreeSet<&'static str>> {
+        let source = TEXTS.source(Language::English);
+        let texts = source.lines().filter_map(|line| line.split_once(" = "));
+        let texts = texts.filter(|(id, _)| id.split('-').next() == Some(family));
+        let with = |text: &'static str| {
+            let parts = text.split("{ $").skip(1);
+            parts.filter_map(|part| part.split(' ').next()).collect()
+        };
+        texts
+            .map(|(id, text)| (id.to_owned(), with(text)))
+            .collect()
+    }
+
+    #[test]
+    fn refusals_and_messages_match_one_to_one() {
+        for (family, variants) in [("refusal", Refusal::TEXTS), ("why", Reason::TEXTS)] {
+            let mut texts = texts(family);
+            for (name, fields) in variants {
+                let id = id(name);
+                let with = texts.remove(&id);
+                let with = with.unwrap_or_else(|| panic!("{id} has no message"));
+                let known: BTreeSet<&str> = fields.iter().copied().collect();
+                assert!(
+                    with.is_subset(&known),
+                    "{id} uses the arguments {with:?}, but the variant has {known:?}"
+                );
+            }
+            assert!(texts.is_empty(), "messages without a variant: {texts:?}");
+        }
+    }
+
+    #[test]
+    fn every_refusal_is_translated() {
+        for (name, _) in Refusal::TEXTS {
+            let start = format!("{} = ", id(name));
+            let message = |language| {
+                let mut lines = TEXTS.source(language).lines();
+                lines.find_map(|line| line.strip_prefix(&start))
+            };
+            let hint = |language| TEXTS.find(language, &format!("{}.hint", id(name)));
+            let translations = Language::ALL.map(|language| (message(language), hint(language)));
+            for (place, (message, hint)) in translations.iter().enumerate() {
+                assert!(
+                    hint.is_some_and(|hint| hint.ends_with('.')),
+                    "{translations:?}"
+                );
+                for (other_message, other_hint) in &translations[..place] {
+                    // A message that starts with an argument may be identical across languages.
+                    let starts_with_argument =
+                        message.is_some_and(|message| message.starts_with("{ $"));
+                    assert!(
+                        starts_with_argument || message != other_message,
+                        "{translations:?}"
+                    );
+                    assert_ne!(hint, other_hint);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn every_field_and_tender_has_messages() {
+        let check = |family: &str, expected: BTreeSet<String>| {
+            let texts: BTreeSet<String> = texts(family).into_keys().collect();
+            let expected = expected.iter().map(|name| format!("{family}-{name}"));
+            assert_eq!(texts, expected.collect());
+        };
+        let fields = CustomerField::ALL.map(|field| field.name().replace('_', "-"));
+        check("field", fields.clone().into());
+        check("form", fields.into());
+        let tenders = texts("tender").into_keys();
+        let tenders = tenders.map(|id| id["tender-".len()..].to_owned());
+        check("with", tenders.chain(["other".to_owned()]).collect());
+    }
+}

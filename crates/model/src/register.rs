@@ -1,0 +1,227 @@
+//! The state of a register and its open cart.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use catalog::{BookVersion, CustomerId, EmployeeId, Role, Tier};
+use money::Money;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::terms::is_default;
+use crate::{
+    BusinessDay, CardState, CartId, Demand, Line, LocalTime, OverrideReason, PostVoid, Receipt,
+    Reservation, SavedDocument, SignatureChain, Tally, Tender, Terms, WrongPins,
+};
+
+/// The maximum number of lines in a cart.
+pub const LINES_MAX: usize = 999;
+
+/// The employee who is signed in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Cashier {
+    pub employee: EmployeeId,
+    pub name: String,
+    pub role: Role,
+    pub since: LocalTime,
+}
+
+/// The phase of a cart.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum CartPhase {
+    Selling,
+    /// Prices are fixed as of `at`.
+    Paying {
+        at: LocalTime,
+        due: Money,
+    },
+}
+
+/// A sale in progress.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Cart {
+    pub id: CartId,
+    pub book: BookVersion,
+    pub day: BusinessDay,
+    pub opened_at: LocalTime,
+    pub reference: Option<String>,
+    pub lines: Vec<Line>,
+    pub customer: Option<(CustomerId, String, Tier)>,
+    /// The customer's confirmed minimum age in years, or 0 if no age was confirmed.
+    pub age_confirmed: u8,
+    pub phase: CartPhase,
+    pub tenders: Vec<Tender>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
+    /// The inputs other than the lines that affect the price.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub terms: Terms,
+    /// Set while the cart is saved as a quote or an order.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub document: Option<Box<SavedDocument>>,
+    /// The secret in the barcode of the cart's latest suspend ticket.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ticket_secret: Option<String>,
+    /// Set if someone allowed a refund to a tender other than the original one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refund_override: Option<Box<OverrideReason>>,
+    /// Set if this cart voids a receipt. Such a cart starts in the payment phase and never sells anything.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub voids: Option<Box<PostVoid>>,
+    /// The amount of each promotion limit that the cart uses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub offers: Vec<Demand>,
+    /// The limited resources reserved for this cart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reservations: Vec<Reservation>,
+    /// The number of times the cart has been taken over.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub takeovers: u32,
+}
+
+/// A cash drawer in use.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Drawer {
+    /// The cashier to whom the drawer is assigned.
+    pub assigned: EmployeeId,
+    pub opened_at: LocalTime,
+    /// The expected cash in minor units; negative if more went out than came in. Never shown before the count.
+    pub cash_minor: i64,
+    /// The other expected contents in minor units, keyed by currency code, `check` or `voucher`. Never shown
+    /// before the count.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub others: BTreeMap<String, i64>,
+}
+
+impl Cart {
+    pub fn line(&self, number: u32) -> Option<&Line> {
+        self.lines.iter().find(|l| l.number == number && !l.voided)
+    }
+
+    /// Lines that were not voided.
+    pub fn live_lines(&self) -> impl Iterator<Item = &Line> {
+        self.lines.iter().filter(|line| !line.voided)
+    }
+
+    /// Returns the time at which promotions are evaluated when the cart is priced at `at`. Before payment,
+    /// this is when the cart was opened or last repriced.
+    pub fn promotions_at(&self, at: LocalTime) -> LocalTime {
+        match self.phase {
+            CartPhase::Selling => self.terms.as_of.unwrap_or(self.opened_at),
+            CartPhase::Paying { .. } => self.terms.as_of.unwrap_or(at),
+        }
+    }
+
+    /// Switches to another price book version and updates the prices of the given lines.
+    pub fn reprice(&mut self, book: BookVersion, prices: &BTreeMap<u32, Money>) {
+        self.book = book;
+        for line in &mut self.lines {
+            if let Some(price) = prices.get(&line.number) {
+                line.unit_price = *price;
+            }
+        }
+    }
+
+    pub fn paid(&self) -> Option<Money> {
+        let mut tenders = self.tenders.iter().map(Tender::amount);
+        let first = tenders.next()?;
+        Some(tenders.fold(first, |sum, amount| sum + amount))
+    }
+}
+
+/// The complete state of a lane's register.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Register {
+    pub cashier: Option<Cashier>,
+    pub cart: Option<Cart>,
+    /// Number of the last cart opened.
+    pub carts: u64,
+    /// Number of receipts printed.
+    pub receipts: u64,
+    pub last_receipt: Option<Box<Receipt>>,
+    /// Wrong PINs since the last correct one, by employee number.
+    #[serde(default, skip_serializing_if = "WrongPins::is_empty")]
+    pub wrong_pins: WrongPins,
+    /// The explicitly opened business day. `None` if business days follow the calendar.
+    #[serde(default)]
+    pub day: Option<BusinessDay>,
+    #[serde(default)]
+    pub drawer: Option<Drawer>,
+    /// Totals since the last Z report.
+    #[serde(default)]
+    pub period: Arc<Tally>,
+    /// Number of the last Z report.
+    #[serde(default)]
+    pub reports_z: u64,
+    /// Number of the last suspend ticket.
+    #[serde(default)]
+    pub tickets: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub risked: Option<crate::DayRisk>,
+    /// Number of customers created at this lane.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub customers: u64,
+    /// The state of card payments.
+    #[serde(default, skip_serializing_if = "CardState::is_default")]
+    pub cards: CardState,
+    /// The state of the signing device.
+    #[serde(default, skip_serializing_if = "SignatureChain::is_default")]
+    pub signatures: SignatureChain,
+    /// Set in training mode, during which commands apply to the training register.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub training: Option<Box<Training>>,
+    /// Whether this is a training register.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_training: bool,
+}
+
+impl Register {
+    /// Returns the training register in training mode, and `self` otherwise.
+    pub fn active(&self) -> &Register {
+        let training = self.training.as_ref();
+        training.map_or(self, |training| &training.register)
+    }
+
+    /// Returns a copy of the active register for display. Period totals and expected drawer contents are
+    /// removed, because counts are blind.
+    pub fn redacted(&self) -> Register {
+        let mut redacted = self.active().clone();
+        redacted.wrong_pins.clone_from(&self.wrong_pins);
+        redacted.period = Arc::default();
+        if let Some(drawer) = &mut redacted.drawer {
+            drawer.cash_minor = 0;
+            drawer.others.clear();
+        }
+        redacted
+    }
+}
+
+/// The state of a training session.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Training {
+    /// The employee who started the session.
+    pub by: EmployeeId,
+    pub since: LocalTime,
+    pub register: Register,
+}
+
+impl Training {
+    /// Creates a session with an empty register and the current cashier.
+    pub fn new(by: &EmployeeId, since: LocalTime, real: &Register) -> Training {
+        Training {
+            by: by.clone(),
+            since,
+            register: Register {
+                cashier: real.cashier.clone(),
+                day: real.day.clone(),
+                is_training: true,
+                signatures: SignatureChain {
+                    key: real.signatures.key.clone(),
+                    ..SignatureChain::default()
+                },
+                ..Register::default()
+            },
+        }
+    }
+}

@@ -1,0 +1,173 @@
+//! Returned items, with or without a receipt.
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerId, EmployeeId};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{Line, LineTotal, Receipt};
+
+/// A quantity being returned from one line of a receipt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReturnedQuantity {
+    /// The receipt's code. See [`ReceiptCode::full`].
+    pub receipt: String,
+    pub line: u32,
+    /// The quantity in thousandths, or `i64::MAX` for everything not yet returned.
+    pub milli: i64,
+}
+
+/// A receipt with its returns, as the store knows it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SoldReceipt {
+    pub receipt: Receipt,
+    /// The quantity returned so far from each line, in thousandths, as far as this lane knows.
+    pub returned_milli: BTreeMap<u32, i64>,
+    /// The amount refunded so far in minor units, by 1-based tender position. All cash is attributed to the
+    /// first cash tender.
+    pub refunded_minor: BTreeMap<u32, i64>,
+    /// Whether another store in the chain issued the receipt.
+    pub is_from_other_store: bool,
+}
+
+impl SoldReceipt {
+    /// Wraps a receipt that has no returns yet.
+    pub fn new(receipt: Receipt) -> SoldReceipt {
+        SoldReceipt {
+            receipt,
+            returned_milli: BTreeMap::new(),
+            refunded_minor: BTreeMap::new(),
+            is_from_other_store: false,
+        }
+    }
+
+    /// Returns the receipt's local name. See [`ReceiptCode::name`].
+    pub fn name(&self) -> String {
+        if self.is_from_other_store {
+            self.receipt.code()
+        } else {
+            self.receipt.id.clone()
+        }
+    }
+
+    /// Returns the quantity returned so far from a line, in thousandths.
+    pub fn returned_milli(&self, line: u32) -> i64 {
+        self.returned_milli.get(&line).copied().unwrap_or(0)
+    }
+
+    /// Whether a line's units have different prices and must be returned in a fixed order.
+    pub fn units_differ(&self, line: u32) -> bool {
+        let mut totals = self.receipt.totals.lines.iter();
+        totals.any(|total| total.line == line && !total.units.is_empty())
+    }
+
+    /// Returns the quantity of a line that can still be returned, in thousandths.
+    pub fn returnable_milli(&self, line: &Line) -> i64 {
+        let left = line.quantity.milli() - self.returned_milli(line.number);
+        left.max(0)
+    }
+}
+
+/// The origin of a return line.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ReturnOrigin {
+    /// The receipt's local name in the store that accepts the return.
+    pub receipt: String,
+    pub line: u32,
+    /// The quantity previously returned from that line, in thousandths.
+    pub before_milli: i64,
+    /// The refund, which is the original amounts negated.
+    pub cost: LineTotal,
+    pub reason: String,
+    /// Whether the items go back into stock.
+    pub restock: bool,
+    /// Whether a gift receipt was presented, in which case the refund is store credit.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub gift: bool,
+    /// Set for a return without a receipt. In that case `receipt` is empty and `line` is 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unreceipted: Option<Box<UnreceiptedReturn>>,
+}
+
+impl Line {
+    /// For a receipted return, returns the original receipt's name, the line number and the quantity in
+    /// thousandths.
+    pub fn receipted_return(&self) -> Option<(&str, u32, i64)> {
+        let origin = self.detail.returned.as_ref()?;
+        let has_receipt = origin.unreceipted.is_none();
+        has_receipt.then_some((origin.receipt.as_str(), origin.line, self.quantity.milli()))
+    }
+}
+
+/// The details of a return without a receipt: the person who returned the item and the employee who approved
+/// it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UnreceiptedReturn {
+    pub from: Returner,
+    pub by: EmployeeId,
+}
+
+/// The person who returns items without a receipt.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Returner {
+    Customer {
+        customer: CustomerId,
+    },
+    /// A person who showed an identity document.
+    Document {
+        /// The document, such as `passport C01X0006H`; never a card number.
+        note: String,
+    },
+    /// Anyone returning bottles. Deposits are refunded without limits.
+    BottleReturn,
+}
+
+impl Returner {
+    /// Returns the key under which the ledger totals this person's refunds. Case and punctuation in a
+    /// document are ignored.
+    pub fn key(&self) -> String {
+        match self {
+            Returner::Customer { customer } => format!("customer/{customer}"),
+            Returner::Document { note } => {
+                let chars = note.chars().filter(|c| c.is_alphanumeric());
+                let chars: String = chars.flat_map(char::to_uppercase).collect();
+                format!("document/{chars}")
+            }
+            Returner::BottleReturn => "empties".to_owned(),
+        }
+    }
+}
+
+impl Line {
+    /// Returns the details of the return if this line is a return without a receipt.
+    pub fn unreceipted(&self) -> Option<&UnreceiptedReturn> {
+        self.detail.returned.as_ref()?.unreceipted.as_deref()
+    }
+
+    /// Returns the refund in minor units, or 0 if this line is not a return.
+    pub fn refund_minor(&self) -> i64 {
+        let Some(of) = &self.detail.returned else {
+            return 0;
+        };
+        let cost = &of.cost;
+        let added = cost.added_tax(&self.tax).minor();
+        let parts = [cost.net().minor(), cost.deposit.minor(), added];
+        parts.into_iter().fold(0, i64::saturating_sub)
+    }
+}
+
+impl Receipt {
+    /// Returns the refunds without a receipt in minor units, by returner key.
+    pub fn unreceipted(&self) -> impl Iterator<Item = (String, i64)> {
+        self.lines.iter().filter_map(refund_by_returner)
+    }
+}
+
+pub fn refund_by_returner(line: &Line) -> Option<(String, i64)> {
+    match &line.unreceipted()?.from {
+        Returner::BottleReturn => None,
+        from => Some((from.key(), line.refund_minor())),
+    }
+}

@@ -1,0 +1,66 @@
+//! Payment methods.
+
+use catalog::Language;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+pub const EBT: &str = "ebt";
+
+/// A payment method other than cash in the store's currency.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+pub enum PaymentMethod {
+    /// Foreign cash that the store accepts.
+    ForeignCash {
+        currency: String,
+    },
+    Voucher {
+        number: String,
+    },
+    Check {
+        number: String,
+    },
+    /// Store credit. The amount defaults to as much of the amount due as the balance covers.
+    StoreCredit {
+        number: String,
+    },
+    /// A gift card. The amount defaults to as much of the amount due as the balance covers.
+    GiftCard {
+        number: String,
+    },
+    /// The customer's loyalty points. The amount defaults to as many points as possible.
+    Points,
+    /// EBT (SNAP benefits). The amount defaults to the pre-tax cost of all eligible items.
+    Ebt,
+    /// A charge to the account of the sale's customer.
+    Account,
+    /// A card at the lane's terminal. Refunds go to the card that originally paid.
+    Card {
+        /// A tip on top of the amount.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        tip: Option<String>,
+    },
+}
+
+impl PaymentMethod {
+    /// The kind of the resulting tender, see [`Tender::kind`].
+    pub fn kind(&self) -> &'static str {
+        match self {
+            PaymentMethod::ForeignCash { .. } => "foreign-cash",
+            PaymentMethod::Voucher { .. } => "voucher",
+            PaymentMethod::Check { .. } => "check",
+            PaymentMethod::StoreCredit { .. } => "store-credit",
+            PaymentMethod::GiftCard { .. } => "gift-card",
+            PaymentMethod::Points => "points",
+            PaymentMethod::Ebt => EBT,
+            PaymentMethod::Account => "account",
+            PaymentMethod::Card { .. } => "card",
+        }
+    }
+}
+
+/// Returns the localized name of a tender kind (see [`crate::Tender::kind`]), or `None` if this release does
+/// not know the kind.
+pub fn tender_name(kind: &str, language: Language) -> Option<&'static str> {
+    i18n::TEXTS.find(language, &format!("tender-{kind}"))
+}

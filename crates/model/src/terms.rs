@@ -1,0 +1,278 @@
+//! Everything besides its lines that affects the price of a cart.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{
+    Customer, EmployeeId, Item, ItemFilter, ItemId, PartialReturns, Purchases, Reference, Role,
+    Settings,
+};
+use money::{Money, Rate};
+use promotions::{PriorRedemptions, SaleLocation};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{Line, LocalTime, PurchaseHistory, TaxRules};
+
+impl Line {
+    pub fn matches_filter(&self, filter: &ItemFilter) -> bool {
+        filter.matches(&self.item, &self.department, &self.detail.attributes)
+    }
+
+    /// Returns the component items if this line is a kit.
+    pub fn parts(&self, reference: &dyn Reference) -> impl Iterator<Item = Item> {
+        self.detail
+            .kit
+            .iter()
+            .filter_map(|part| reference.item(&part.item))
+    }
+}
+
+/// The number of times a promotion was redeemed, net of returns, as far as a lane knows.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PromotionUses {
+    /// Redemptions in the store, on the business day, and by the customer on that day.
+    pub before: PriorRedemptions,
+    /// Redemptions by the customer across all days.
+    pub customer: u32,
+}
+
+impl PromotionUses {
+    /// Adds the redemptions on one receipt.
+    pub fn add(&mut self, times: u32, on_day: bool, to_customer: bool) {
+        let counted = |counts: bool| if counts { u64::from(times) } else { 0 };
+        let before = &mut self.before;
+        before.store = before.store.saturating_add(u64::from(times));
+        before.day = before.day.saturating_add(counted(on_day));
+        let both = on_day && to_customer;
+        before.customer_day = before.customer_day.saturating_add(counted(both));
+        if to_customer {
+            self.customer = self.customer.saturating_add(times);
+        }
+    }
+}
+
+/// A promotion that would apply to the open sale if it were not for its limit.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct UnavailablePromotion {
+    pub promotion: String,
+    pub name: String,
+    pub reason: UnavailableReason,
+}
+
+/// The reason a limited promotion is not applied.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum UnavailableReason {
+    /// The limit has been reached, as far as this lane knows.
+    LimitReached,
+    /// This lane is offline, and other lanes may be using up the limit.
+    Offline,
+}
+
+impl std::fmt::Display for UnavailablePromotion {
+    /// Formats as, for example, `The first 50: limit reached`.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let reason = match self.reason {
+            UnavailableReason::LimitReached => "limit reached",
+            UnavailableReason::Offline => "unavailable while this lane is offline",
+        };
+        write!(f, "{}: {reason}", self.name)
+    }
+}
+
+/// A coupon issued on a receipt.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PrintedCoupon {
+    pub code: String,
+    pub serial: String,
+    /// The last day on which the coupon is valid, such as `2026-05-15`.
+    pub until: Option<String>,
+    /// The lines that earned the coupon. It becomes invalid once their refunds exceed `margin_minor`.
+    pub lines: Vec<u32>,
+    pub margin_minor: i64,
+}
+
+impl PrintedCoupon {
+    pub fn to_presented(&self) -> PresentedCoupon {
+        PresentedCoupon {
+            code: self.code.clone(),
+            serial: Some(self.serial.clone()),
+            requirements: None,
+        }
+    }
+}
+
+/// The maximum number of coupons and of manual discounts in one sale.
+pub const COUPONS_MAX: usize = 50;
+pub const DISCOUNTS_MAX: usize = 50;
+/// Separates the code of a coupon from its serial number, if it has one: `SPRING:1-000123`.
+pub const SERIAL_MARK: char = ':';
+
+/// The channel of sales at a register.
+const CHANNEL: &str = "store";
+
+/// The inputs other than lines that affect a sale's price.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Terms {
+    /// Where the sale was opened.
+    #[serde(skip_serializing_if = "is_default")]
+    pub place: SaleSite,
+    #[serde(skip_serializing_if = "is_default")]
+    pub customer_snapshot: CustomerSnapshot,
+    #[schemars(length(max = COUPONS_MAX))]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub coupons: Vec<PresentedCoupon>,
+    #[schemars(length(max = DISCOUNTS_MAX))]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub discounts: Vec<CartDiscount>,
+    /// The tender that the sale was quoted for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tender: Option<String>,
+    /// The remaining uses of promotions with store or daily limits, as far as the lane knew. Such a promotion
+    /// is not applied unless it is listed here.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub remaining_uses: BTreeMap<String, u32>,
+    /// The time at which promotions are evaluated, if it differs from when the sale was opened or payment
+    /// began.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub as_of: Option<LocalTime>,
+    /// The amount of each line paid with EBT, by line number.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ebt_by_line: Vec<(u32, Money)>,
+}
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// The store and lane where a sale was opened, and the store's rules for taxes and returns at that time.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct SaleSite {
+    /// The store number assigned by head office, or an empty string if there is none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub store: String,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub store_groups: BTreeSet<String>,
+    /// The lane number, or 0 if unknown.
+    pub lane: u32,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub self_checkout: bool,
+    #[serde(skip_serializing_if = "is_default")]
+    pub tax: TaxRules,
+    #[serde(skip_serializing_if = "is_default")]
+    pub part_returns: PartialReturns,
+}
+
+impl SaleSite {
+    pub fn of(settings: &Settings, lane: u32) -> SaleSite {
+        SaleSite {
+            store: settings.store_number.clone(),
+            store_groups: settings.store_groups.clone(),
+            lane,
+            self_checkout: settings.self_checkout_lanes.contains(&lane),
+            tax: TaxRules::of(settings),
+            part_returns: settings.partial_returns,
+        }
+    }
+
+    pub fn place(&self) -> SaleLocation {
+        SaleLocation {
+            store: Some(self.store.clone()).filter(|store| !store.is_empty()),
+            store_groups: self.store_groups.clone(),
+            channel: (self.lane > 0).then(|| CHANNEL.to_owned()),
+            lane: Some(self.lane).filter(|lane| *lane > 0),
+            self_checkout: self.self_checkout,
+        }
+    }
+}
+
+/// A snapshot of the customer data that promotions depend on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct CustomerSnapshot {
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub groups: BTreeSet<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub employee: bool,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub contracts: BTreeSet<String>,
+    /// Month and day.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub birthday: Option<(u8, u8)>,
+    #[serde(skip_serializing_if = "is_default")]
+    pub history: PurchaseHistory,
+    /// Units previously bought, for the items that the cart's promotions refer to.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub bought: BTreeMap<ItemId, u32>,
+    /// The tax exemption certificate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub exemption: Option<String>,
+}
+
+impl CustomerSnapshot {
+    pub fn of(
+        customer: &Customer,
+        history: PurchaseHistory,
+        bought: BTreeMap<ItemId, u32>,
+        now: LocalTime,
+    ) -> CustomerSnapshot {
+        let detail = &customer.detail;
+        CustomerSnapshot {
+            groups: detail.groups.clone(),
+            employee: detail.employee,
+            contracts: detail.contracts.clone(),
+            birthday: detail.birthday,
+            history,
+            bought,
+            exemption: detail.exemption_on(&now.business_day().0).cloned(),
+        }
+    }
+}
+
+/// A coupon that the customer presented.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PresentedCoupon {
+    /// The code that promotions refer to.
+    pub code: String,
+    /// The serial number. A coupon with a serial number can be used only once.
+    pub serial: Option<String>,
+    /// The purchase requirements encoded in the coupon's barcode.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requirements: Option<Box<Purchases>>,
+}
+
+impl PresentedCoupon {
+    /// Returns the unique id of a single-use coupon, or `None` for a reusable one.
+    pub fn single_use_id(&self) -> Option<String> {
+        let serial = self.serial.as_ref()?;
+        Some(format!("{}{SERIAL_MARK}{serial}", self.code))
+    }
+}
+
+impl std::fmt::Display for PresentedCoupon {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.single_use_id().unwrap_or_else(|| self.code.clone()))
+    }
+}
+
+/// A manual discount.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct CartDiscount {
+    /// The discounted line, or `None` for the whole sale.
+    pub line: Option<u32>,
+    pub value: DiscountValue,
+    pub reason: String,
+    /// The employee responsible for the discount.
+    pub by: EmployeeId,
+    pub role: Role,
+}
+
+/// The size of a manual discount.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum DiscountValue {
+    Percent(Rate),
+    Amount(Money),
+}

@@ -1,0 +1,43 @@
+//! Voids of completed receipts, including duplicates.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{OverrideReason, PresentedCoupon, Receipt};
+
+/// A second receipt for the same sale.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DuplicateReceipt {
+    pub receipt: String,
+    pub first: String,
+    /// The 1-based positions of the tenders that also appear on the first receipt.
+    pub posted_twice: Vec<u32>,
+}
+
+impl Receipt {
+    /// Whether this receipt voids a duplicate. Such a void does not affect the drawer.
+    pub fn voids_duplicate(&self) -> bool {
+        self.detail
+            .voids
+            .as_ref()
+            .is_some_and(|voids| voids.duplicate_of.is_some())
+    }
+}
+
+/// The details of a void, including the receipt being voided.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PostVoid {
+    /// The number of the original receipt.
+    pub receipt: String,
+    pub reason: OverrideReason,
+    /// Single-use coupons and vouchers that the original receipt redeemed and that become usable again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub released: Vec<String>,
+    /// Coupons that the original receipt issued and that are now revoked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub coupons: Vec<PresentedCoupon>,
+    /// If the voided receipt was a duplicate, the receipt that it duplicated. Such a void moves no money. See
+    /// [`crate::void_duplicate`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub duplicate_of: Option<String>,
+}

@@ -1,0 +1,134 @@
+//! Free gifts that the register adds automatically (`add_gift`).
+//!
+//! A gift is added only by the command that earns it, so a gift that the cashier voids is not added again. A
+//! gift is removed when it is no longer free, or when the cashier scans the same item.
+
+use catalog::ItemId;
+use model::{Cart, CartEvent, CartPhase, Event, Line, Register, SaleEvent};
+use promotions::{CompiledBook, PromotionId};
+
+use crate::cart::scan;
+use crate::cart::scan::{FoundItem, ScanDetails};
+use crate::pricing::limits;
+use crate::{Context, evolve, price};
+
+/// Appends events that add or remove the gifts that a command earns or loses.
+pub(crate) fn with_gifts(
+    register: &Register,
+    mut events: Vec<Event>,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let repriced = events
+        .iter()
+        .any(|e| matches!(e, Event::Cart(CartEvent::Repriced { .. })));
+    let book = if repriced { ctx.latest_book } else { ctx.book };
+    let none = book.gifts().is_empty() && ctx.book.gifts().is_empty();
+    if none
+        || events
+            .iter()
+            .any(|e| matches!(e, Event::Sale(SaleEvent::Resumed { .. })))
+    {
+        return events;
+    }
+    let before = Register {
+        cart: register.cart.clone(),
+        ..Register::default()
+    };
+    let mut after = before.clone();
+    events.iter().for_each(|event| evolve(&mut after, event));
+    let Some(cart) = after
+        .cart
+        .clone()
+        .filter(|cart| cart.phase == CartPhase::Selling)
+    else {
+        return events;
+    };
+    for gift in cart.live_lines().filter(|line| line.detail.free_gift) {
+        let scanned = sold_lines(&cart, &gift.item).count() > 1;
+        if scanned || !is_free(after.clone(), gift.number, None, (book, ctx)) {
+            let voided = Event::Cart(CartEvent::LineVoided {
+                cart: cart.id,
+                line: gift.number,
+            });
+            evolve(&mut after, &voided);
+            events.push(voided);
+        }
+    }
+    for gift in book.gifts() {
+        let has = |register: &Register| {
+            register
+                .cart
+                .iter()
+                .any(|cart| sold_lines(cart, &gift.1).next().is_some())
+        };
+        if !has(&before)
+            && !has(&after)
+            && let Some(added) = earned_gift(&after, gift, (book, ctx))
+            && earned_gift(&before, gift, (ctx.book, ctx)).is_none()
+        {
+            evolve(&mut after, &added);
+            events.push(added);
+        }
+    }
+    events
+}
+
+fn sold_lines<'c>(cart: &'c Cart, item: &'c ItemId) -> impl Iterator<Item = &'c Line> {
+    cart.live_lines()
+        .filter(move |line| line.item == *item && line.detail.returned.is_none())
+}
+
+/// Returns the event that adds a gift, provided the gift would be free and needs no prompt or linked item.
+fn earned_gift(
+    register: &Register,
+    (promotion, item): &(PromotionId, ItemId),
+    (book, ctx): (&CompiledBook, &Context<'_>),
+) -> Option<Event> {
+    register
+        .cart
+        .as_ref()?
+        .live_lines()
+        .find(|line| line.detail.returned.is_none())?;
+    let one = ScanDetails {
+        quantity: Some("1"),
+        ..ScanDetails::default()
+    };
+    let found = FoundItem::plain(ctx.reference.item(item)?);
+    let mut events = scan::add(register, found, &item.0, &one, ctx).ok()?;
+    let [Event::Cart(CartEvent::LineAdded { line, .. })] = events.as_mut_slice() else {
+        return None;
+    };
+    line.detail.free_gift = true;
+    let (number, mut with) = (line.number, register.clone());
+    evolve(&mut with, &events[0]);
+    events
+        .pop()
+        .filter(|_| is_free(with, number, Some(promotion), (book, ctx)))
+}
+
+/// Whether at least one unit on a line is free, due to the promotion `by` or, if that is `None`, to any
+/// promotion.
+fn is_free(
+    mut register: Register,
+    line: u32,
+    by: Option<&PromotionId>,
+    (book, ctx): (&CompiledBook, &Context<'_>),
+) -> bool {
+    if let Some(limits) = register
+        .cart
+        .as_ref()
+        .and_then(|cart| limits::limits_update(cart, book, ctx))
+    {
+        evolve(&mut register, &Event::Cart(limits));
+    }
+    let (Some(cart), Some(currency)) = (&register.cart, book.currency()) else {
+        return false;
+    };
+    let mut lines = cart
+        .live_lines()
+        .zip(price(cart, book, ctx.now, currency).lines);
+    lines.any(|(own, total)| {
+        let gave = |by: &PromotionId| total.promotions.iter().any(|off| off.promotion == by.0);
+        own.number == line && total.discount >= own.unit_price && by.is_none_or(gave)
+    })
+}

@@ -1,0 +1,294 @@
+//! Items with special rules: open prices, serial numbers, linked items, kits and tare weights.
+//!
+//! A line records everything it needs when it is added, so changing, returning or counting it does not
+//! require an item lookup.
+
+use catalog::{Item, ItemId, SellingOptions};
+use model::{Cart, Line, Reason, Refusal};
+use money::{Money, Quantity, QuantityError, Unit};
+
+use crate::Context;
+use crate::cart::scan::{FoundItem, ScanDetails, line_for};
+use crate::input::parse_amount;
+use crate::payment::tender::parse_number;
+
+/// Validates the details entered with a code against the item's requirements, and stores them in `found`.
+pub(crate) fn apply_details(
+    found: &mut FoundItem,
+    code: &str,
+    details: &ScanDetails<'_>,
+    cart: Option<&Cart>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    open_price(found, code, details.price, ctx)?;
+    serial(found, code, details, cart)
+}
+
+/// Applies a typed lot number, and refuses a lot-tracked item without one.
+pub(crate) fn lot(found: &mut FoundItem, code: &str, typed: Option<&str>) -> Result<(), Refusal> {
+    if let (None, Some(typed)) = (&found.marks.lot, typed) {
+        found.marks.lot = Some(parse_number(typed)?);
+    }
+    if found.item.selling.by_lot && found.marks.lot.is_none() {
+        Err(Refusal::LotNeeded {
+            scanned: code.to_owned(),
+            description: found.item.description.clone(),
+        })
+    } else {
+        Ok(())
+    }
+}
+
+/// Applies a typed price. It is required for open-price items and refused for all others.
+pub(crate) fn open_price(
+    found: &mut FoundItem,
+    code: &str,
+    price: Option<&str>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let is_required = found.item.selling.open_price && found.price.is_none();
+    match price {
+        Some(text) if is_required => {
+            let currency = ctx.reference.settings().currency;
+            let price = parse_amount(text, Money::zero(currency))?;
+            if price.is_zero() {
+                return Err(Refusal::amount(Reason::ZeroPrice));
+            }
+            found.typed_price = Some(price);
+            Ok(())
+        }
+        Some(_) => Err(Refusal::PriceIsFixed {
+            description: found.item.description.clone(),
+        }),
+        None if is_required => Err(Refusal::PriceNeeded {
+            scanned: code.to_owned(),
+            description: found.item.description.clone(),
+        }),
+        None => Ok(()),
+    }
+}
+
+/// Records a serial number if the item requires one or the code contains one. For a gift card, this is the
+/// card number.
+fn serial(
+    found: &mut FoundItem,
+    code: &str,
+    details: &ScanDetails<'_>,
+    cart: Option<&Cart>,
+) -> Result<(), Refusal> {
+    let serial = match (&found.marks.serial, details.serial) {
+        (Some(scanned), _) => Some(scanned.clone()),
+        (None, Some(typed)) => Some(parse_number(typed)?),
+        (None, None) => None,
+    };
+    let is_gift_card = found.item.selling.gift_card;
+    let serial = serial.map(|serial| {
+        if is_gift_card {
+            serial.to_ascii_uppercase()
+        } else {
+            serial
+        }
+    });
+    found.marks.serial.clone_from(&serial);
+    if !found.item.selling.ask_serial && !is_gift_card {
+        return Ok(());
+    }
+    let description = || found.item.description.clone();
+    let Some(serial) = serial else {
+        let (scanned, description) = (code.to_owned(), description());
+        return Err(if is_gift_card {
+            Refusal::GiftCardNeeded {
+                scanned,
+                description,
+            }
+        } else {
+            Refusal::SerialNeeded {
+                scanned,
+                description,
+            }
+        });
+    };
+    let fixed = found.quantity.is_none_or(|fixed| fixed == Quantity::ONE);
+    let typed = details.quantity.is_none_or(|text| {
+        let quantity = Quantity::parse(text, Unit::Each);
+        quantity == Ok(Quantity::ONE)
+    });
+    if !fixed || !typed {
+        return Err(single_unit_refusal());
+    }
+    let lines = cart.into_iter().flat_map(Cart::live_lines);
+    let mut same = lines.filter(|line| {
+        let sold = line.detail.returned.is_none() && line.item == found.item.id;
+        sold && line
+            .detail
+            .marks
+            .serial
+            .as_ref()
+            .is_some_and(|own| own.eq_ignore_ascii_case(&serial))
+    });
+    match same.next() {
+        Some(_) => Err(Refusal::DuplicateSerial {
+            description: description(),
+            serial,
+        }),
+        None => Ok(()),
+    }
+}
+
+fn single_unit_refusal() -> Refusal {
+    Refusal::quantity(Reason::PiecesOneByOne)
+}
+
+/// Refuses any quantity other than one for a serialized item, a gift card or an account payment.
+pub(crate) fn check_single_unit(
+    line: &Line,
+    quantity: Quantity,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let by_serial = line.detail.marks.serial.is_some() && requires_serial(&line.item, ctx);
+    let numbered = by_serial || line.is_non_merchandise();
+    if numbered && quantity != Quantity::ONE {
+        Err(single_unit_refusal())
+    } else {
+        Ok(())
+    }
+}
+
+pub(crate) fn requires_serial(item: &ItemId, ctx: &Context<'_>) -> bool {
+    let found = ctx.reference.item(item);
+    found.is_some_and(|item| item.selling.ask_serial)
+}
+
+/// Checks that a returned item has the serial number that was sold.
+pub(crate) fn check_serial_matches(
+    source: &Line,
+    named: Option<&str>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let Some(serial) = &source.detail.marks.serial else {
+        return Ok(());
+    };
+    match named.map(str::trim) {
+        Some(named) if named.eq_ignore_ascii_case(serial) => Ok(()),
+        Some(_) => Err(Refusal::SerialMismatch {
+            description: source.description.clone(),
+        }),
+        None if requires_serial(&source.item, ctx) => Err(Refusal::SerialNeeded {
+            scanned: source.code.clone(),
+            description: source.description.clone(),
+        }),
+        None => Ok(()),
+    }
+}
+
+/// Returns the items linked to `item`. Links are not followed recursively.
+pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, Refusal> {
+    let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
+    linked
+        .map(|id| {
+            let found = ctx.reference.item(id);
+            let found = found.filter(|other| {
+                let how = &other.selling;
+                let plain = !how.open_price && !how.ask_serial && !how.gift_card;
+                plain && how.choices.is_empty() && other.sold_by == Unit::Each
+            });
+            let item = found.ok_or_else(|| Refusal::LinkedMissing {
+                description: item.description.clone(),
+                item: id.to_string(),
+            })?;
+            Ok(FoundItem::plain(item))
+        })
+        .collect()
+}
+
+/// Builds the line for a linked item, with one unit per unit of the main line.
+pub(crate) fn linked_line(
+    main: &Line,
+    mut found: FoundItem,
+    number: u32,
+    cart: Option<&Cart>,
+    ctx: &Context<'_>,
+) -> Result<Line, Refusal> {
+    found.quantity = Some(linked_quantity(main, main.quantity));
+    let code = found.item.id.to_string();
+    let mut line = line_for(found, &code, number, None, cart, ctx)?;
+    line.detail.linked_to = Some(main.number);
+    Ok(line)
+}
+
+/// Returns the quantity of a linked item for a quantity of the main line: one per piece, or one in total for
+/// a weighed item.
+pub(crate) fn linked_quantity(main: &Line, quantity: Quantity) -> Quantity {
+    let packed = main
+        .detail
+        .package_quantity
+        .and_then(Quantity::pieces)
+        .unwrap_or(1);
+    let pieces = quantity.pieces().unwrap_or(1);
+    let linked_quantity = Quantity::ONE.times(pieces.saturating_mul(packed));
+    linked_quantity.unwrap_or(Quantity::each(pieces))
+}
+
+/// Refuses a line that is linked to a parent line.
+pub(crate) fn check_not_linked(line: &Line) -> Result<&Line, Refusal> {
+    match line.detail.linked_to {
+        Some(with) => Err(Refusal::LinkedLine { with }),
+        None => Ok(line),
+    }
+}
+
+/// Returns the lines linked to line number `main`.
+pub(crate) fn linked_lines(cart: &Cart, main: u32) -> impl Iterator<Item = &Line> {
+    cart.live_lines()
+        .filter(move |line| line.detail.linked_to == Some(main))
+}
+
+/// Multiplies the quantity embedded in a code by a typed count.
+pub(crate) fn multiply_quantity(fixed: Quantity, text: &str) -> Result<Quantity, Refusal> {
+    let count = match Quantity::parse(text, Unit::Each) {
+        Ok(count) => count.pieces().unwrap_or(1),
+        Err(QuantityError::NotWhole(_)) => {
+            return Err(Refusal::quantity(Reason::QuantityInCode(fixed)));
+        }
+        Err(error) => return Err(Refusal::quantity(error)),
+    };
+    let total = fixed.times(count);
+    total.ok_or_else(|| Refusal::quantity(QuantityError::OutOfRange(text.to_owned())))
+}
+
+/// Returns the quantity in a package with a price label, read from the code or derived from the price.
+/// Returns `None` if it is exactly one unit or unknown.
+pub(crate) fn package_quantity(
+    item: &Item,
+    encoded: Option<Quantity>,
+    price: Money,
+    regular_price: Money,
+) -> Option<Quantity> {
+    let paid_for = || {
+        let by_weight = item.sold_by.is_measured() && regular_price.minor() > 0;
+        let milli = i128::from(price.minor()) * 1000 + i128::from(regular_price.minor()) / 2;
+        let milli = by_weight.then(|| milli / i128::from(regular_price.minor()))?;
+        Some(Quantity::thousandths(
+            i64::try_from(milli).ok()?,
+            item.sold_by,
+        ))
+    };
+    let package_quantity = encoded.or_else(paid_for)?;
+    let is_some = (1..=money::MILLI_MAX).contains(&package_quantity.milli());
+    (is_some && package_quantity.milli() != 1000).then_some(package_quantity)
+}
+
+/// Subtracts the tare from a gross weight.
+pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity, Refusal> {
+    if tare_grams == 0 {
+        return Ok(gross);
+    }
+    let tare = Quantity::grams(tare_grams).convert_to(gross.unit());
+    match gross.milli() - tare.map_or(0, Quantity::milli) {
+        net_weight if net_weight > 0 => Ok(Quantity::thousandths(net_weight, gross.unit())),
+        _ => Err(Refusal::quantity(Reason::WeightBelowTare {
+            gross,
+            grams: tare_grams,
+        })),
+    }
+}

@@ -1,0 +1,195 @@
+//! Changes to lines: quantity, price, tax, notes, and voids.
+
+use catalog::{Permission, TaxId};
+use model::{
+    Cart, CartEvent, Event, Line, LineCommand, LineTax, OverrideReason, Reason, Refusal, Register,
+    truncate_text,
+};
+use money::{Money, Rounding};
+
+use crate::Context;
+use crate::cart::items;
+use crate::cart::open::{editable_cart, find_line};
+use crate::context::Decision;
+use crate::input::{check_line_cost, parse_amount, parse_quantity};
+use crate::payment::gift_cards;
+use crate::session::employees::{Operator, require_reason};
+
+/// The maximum number of notes on a sale or a line.
+const NOTES_MAX: usize = 20;
+
+pub(crate) fn decide(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &LineCommand,
+    ctx: &Context<'_>,
+) -> Decision {
+    match command {
+        LineCommand::SetQuantity {
+            line,
+            quantity,
+            reason,
+        } => set_quantity(register, operator, *line, quantity, reason.as_deref(), ctx),
+        LineCommand::VoidLine { line } => {
+            let cart = editable_cart(register)?;
+            let found = items::check_not_linked(find_line(cart, *line)?)?;
+            operator.require(Permission::VoidLine, ctx)?;
+            let linked = items::linked_lines(cart, *line);
+            let voided = [found].into_iter().chain(linked).map(|line| line.number);
+            let cart = cart.id;
+            Ok(voided
+                .map(|line| Event::Cart(CartEvent::LineVoided { cart, line }))
+                .collect())
+        }
+        LineCommand::OverridePrice {
+            line,
+            unit_price,
+            reason,
+        } => override_price(register, operator, *line, unit_price, reason, ctx),
+        LineCommand::OverrideTax { line, tax, reason } => {
+            override_tax(register, operator, *line, tax, reason, ctx)
+        }
+        LineCommand::Note { line, text } => note(register, *line, text),
+    }
+}
+
+/// Returns a line unless it is a return, because the price of returned items cannot be changed.
+pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+    let found = find_line(cart, line)?;
+    match found.detail.returned {
+        Some(_) => Err(Refusal::ReturnLine),
+        None => Ok(found),
+    }
+}
+
+fn set_quantity(
+    register: &Register,
+    operator: &Operator<'_>,
+    line: u32,
+    quantity: &str,
+    reason: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = editable_cart(register)?;
+    let found = items::check_not_linked(sold_line(cart, line)?)?;
+    operator.require(Permission::ChangeQuantity, ctx)?;
+    let quantity = parse_quantity(quantity, found.quantity.unit())?;
+    let quantity = items::net_weight(quantity, found.detail.tare_grams)?;
+    items::check_single_unit(found, quantity, ctx)?;
+    let reason = match reason {
+        Some(reason) => Some(Box::new(OverrideReason {
+            by: operator.id(),
+            reason: require_reason(reason)?,
+        })),
+        // The approval already has a reason.
+        None if ctx.reference.settings().quantity_reasons && operator.approver.is_none() => {
+            return Err(Refusal::ReasonNeeded);
+        }
+        None => None,
+    };
+    let linked = items::linked_lines(cart, line);
+    let linked = linked.map(|line| (line, items::linked_quantity(found, quantity)));
+    let changed = [(found, quantity)].into_iter().chain(linked);
+    changed
+        .map(|(line, quantity)| {
+            check_line_cost(quantity, line.unit_price, line.deposit).map_err(Refusal::quantity)?;
+            Ok(Event::Cart(CartEvent::QuantityChanged {
+                cart: cart.id,
+                line: line.number,
+                quantity,
+                reason: reason.clone(),
+            }))
+        })
+        .collect()
+}
+
+fn override_price(
+    register: &Register,
+    operator: &Operator<'_>,
+    line: u32,
+    unit_price: &str,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = editable_cart(register)?;
+    let found = sold_line(cart, line)?;
+    gift_cards::check_price_editable(found)?;
+    operator.require(Permission::OverridePrice, ctx)?;
+    let unit_price = parse_amount(unit_price, found.unit_price)?;
+    check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::amount)?;
+    let whole = regular_price(cart, found, ctx) - unit_price;
+    let off = whole.ratio(found.quantity.milli(), 1000, Rounding::HalfUp);
+    operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
+    Ok(vec![Event::Cart(CartEvent::PriceOverridden {
+        cart: cart.id,
+        line,
+        unit_price,
+        reason: OverrideReason {
+            by: operator.id(),
+            reason: require_reason(reason)?,
+        },
+    })])
+}
+
+/// Returns a line's regular price per piece or kilogram.
+fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> Money {
+    let item = ctx.reference.item(&line.item);
+    let regular = item.filter(|_| line.price_override.is_some());
+    let regular = regular.map(|item| item.price_at(cart.book));
+    // For an open-price item, only the current price of the line is known.
+    regular.map_or(line.unit_price, |regular| {
+        if regular.is_zero() {
+            line.unit_price
+        } else {
+            regular
+        }
+    })
+}
+
+fn override_tax(
+    register: &Register,
+    operator: &Operator<'_>,
+    line: u32,
+    tax: &TaxId,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = editable_cart(register)?;
+    sold_line(cart, line)?;
+    operator.require(Permission::OverrideTax, ctx)?;
+    let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {
+        tax: tax.to_string(),
+    })?;
+    Ok(vec![Event::Cart(CartEvent::TaxOverridden {
+        cart: cart.id,
+        line,
+        tax: LineTax::from(tax),
+        reason: OverrideReason {
+            by: operator.id(),
+            reason: require_reason(reason)?,
+        },
+    })])
+}
+
+fn note(register: &Register, line: Option<u32>, text: &str) -> Decision {
+    let cart = editable_cart(register)?;
+    let notes = match line {
+        Some(line) => &find_line(cart, line)?.detail.notes,
+        None => &cart.notes,
+    };
+    if notes.len() >= NOTES_MAX {
+        return Err(Refusal::note(Reason::TooManyNotes(NOTES_MAX)));
+    }
+    let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
+    if text.is_empty() {
+        return Err(Refusal::note(Reason::NoteEmpty));
+    }
+    if catalog::code_contains_card_data(&text) {
+        return Err(Refusal::note(Reason::CardNumber));
+    }
+    Ok(vec![Event::Cart(CartEvent::NoteAdded {
+        cart: cart.id,
+        line,
+        text: truncate_text(&text),
+    })])
+}

@@ -1,0 +1,53 @@
+//! Parses and validates the text that a cashier enters.
+
+use model::{Reason, Refusal};
+use money::{Money, Quantity, Unit};
+
+/// The maximum for a line's price and, separately, its deposit, in minor units. This keeps cart totals from
+/// overflowing.
+const LINE_MINOR_MAX: i128 = 1_000_000_000_000;
+
+/// Refuses input that contains card data. All free text passes through here. An existing refusal takes
+/// precedence unless it would echo the card data.
+pub(crate) fn reject_card_data<T>(
+    input: &impl serde::Serialize,
+    decision: Result<T, Refusal>,
+) -> Result<T, Refusal> {
+    if !catalog::any_card_data(input) {
+        return decision;
+    }
+    match decision {
+        Err(refusal) if !catalog::any_card_data(&refusal) => Err(refusal),
+        _ => Err(Refusal::CardData),
+    }
+}
+
+pub(crate) fn parse_quantity(text: &str, unit: Unit) -> Result<Quantity, Refusal> {
+    Quantity::parse_with_unit(text, unit).map_err(Refusal::quantity)
+}
+
+/// Checks that a line's cost is small enough for cart totals not to overflow.
+pub(crate) fn check_line_cost(
+    quantity: Quantity,
+    unit_price: Money,
+    deposit: Option<Money>,
+) -> Result<(), Reason> {
+    let deposit = deposit.map_or(0, Money::minor);
+    let larger = i128::from(unit_price.minor().abs().max(deposit.abs()));
+    if larger * i128::from(quantity.milli()) / 1000 > LINE_MINOR_MAX {
+        return Err(Reason::LineTooExpensive {
+            quantity,
+            price: unit_price,
+        });
+    }
+    Ok(())
+}
+
+/// Parses a non-negative amount in the same currency as `like`.
+pub(crate) fn parse_amount(text: &str, like: Money) -> Result<Money, Refusal> {
+    let amount = Money::parse(text, like.currency()).map_err(Refusal::amount)?;
+    if amount.is_negative() {
+        return Err(Refusal::amount(Reason::Negative(amount)));
+    }
+    Ok(amount)
+}

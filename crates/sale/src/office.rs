@@ -1,0 +1,7 @@
+//! Work outside a sale: the drawer, the business day, stock, customers and fiscal signatures.
+
+pub(crate) mod counting;
+pub(crate) mod customers;
+pub(crate) mod drawer;
+pub(crate) mod signing;
+pub(crate) mod stock;

@@ -1,0 +1,295 @@
+//! Customers: assigning one to a sale, and creating, editing, merging and erasing them.
+//!
+//! Each field change is a fact in the journal of the lane where it was made, so two disconnected lanes can
+//! both edit the same customer. The ledger's rules resolve such conflicts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{Customer, CustomerField, CustomerId, ItemCode, Permission};
+use model::{
+    CartEvent, CartId, CustomerCommand, CustomerEvent, CustomerSnapshot, Event, LimitedResource,
+    Line, Reason, Refusal, Register, Returner, truncate_text,
+};
+
+use crate::Context;
+use crate::cart::open::{editable_cart, with_cart};
+use crate::context::Decision;
+use crate::payment::accounts;
+use crate::session::employees::{Operator, require_reason};
+
+pub(crate) fn decide(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &CustomerCommand,
+    ctx: &Context<'_>,
+) -> Decision {
+    match command {
+        CustomerCommand::SetCustomer { customer } => set_customer(register, customer, ctx),
+        CustomerCommand::UnsetCustomer => unset_customer(register),
+        CustomerCommand::CreateCustomer { customer, fields } => {
+            create(register, operator, customer.as_ref(), fields, ctx)
+        }
+        CustomerCommand::EditCustomer { customer, fields } => edit(operator, customer, fields, ctx),
+        CustomerCommand::MergeCustomers { from, into, reason } => {
+            merge(register, operator, (from, into), reason, ctx)
+        }
+        CustomerCommand::EraseCustomer { customer, reason } => {
+            erase(register, operator, customer, reason, ctx)
+        }
+    }
+}
+
+fn find(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer, Refusal> {
+    let found = ctx.queries.customer(ctx.reference, customer);
+    found.ok_or_else(|| Refusal::UnknownCustomer {
+        customer: customer.to_string(),
+    })
+}
+
+fn set_customer(register: &Register, customer: &CustomerId, ctx: &Context<'_>) -> Decision {
+    let next = CartId {
+        lane: ctx.lane,
+        number: register.carts + 1,
+    };
+    let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
+    let event = set(customer, cart, ctx)?;
+    with_cart(register, ctx, |_| event)
+}
+
+/// Sets the customer of a sale.
+pub(crate) fn set(
+    customer: &CustomerId,
+    cart: CartId,
+    ctx: &Context<'_>,
+) -> Result<Event, Refusal> {
+    let found = find(customer, ctx)?;
+    // Prefetch points held by other stores, so that they are available when the customer pays.
+    ctx.needs_from_chain(LimitedResource::Points(found.id.clone()), false);
+    let (history, bought) = crate::returns::history::look_up(&found.id, ctx.book, ctx);
+    let customer_snapshot = CustomerSnapshot::of(&found, history, bought, ctx.now);
+    Ok(Event::Cart(CartEvent::CustomerSet {
+        cart,
+        customer: found.id,
+        name: found.name,
+        tier: found.tier,
+        customer_snapshot: Box::new(customer_snapshot),
+    }))
+}
+
+/// Sets the customer whose loyalty card was scanned. Returns `None` if no customer has this code.
+pub(crate) fn set_by_card(register: &Register, code: &str, ctx: &Context<'_>) -> Option<Decision> {
+    let number = CustomerId(code.trim().to_owned());
+    let found = ctx.queries.customer(ctx.reference, &number)?;
+    Some(set_customer(register, &found.id, ctx))
+}
+
+/// Removes the customer and their benefits from the sale. Refused if they are returning items without a
+/// receipt.
+fn unset_customer(register: &Register) -> Decision {
+    let cart = editable_cart(register)?;
+    let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
+    let is_their_return = |line: &Line| {
+        let back = line.unreceipted();
+        back.is_some_and(|back| {
+            back.from
+                == Returner::Customer {
+                    customer: customer.clone(),
+                }
+        })
+    };
+    if cart.live_lines().any(is_their_return) {
+        Err(Refusal::ReturnLine)
+    } else {
+        Ok(vec![Event::Cart(CartEvent::CustomerUnset {
+            cart: cart.id,
+        })])
+    }
+}
+
+fn create(
+    register: &Register,
+    operator: &Operator<'_>,
+    number: Option<&CustomerId>,
+    fields: &BTreeMap<CustomerField, String>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let known = |id: &CustomerId| ctx.queries.customer(ctx.reference, id).is_some();
+    let id = match number {
+        Some(id) => CustomerId(validate_number(&id.0)?),
+        None => next_free_number(register, ctx.lane_number, &known),
+    };
+    if known(&id) {
+        return Err(Refusal::CustomerExists {
+            customer: id.to_string(),
+        });
+    }
+    let mut customer = Customer::new(id);
+    check_field_permissions(operator, fields.keys(), ctx)?;
+    set_fields(&mut customer, fields)?;
+    // The name is required.
+    set_field(&mut customer.clone(), CustomerField::Name, &customer.name)?;
+    let values = CustomerField::ALL.map(|field| (field, customer.text(field)));
+    Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
+        fields: values
+            .into_iter()
+            .filter(|(_, text)| !text.is_empty())
+            .collect(),
+        customer: customer.id,
+        created: true,
+        base: BTreeMap::new(),
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+fn edit(
+    operator: &Operator<'_>,
+    customer: &CustomerId,
+    fields: &BTreeMap<CustomerField, String>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let before = find(customer, ctx)?;
+    let mut after = before.clone();
+    set_fields(&mut after, fields)?;
+    let values: BTreeMap<CustomerField, String> = CustomerField::ALL
+        .into_iter()
+        .map(|field| (field, after.text(field)))
+        .filter(|(field, text)| *text != before.text(*field))
+        .collect();
+    if values.is_empty() {
+        return Err(Refusal::CustomerUnchanged { name: before.name });
+    }
+    check_field_permissions(operator, values.keys(), ctx)?;
+    Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
+        base: values
+            .keys()
+            .map(|field| (*field, before.text(*field)))
+            .collect(),
+        customer: before.id,
+        created: false,
+        fields: values,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+fn merge(
+    register: &Register,
+    operator: &Operator<'_>,
+    (from, into): (&CustomerId, &CustomerId),
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::MergeCustomers, ctx)?;
+    let (from, into) = (find(from, ctx)?, find(into, ctx)?);
+    if from.id == into.id {
+        return Err(Refusal::SameCustomer {
+            customer: into.id.to_string(),
+        });
+    }
+    check_not_in_sale(register, &from.id)?;
+    Ok(vec![Event::Customer(CustomerEvent::CustomersMerged {
+        from: from.id,
+        into: into.id,
+        reason: require_reason(reason)?,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+fn erase(
+    register: &Register,
+    operator: &Operator<'_>,
+    customer: &CustomerId,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::EraseCustomer, ctx)?;
+    let found = find(customer, ctx)?;
+    check_not_in_sale(register, &found.id)?;
+    accounts::check_nothing_owed(&found.id, ctx)?;
+    Ok(vec![Event::Customer(CustomerEvent::CustomerErased {
+        customer: found.id,
+        reason: require_reason(reason)?,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+/// Refuses to change a customer who is on the open sale.
+fn check_not_in_sale(register: &Register, customer: &CustomerId) -> Result<(), Refusal> {
+    let open = register
+        .cart
+        .as_ref()
+        .and_then(|cart| cart.customer.as_ref());
+    if open.is_some_and(|(id, _, _)| id == customer) {
+        Err(Refusal::SaleOpen)
+    } else {
+        Ok(())
+    }
+}
+
+/// Refuses fields that neither the cashier nor the approver may change.
+fn check_field_permissions<'f>(
+    operator: &Operator<'_>,
+    fields: impl Iterator<Item = &'f CustomerField>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let actions = fields.map(|field| {
+        if field.affects_payment() {
+            Permission::EditCustomerTerms
+        } else {
+            Permission::EditCustomer
+        }
+    });
+    let actions: BTreeSet<Permission> = actions.chain([Permission::EditCustomer]).collect();
+    actions
+        .into_iter()
+        .try_for_each(|action| operator.require(action, ctx))
+}
+
+fn set_fields(
+    customer: &mut Customer,
+    fields: &BTreeMap<CustomerField, String>,
+) -> Result<(), Refusal> {
+    let mut each = fields.iter();
+    each.try_for_each(|(field, text)| set_field(customer, *field, text))
+}
+
+fn set_field(customer: &mut Customer, field: CustomerField, text: &str) -> Result<(), Refusal> {
+    let bad = |reason| Refusal::BadCustomer {
+        field,
+        reason: Box::new(reason),
+    };
+    if catalog::code_contains_card_data(text) {
+        return Err(bad(Reason::LooksLikeCard));
+    }
+    let set = customer.set(field, text);
+    set.map_err(|_| bad(Reason::Field(field)))
+}
+
+/// Validates a customer number, using the same rules as a customer import.
+fn validate_number(text: &str) -> Result<String, Refusal> {
+    let text = text.trim();
+    match ItemCode::parse_internal(text) {
+        Ok(_) if !catalog::code_contains_card_data(text) => Ok(truncate_text(text)),
+        _ => Err(Refusal::BadNumber),
+    }
+}
+
+/// Returns this lane's next unused customer number, such as `K3-12`. The lane number makes it unique in the
+/// store.
+fn next_free_number(
+    register: &Register,
+    lane_number: u32,
+    known: &dyn Fn(&CustomerId) -> bool,
+) -> CustomerId {
+    let mut number = register.customers;
+    loop {
+        number += 1;
+        let id = CustomerId(format!("K{lane_number}-{number}"));
+        if !known(&id) {
+            return id;
+        }
+    }
+}

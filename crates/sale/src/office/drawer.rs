@@ -1,0 +1,272 @@
+//! The cash drawer and the business day.
+
+use catalog::{EmployeeId, Permission, Settings};
+use model::{
+    BusinessDay, CashMovement, DrawerEvent, Event, Reason, Refusal, Register, truncate_text,
+};
+use money::{Currency, Money};
+
+use crate::Context;
+use crate::context::Decision;
+use crate::input::parse_amount;
+use crate::office::counting;
+use crate::session::employees::{Operator, require_reason};
+
+/// Returns the maximum amount of a cash movement, in minor units.
+pub(crate) fn movement_max_minor(currency: money::Currency) -> i64 {
+    // The upper bound keeps the total of a count from overflowing.
+    currency.roughly_dollars(100_000_000).min(1_000_000_000_000)
+}
+
+/// The current business day.
+pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
+    match &register.day {
+        Some(open) => open.clone(),
+        None => ctx
+            .now
+            .business_day_from(ctx.reference.settings().day_starts_at_hour),
+    }
+}
+
+/// Refuses to let anyone but the assigned cashier handle the drawer, if the store enforces this.
+pub(crate) fn check_assigned(
+    register: &Register,
+    operator: &Operator<'_>,
+    settings: &Settings,
+) -> Result<(), Refusal> {
+    let drawer = register.drawer.as_ref();
+    match drawer.filter(|_| settings.drawer_per_cashier) {
+        Some(drawer) if drawer.assigned != operator.cashier.employee => {
+            Err(Refusal::DrawerNotAssigned {
+                employee: drawer.assigned.to_string(),
+            })
+        }
+        _ => Ok(()),
+    }
+}
+
+pub(crate) fn open_day(
+    register: &Register,
+    operator: &Operator<'_>,
+    day: Option<&BusinessDay>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::OpenDay, ctx)?;
+    if let Some(open) = &register.day {
+        return Err(Refusal::DayOpen { day: open.clone() });
+    }
+    let day = match day {
+        Some(day) if day.is_date() => day.clone(),
+        Some(day) => return Err(Refusal::BadDay { day: day.clone() }),
+        None => self::day(register, ctx),
+    };
+    Ok(vec![Event::Drawer(DrawerEvent::DayOpened {
+        day,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn close_day(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::CloseDay, ctx)?;
+    let day = register.day.clone().ok_or(Refusal::NoDayOpen)?;
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    if register.drawer.is_some() {
+        return Err(Refusal::DrawerOpen);
+    }
+    Ok(vec![Event::Drawer(DrawerEvent::DayClosed {
+        day,
+        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+/// Closes a business day for the whole store. The other lanes do not have to be reachable.
+pub(crate) fn close_store(
+    register: &Register,
+    operator: &Operator<'_>,
+    day: Option<&BusinessDay>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::CloseStore, ctx)?;
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    let day = match day {
+        Some(day) if day.is_date() => day.clone(),
+        Some(day) => return Err(Refusal::BadDay { day: day.clone() }),
+        None => self::day(register, ctx),
+    };
+    if ctx.queries.store_closed(&day) {
+        return Err(Refusal::StoreClosed { day });
+    }
+    Ok(vec![Event::Drawer(DrawerEvent::StoreClosed {
+        lanes: ctx.queries.lanes(&day),
+        day,
+        unreplicated_receipts: ctx.queries.unreplicated_receipts(),
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn open_drawer(
+    register: &Register,
+    operator: &Operator<'_>,
+    float: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::OpenDrawer, ctx)?;
+    if register.drawer.is_some() {
+        return Err(Refusal::DrawerOpen);
+    }
+    Ok(vec![Event::Drawer(DrawerEvent::DrawerOpened {
+        float: parse_movement_amount(float, ctx.reference.settings().currency)?,
+        by: operator.cashier.employee.clone(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn assign(
+    register: &Register,
+    operator: &Operator<'_>,
+    employee: &EmployeeId,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::AssignDrawer, ctx)?;
+    if register.drawer.is_none() {
+        return Err(Refusal::NoDrawer);
+    }
+    let found = ctx.reference.employee(employee).filter(|found| !found.left);
+    let found = found.ok_or_else(|| Refusal::UnknownEmployee {
+        employee: employee.to_string(),
+    })?;
+    Ok(vec![Event::Drawer(DrawerEvent::DrawerAssigned {
+        employee: found.id,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn no_sale(
+    register: &Register,
+    operator: &Operator<'_>,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::NoSale, ctx)?;
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    check_assigned(register, operator, &ctx.reference.settings())?;
+    Ok(vec![Event::Drawer(DrawerEvent::NoSale {
+        reason: require_reason(reason)?,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn move_cash(
+    register: &Register,
+    operator: &Operator<'_>,
+    movement: CashMovement,
+    amount: &str,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let (action, reason) = match movement {
+        CashMovement::Drop => (Permission::CashDrop, truncate_text(reason)),
+        CashMovement::PayIn => (Permission::PayIn, require_reason(reason)?),
+        CashMovement::PayOut => (Permission::PayOut, require_reason(reason)?),
+    };
+    operator.require(action, ctx)?;
+    let drawer = register.drawer.as_ref().ok_or(Refusal::NoDrawer)?;
+    let settings = ctx.reference.settings();
+    check_assigned(register, operator, &settings)?;
+    let amount = parse_movement_amount(amount, settings.currency)?;
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::ZeroMovement));
+    }
+    if movement == CashMovement::PayOut {
+        operator.check_limit(amount, |limits| limits.pay_out_minor, ctx)?;
+    }
+    let out = movement != CashMovement::PayIn;
+    // A refusal would reveal the expected drawer contents, which must stay hidden until the count. The count
+    // will catch any typo.
+    let may_see_balance = operator.cashier.role >= settings.role_for(Permission::ReportX);
+    if out && may_see_balance && amount.minor() > drawer.cash_minor {
+        return Err(Refusal::amount(Reason::MoreThanInDrawer(amount)));
+    }
+    Ok(vec![Event::Drawer(DrawerEvent::CashMoved {
+        movement,
+        amount,
+        reason,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+/// Moves cash, checks or vouchers from the drawer to the safe.
+pub(crate) fn drop_to_safe(
+    register: &Register,
+    operator: &Operator<'_>,
+    amount: &str,
+    kind: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let settings = ctx.reference.settings();
+    let named = match &register.drawer {
+        Some(drawer) => counting::parse_kind(kind, drawer, &settings)?,
+        None => None,
+    };
+    let Some((kind, currency)) = named else {
+        return move_cash(register, operator, CashMovement::Drop, amount, "", ctx);
+    };
+    operator.require(Permission::CashDrop, ctx)?;
+    check_assigned(register, operator, &settings)?;
+    let amount = parse_movement_amount(amount, currency)?;
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::ZeroMovement));
+    }
+    Ok(vec![Event::Drawer(DrawerEvent::TenderDropped {
+        kind,
+        amount,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn report_z(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::ReportZ, ctx)?;
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    let mut report = register.period.as_ref().clone();
+    // Count the approval in the period that this report closes.
+    report.approvals += u64::from(operator.approver.is_some());
+    Ok(vec![Event::Drawer(DrawerEvent::ReportedZ {
+        number: register.reports_z + 1,
+        report: Box::new(report),
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+fn parse_movement_amount(text: &str, currency: Currency) -> Result<Money, Refusal> {
+    let amount = parse_amount(text, Money::zero(currency))?;
+    if amount.minor() <= movement_max_minor(amount.currency()) {
+        Ok(amount)
+    } else {
+        Err(Refusal::amount(Reason::ExceedsDrawerCapacity(amount)))
+    }
+}

@@ -1,0 +1,10 @@
+//! Tenders: cash, cards, stored value, points and customer accounts.
+
+pub(crate) mod accounts;
+pub(crate) mod card;
+pub(crate) mod ebt;
+pub(crate) mod gift_cards;
+pub(crate) mod offline;
+pub(crate) mod points;
+pub(crate) mod tender;
+pub(crate) mod vouchers;

@@ -1,0 +1,133 @@
+//! Customer accounts. A purchase on account creates a debt, which the customer pays off with a line in a
+//! later sale, using any tender.
+//!
+//! Account balances are stored alongside store credit balances, under a distinct key prefix. A balance is
+//! positive if the customer owes money and negative if they have overpaid.
+
+use catalog::{Customer, CustomerId, Language};
+use model::{
+    ACCOUNT_LINE, Cart, CartEvent, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, Refusal,
+    Register, Tender, account_key,
+};
+use money::{Money, Quantity, Rate};
+
+use crate::Context;
+use crate::cart::open::with_cart;
+use crate::context::Decision;
+use crate::input::{check_line_cost, parse_amount};
+
+/// Returns the amount a customer owes as far as this lane knows, including the open sale.
+pub(crate) fn amount_owed(cart: Option<&Cart>, customer: &CustomerId, ctx: &Context<'_>) -> i64 {
+    let known = ctx
+        .queries
+        .credit_minor(&account_key(customer))
+        .unwrap_or(0);
+    let tenders = cart.into_iter().flat_map(|cart| &cart.tenders);
+    let here = tenders.map(|tender| match tender {
+        Tender::Account {
+            customer: who,
+            amount,
+        } if who == customer => amount.minor(),
+        _ => 0,
+    });
+    here.fold(known, i64::saturating_add)
+}
+
+/// Returns the sale's customer if they are allowed to buy on account.
+fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
+    let customer = cart.customer.as_ref().map(|(id, _, _)| id);
+    let found = customer.and_then(|id| ctx.queries.customer(ctx.reference, id));
+    let found = found.filter(|customer| customer.detail.on_account);
+    found.ok_or(Refusal::NoAccount)
+}
+
+/// Charges an amount to the customer's account. A negative amount reduces the debt.
+pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Tender, Refusal> {
+    let customer = account_holder(cart, ctx)?.id;
+    if cart.live_lines().any(|line| line.detail.account.is_some()) {
+        return Err(Refusal::AccountPaymentOnAccount);
+    }
+    if let Some(limit) = ctx.reference.settings().account_limit_minor
+        && !amount.is_negative()
+    {
+        let left = limit.saturating_sub(amount_owed(Some(cart), &customer, ctx));
+        if amount.minor() > left {
+            return Err(Refusal::AccountLimit {
+                left: Money::from_minor(left.max(0), amount.currency()),
+            });
+        }
+    }
+    Ok(Tender::Account { customer, amount })
+}
+
+/// Adds a line that pays off the account of the sale's customer. The amount defaults to the full balance.
+pub(crate) fn add_payment(
+    register: &Register,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = register.cart.as_ref().ok_or(Refusal::NoAccount)?;
+    let (customer, _, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
+    let lines = cart.lines.len();
+    if lines >= LINES_MAX {
+        return Err(Refusal::CartFull { lines });
+    }
+    let in_sale = cart.live_lines();
+    let in_sale = in_sale.filter(|line| line.detail.account.as_ref() == Some(customer));
+    let in_sale = in_sale.fold(0, |sum: i64, line| {
+        sum.saturating_add(line.unit_price.minor())
+    });
+    let owed = amount_owed(None, customer, ctx).saturating_sub(in_sale);
+    let owed = Money::from_minor(owed, ctx.reference.settings().currency);
+    let amount = match amount {
+        Some(text) => parse_amount(text, owed)?,
+        None => owed,
+    };
+    if amount.minor() <= 0 {
+        return Err(Refusal::NothingOwed);
+    }
+    check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::amount)?;
+    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let line = payment_line(number, customer, amount, ctx.reference.settings().language);
+    with_cart(register, ctx, |cart| {
+        Event::Cart(CartEvent::LineAdded { cart, line })
+    })
+}
+
+fn payment_line(number: u32, customer: &CustomerId, amount: Money, language: Language) -> Line {
+    let name = i18n::paper::ACCOUNT_PAYMENT.localize(language);
+    Line::from(LineData {
+        number,
+        item: ACCOUNT_LINE.into(),
+        code: ACCOUNT_LINE.to_owned(),
+        description: name.to_owned(),
+        department: ACCOUNT_LINE.into(),
+        brand: None,
+        quantity: Quantity::ONE,
+        unit_price: amount,
+        deposit: None,
+        tax: LineTax {
+            id: ACCOUNT_LINE.into(),
+            name: name.to_owned(),
+            rate: Rate::ZERO,
+            included: true,
+            parts: Vec::new(),
+        },
+        price_override: None,
+        voided: false,
+        detail: LineDetail {
+            account: Some(customer.clone()),
+            ..LineDetail::default()
+        },
+    })
+}
+
+/// Refuses to erase a customer who owes money.
+pub(crate) fn check_nothing_owed(customer: &CustomerId, ctx: &Context<'_>) -> Result<(), Refusal> {
+    match amount_owed(None, customer, ctx) {
+        ..=0 => Ok(()),
+        owed => Err(Refusal::AccountOwed {
+            owed: Money::from_minor(owed, ctx.reference.settings().currency),
+        }),
+    }
+}

@@ -1,0 +1,605 @@
+//! Card payments: requests to the card terminal and its responses.
+//!
+//! A request has external effects, so it is journaled as [`model::CardEvent::CardRequested`] and made durable before it
+//! is sent to the terminal. The response is journaled as [`model::CardEvent::CardResponded`], in the same commit as the
+//! resulting tender and receipt. Each request has a number that is unique on its lane. After a crash or a
+//! lost response, the lane queries the terminal for the outcome of that number and never charges the card
+//! again.
+//!
+//! While a request is in flight, the sale is frozen: it cannot be completed, voided, suspended or changed. If
+//! the terminal cannot report the outcome, a supervisor can defer the request for manual review
+//! ([`model::CardEvent::CardDeferred`]) and the sale continues without it. A charge that is discovered later is
+//! reversed.
+//!
+//! If the sale was quoted for one card brand, a charge to any other brand is reversed.
+//!
+//! If the terminal reads a card but cannot reach the acquirer, the store may accept the payment at its own
+//! risk. See the `offline` module.
+//!
+//! Card numbers are never stored, and neither is anything that looks like one.
+
+use catalog::{Permission, normalize_brand};
+use model::{
+    CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
+    Cart, CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason,
+    RefundMethod, Refusal, Register, SaleEvent, Tender, TenderCommand, truncate_text,
+};
+use money::Money;
+
+use crate::Context;
+use crate::cart::takeover;
+use crate::context::Decision;
+use crate::input::parse_amount;
+use crate::payment::offline;
+use crate::payment::tender::{PaymentState, apply_accepted_tenders, min_amount};
+use crate::pricing::terms;
+use crate::returns::voids;
+use crate::session::employees::{Operator, require_reason};
+
+/// Returns a refusal if the command must wait for the card terminal. Commands unrelated to the sale are not
+/// blocked.
+pub(crate) fn refuse_while_in_flight(register: &Register, command: &Command) -> Option<Refusal> {
+    let open = register.cards.in_flight.as_ref()?;
+    match command {
+        Command::Tender(TenderCommand::DeferCard { .. })
+        | Command::Tender(TenderCommand::CancelCard)
+        | Command::Drawer(DrawerCommand::NoSale { .. })
+        | Command::Drawer(DrawerCommand::CashDrop { .. })
+        | Command::Drawer(DrawerCommand::PayIn { .. })
+        | Command::Drawer(DrawerCommand::PayOut { .. })
+        | Command::Drawer(DrawerCommand::OpenDrawer { .. })
+        | Command::Drawer(DrawerCommand::AssignDrawer { .. })
+        | Command::Drawer(DrawerCommand::CountDrawer { .. })
+        | Command::Drawer(DrawerCommand::OpenDay { .. })
+        | Command::Drawer(DrawerCommand::CloseDay)
+        | Command::Drawer(DrawerCommand::ReportZ) => None,
+        _ => Some(Refusal::TerminalBusy {
+            amount: open.request.operation.amount(),
+        }),
+    }
+}
+
+/// Starts a card payment or refund.
+pub(crate) fn pay(
+    register: &Register,
+    operator: &Operator<'_>,
+    tip: Option<&str>,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
+    if register.cart.as_ref().is_some_and(voids::can_continue) {
+        return voids::next_step(register, operator, ctx);
+    }
+    let paying = PaymentState::begin(register, "card", ctx)?;
+    let left = paying.remaining();
+    let operation = if left.is_negative() {
+        refund(&paying, -left, amount, ctx)?
+    } else {
+        charge(&paying, tip, amount, ctx)?
+    };
+    let ask = request(register, operator, paying.cart.id, terminal, operation, ctx);
+    let mut events = paying.into_events();
+    events.push(Event::Card(CardEvent::CardRequested { request: ask }));
+    Ok(events)
+}
+
+/// Creates a terminal request with the next sequence number.
+pub(crate) fn request(
+    register: &Register,
+    operator: &Operator<'_>,
+    cart: CartId,
+    terminal: &str,
+    operation: CardOperation,
+    ctx: &Context<'_>,
+) -> Box<CardRequest> {
+    Box::new(CardRequest {
+        number: register.cards.last_number
+            + u64::from(!failpoints::every(3, "charge-pays-two-sales")),
+        cart,
+        terminal: terminal.to_owned(),
+        operation,
+        route: None,
+        inherited: None,
+        by: operator.cashier.employee.clone(),
+        at: ctx.now,
+    })
+}
+
+fn charge(
+    paying: &PaymentState<'_>,
+    tip: Option<&str>,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Result<CardOperation, Refusal> {
+    let left = paying.remaining();
+    let amount = match amount {
+        Some(text) => parse_amount(text, left)?,
+        None => paying.payable("card")?,
+    };
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::NothingToCharge));
+    }
+    if amount > left {
+        return Err(Refusal::OverTender { left });
+    }
+    paying.check_tender_rules("card", amount)?;
+    let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
+    let tip = tip.filter(|tip| !tip.is_zero());
+    if tip.is_some() && !ctx.reference.settings().tips {
+        return Err(Refusal::NoTips);
+    }
+    if tip.is_some_and(|tip| tip > amount) {
+        return Err(Refusal::amount(Reason::TipTooLarge));
+    }
+    Ok(CardOperation::Pay { amount, tip })
+}
+
+/// Builds a refund to the first card that paid for the returned items and has not been fully refunded.
+fn refund(
+    paying: &PaymentState<'_>,
+    owed: Money,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Result<CardOperation, Refusal> {
+    let refunds = paying.refunds(ctx);
+    let (source, usual) = refunds.card().ok_or(Refusal::NoCardToRefund)?;
+    let Tender::Card { card, .. } = &source.tender else {
+        return Err(Refusal::NoCardToRefund);
+    };
+    let most = min_amount(
+        owed,
+        Money::from_minor(source.refundable_minor, owed.currency()),
+    );
+    let amount = match amount {
+        Some(text) => parse_amount(text, owed)?,
+        None if usual.is_zero() => most,
+        None => usual,
+    };
+    if amount.is_zero() || amount > most {
+        return Err(Refusal::amount(Reason::CardRefundOutOfRange(most)));
+    }
+    let is_here = ctx.terminal == Some(card.terminal.as_str());
+    paying.check_unreceipted_limits(RefundMethod::Card, amount)?;
+    refunds.check_allowed(RefundMethod::Card, amount)?;
+    Ok(CardOperation::Refund {
+        amount,
+        tip: None,
+        source: CardTenderRef {
+            receipt: source.receipt.clone(),
+            tender: source.number,
+        },
+        original: card.approval.transaction.clone(),
+        charged_at: (!is_here).then(|| card.terminal.clone()),
+    })
+}
+
+/// Reverses a tender of the open sale. Returns `None` unless the tender is a card that was charged.
+pub(crate) fn void(
+    register: &Register,
+    operator: &Operator<'_>,
+    number: u32,
+    ctx: &Context<'_>,
+) -> Option<Decision> {
+    let cart = register.cart.as_ref()?;
+    let place = usize::try_from(number).ok()?.checked_sub(1)?;
+    let Tender::Card { amount, card } = cart.tenders.get(place)? else {
+        return None;
+    };
+    // There is no charge to reverse.
+    if card.approval.charge_at.is_some() {
+        return None;
+    }
+    let Some(terminal) = ctx.terminal else {
+        return Some(Err(Refusal::NoTerminal));
+    };
+    if amount.is_negative() {
+        return Some(Err(Refusal::CardRefunded));
+    }
+    let operation = CardOperation::Reverse {
+        amount: card.approval.amount,
+        original: card.approval.transaction.clone(),
+        tender: Some(number),
+        source: None,
+    };
+    // A sale that came from another lane was charged at that lane's terminal.
+    let mut ask = request(register, operator, cart.id, terminal, operation, ctx);
+    ask.terminal.clone_from(&card.terminal);
+    ask.route.clone_from(&card.route);
+    Some(Ok(vec![Event::Card(CardEvent::CardRequested {
+        request: ask,
+    })]))
+}
+
+/// Refuses to cancel all tenders while the cart has card payments, because each charge must be reversed
+/// first.
+pub(crate) fn check_no_card_payments(cart: &Cart) -> Result<(), Refusal> {
+    let paid = (1..)
+        .zip(&cart.tenders)
+        .find(|(_, t)| matches!(t, Tender::Card { .. }));
+    match paid {
+        Some((number, _)) => Err(Refusal::PaidByCard { number }),
+        None => Ok(()),
+    }
+}
+
+/// Asks the terminal to cancel the request in flight.
+pub(crate) fn cancel(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
+    let open = register
+        .cards
+        .in_flight
+        .as_ref()
+        .ok_or(Refusal::NoCardRequest)?;
+    if open.canceled {
+        return Err(Refusal::TerminalBusy {
+            amount: open.request.operation.amount(),
+        });
+    }
+    Ok(vec![Event::Card(CardEvent::CardCanceled {
+        number: open.request.number,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+/// Defers a request with an unknown outcome for manual review.
+pub(crate) fn defer(
+    register: &Register,
+    operator: &Operator<'_>,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let open = register
+        .cards
+        .in_flight
+        .as_ref()
+        .ok_or(Refusal::NoCardRequest)?;
+    let unknown_reason = open
+        .unknown_reason
+        .as_ref()
+        .ok_or_else(|| Refusal::TerminalBusy {
+            amount: open.request.operation.amount(),
+        })?;
+    operator.require(Permission::DeferCard, ctx)?;
+    Ok(vec![Event::Card(CardEvent::CardDeferred {
+        request: Box::new(open.request.clone()),
+        unknown_reason: unknown_reason.clone(),
+        reason: require_reason(reason)?,
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+/// Handles the terminal's response to the request with this number. This is not a command, because only the
+/// terminal may report a card payment. Returns no events if the response is already known.
+pub fn handle_card_response(
+    register: &Register,
+    number: u64,
+    response: &CardResponse,
+    ctx: &Context<'_>,
+) -> Decision {
+    let pending = register
+        .cards
+        .pending(number)
+        .ok_or(Refusal::NoCardRequest)?;
+    let open = register.cards.in_flight.as_ref();
+    let late = open.is_none_or(|open| open.request.number != number);
+    let response = match response.clone() {
+        CardResponse::Unknown { .. } if late || pending.unknown_reason.is_some() => {
+            return Ok(Vec::new());
+        }
+        response => normalize_response(register, pending, late, response, ctx),
+    };
+    let (response, charged) = match response {
+        CardResponse::Approved { approval } if !late => {
+            match brand_mismatch(register, &pending.request, &approval, ctx) {
+                Some(reason) => (CardResponse::Declined { reason }, Some(approval)),
+                None => (CardResponse::Approved { approval }, None),
+            }
+        }
+        response => (response, None),
+    };
+    let mut events = vec![Event::Card(CardEvent::CardResponded {
+        request: Box::new(pending.request.clone()),
+        response: response.clone(),
+        late,
+        at: ctx.now,
+    })];
+    if let Some(approval) = charged.filter(|approval| approval.charge_at.is_none()) {
+        events.extend(reverse_late_charge(
+            register,
+            &pending.request,
+            &approval,
+            ctx,
+        ));
+    }
+    match (response, &pending.request.operation) {
+        (CardResponse::Approved { approval }, _) if approval.charge_at.is_some() => {
+            events.extend(on_approved(register, &pending.request, *approval, ctx)?);
+            return Ok(offline::reserve_or_decline(
+                register,
+                &pending.request,
+                events,
+                ctx,
+            ));
+        }
+        (CardResponse::Approved { approval }, _) => events.extend(match late {
+            // Another lane may have counted this charge.
+            true if ctx.queries.is_card_shared(&pending.request) => Vec::new(),
+            true => reverse_late_charge(register, &pending.request, &approval, ctx),
+            false => on_approved(register, &pending.request, *approval, ctx)?,
+        }),
+        // The charge may already be settled, in which case it can only be refunded.
+        (
+            CardResponse::Declined { .. },
+            CardOperation::Reverse {
+                source: Some(source),
+                ..
+            },
+        ) if !late
+            && !pending.canceled
+            && !ctx.queries.is_card_shared(&pending.request)
+            && takeover::taken_over_by(register, ctx).is_none() =>
+        {
+            let operation = voids::fallback_refund(source, &pending.request.terminal, ctx);
+            events
+                .extend(operation.map(|operation| {
+                    follow_up_request(register, &pending.request, operation, ctx)
+                }));
+        }
+        _ => {}
+    }
+    Ok(events)
+}
+
+/// Converts a response to the form that is journaled. A card that was only read counts as approved if the
+/// store accepts the risk.
+fn normalize_response(
+    register: &Register,
+    pending: &PendingCardRequest,
+    late: bool,
+    response: CardResponse,
+    ctx: &Context<'_>,
+) -> CardResponse {
+    match response {
+        CardResponse::Approved { approval } => {
+            let approval = Box::new(approval.sanitized());
+            match approval.charge_at.is_some() {
+                // The sale has continued without this payment, or is about to.
+                true if late || pending.canceled || pending.request.inherited.is_some() => {
+                    CardResponse::Declined {
+                        reason: "the acquirer cannot be reached".to_owned(),
+                    }
+                }
+                true => offline::accept_or_decline(register, &pending.request, approval, ctx),
+                false => CardResponse::Approved { approval },
+            }
+        }
+        CardResponse::Declined { reason } => CardResponse::Declined {
+            reason: sanitize_reason(&reason),
+        },
+        CardResponse::Unknown { reason } => CardResponse::Unknown {
+            reason: sanitize_reason(&reason),
+        },
+    }
+}
+
+/// Returns a reason to decline if the terminal reports a card brand other than the one the sale was quoted
+/// for.
+fn brand_mismatch(
+    register: &Register,
+    request: &CardRequest,
+    approval: &CardApproval,
+    ctx: &Context<'_>,
+) -> Option<String> {
+    let cart = register.cart.as_ref()?;
+    let quoted = terms::quoted_brand(cart).filter(|_| ctx.book.depends_on_tenders())?;
+    let brand = approval.brand.as_deref()?;
+    let pays = matches!(request.operation, CardOperation::Pay { .. });
+    let differs = pays && normalize_brand(brand) != normalize_brand(quoted);
+    differs.then(|| format!("the price is for {quoted}, and the card is {brand}"))
+}
+
+pub(crate) fn sanitize_reason(reason: &str) -> String {
+    if catalog::code_contains_card_data(reason) {
+        "the terminal's message was removed because it may contain card data".to_owned()
+    } else {
+        truncate_text(reason)
+    }
+}
+
+/// Returns the events that follow when the open sale's request succeeds.
+fn on_approved(
+    register: &Register,
+    request: &CardRequest,
+    mut approval: CardApproval,
+    ctx: &Context<'_>,
+) -> Decision {
+    let (amount, refund_of) = match &request.operation {
+        CardOperation::Pay { amount, .. } => {
+            let tip = approval.tip.unwrap_or(Money::zero(amount.currency()));
+            // Anything that a terminal charges beyond the request and the tip is a surcharge.
+            let paid = min_amount(approval.amount - tip, *amount);
+            (paid, None)
+        }
+        CardOperation::Refund {
+            amount,
+            tip,
+            source,
+            ..
+        } => {
+            let extra = tip.unwrap_or(Money::zero(amount.currency()));
+            approval.tip = tip.and_then(|_| voids::find_card_tender(source, ctx)?.1.tip());
+            let back = min_amount(approval.amount - extra, *amount);
+            (-back, Some(source.clone()))
+        }
+        CardOperation::Reverse {
+            amount,
+            source: Some(source),
+            ..
+        } => match voids::find_card_tender(source, ctx) {
+            Some((paid, card)) => {
+                approval = CardApproval {
+                    transaction: approval.transaction,
+                    slip: approval.slip,
+                    customer_slip: approval.customer_slip,
+                    signature: approval.signature,
+                    approval_code: None,
+                    ..card.approval
+                };
+                (-paid, Some(source.clone()))
+            }
+            None => (-*amount, Some(source.clone())),
+        },
+        CardOperation::Reverse { tender, .. } => {
+            return Ok(vec![Event::Cart(CartEvent::TenderVoided {
+                cart: request.cart,
+                number: tender.unwrap_or(0),
+            })]);
+        }
+    };
+    let tender = Tender::Card {
+        amount,
+        card: Box::new(CardPayment {
+            number: request.number,
+            terminal: request.terminal.clone(),
+            route: request.route.clone(),
+            approval,
+            refund_of,
+        }),
+    };
+    paid(register, request, tender, ctx)
+}
+
+fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Context<'_>) -> Decision {
+    let requester = Cashier {
+        employee: request.by.clone(),
+        name: request.by.to_string(),
+        role: catalog::Role::Cashier,
+        since: request.at,
+    };
+    let operator = Operator {
+        cashier: register.cashier.as_ref().unwrap_or(&requester),
+        approver: None,
+    };
+    let mut events = apply_accepted_tenders(register, &operator, vec![tender], ctx)?;
+    match takeover::taken_over_by(register, ctx) {
+        // Keep the tender so that the store can compare it with the tenders the other lane recorded.
+        Some(_) => {
+            events.retain(|event| !matches!(event, Event::Sale(SaleEvent::Completed { .. })))
+        }
+        None => events.extend(next_void_step(register, &events, &operator, ctx)),
+    }
+    Ok(events)
+}
+
+/// Returns the next automatic step if these events are part of a void. If there is no such step, the cashier
+/// refunds the rest manually. The card has been refunded either way.
+fn next_void_step(
+    register: &Register,
+    events: &[Event],
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let mut after = register.clone();
+    let each = events.iter();
+    each.for_each(|event| crate::evolve(&mut after, event));
+    if after.cart.as_ref().is_some_and(voids::can_continue) {
+        voids::next_step(&after, operator, ctx).unwrap_or_default()
+    } else {
+        Vec::new()
+    }
+}
+
+/// Creates a follow-up request for the same payment.
+fn follow_up_request(
+    register: &Register,
+    request: &CardRequest,
+    operation: CardOperation,
+    ctx: &Context<'_>,
+) -> Event {
+    Event::Card(CardEvent::CardRequested {
+        request: Box::new(CardRequest {
+            number: register.cards.last_number + 1,
+            operation,
+            route: None,
+            inherited: None,
+            at: ctx.now,
+            ..request.clone()
+        }),
+    })
+}
+
+/// Reverses a charge after its sale has continued without it. A refund in the same situation is left for
+/// manual review.
+fn reverse_late_charge(
+    register: &Register,
+    request: &CardRequest,
+    approval: &CardApproval,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let CardOperation::Pay { .. } = request.operation else {
+        return Vec::new();
+    };
+    let operation = CardOperation::Reverse {
+        amount: approval.amount,
+        original: approval.transaction.clone(),
+        tender: None,
+        source: None,
+    };
+    vec![follow_up_request(register, request, operation, ctx)]
+}
+
+pub(crate) fn evolve(register: &mut Register, event: &CardEvent) {
+    let cards = &mut register.cards;
+    match event {
+        CardEvent::CardRequested { request } => {
+            cards.last_number = request.number;
+            let open = PendingCardRequest {
+                request: request.as_ref().clone(),
+                unknown_reason: None,
+                canceled: false,
+            };
+            match request.operation {
+                CardOperation::Reverse {
+                    tender: None,
+                    source: None,
+                    ..
+                } => cards.defer(open),
+                _ => cards.in_flight = Some(Box::new(open)),
+            }
+        }
+        CardEvent::CardCanceled { number, .. } => {
+            let open = cards.in_flight.as_deref_mut();
+            if let Some(open) = open.filter(|open| open.request.number == *number) {
+                open.canceled = true;
+            }
+        }
+        CardEvent::CardResponded {
+            request, response, ..
+        } => cards.record_response(request.number, response),
+        CardEvent::CardCharged {
+            payment, response, ..
+        } => cards.record_charge(&payment.source, response),
+        CardEvent::CardDeferred {
+            request,
+            unknown_reason,
+            ..
+        } => {
+            cards
+                .in_flight
+                .take_if(|open| open.request.number == request.number);
+            // A deferred reversal leaves its tender counted as paid, so the reversal must not be retried.
+            if !matches!(
+                request.operation,
+                CardOperation::Reverse { source: None, .. }
+            ) {
+                cards.defer(PendingCardRequest {
+                    request: request.as_ref().clone(),
+                    unknown_reason: Some(unknown_reason.clone()),
+                    canceled: false,
+                });
+            }
+        }
+    }
+}

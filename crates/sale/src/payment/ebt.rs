@@ -1,0 +1,128 @@
+//! Tenders that may only pay for certain items.
+//!
+//! EBT is one example. Amounts paid with EBT are not taxed (7 CFR 272.1(b)), so an EBT tender records how
+//! much of each line it covers, starting with the most heavily taxed lines.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{ItemFilter, Reference, Settings, TenderRule};
+use model::{Cart, EBT, Line, LineTotal, Tender, Totals};
+use money::Money;
+
+use crate::Context;
+use crate::payment::tender::min_amount;
+use crate::returns::refunds::PaymentTrail;
+
+/// Returns the rule for a tender kind if that rule excludes any items.
+pub(crate) fn restriction<'a>(settings: &'a Settings, kind: &str) -> Option<&'a TenderRule> {
+    settings
+        .tenders
+        .get(kind)
+        .filter(|rule| rule.is_restricted())
+}
+
+/// Whether the rule allows paying for this line. A kit is excluded if any of its components is.
+fn allows(rule: &TenderRule, line: &Line, reference: &dyn Reference) -> bool {
+    let is_excluded = |goods: &ItemFilter| {
+        let mut parts = line.parts(reference);
+        line.matches_filter(goods) || parts.any(|part| goods.matches_item(&part))
+    };
+    rule.only
+        .as_ref()
+        .is_none_or(|goods| line.matches_filter(goods))
+        && !rule.except.as_ref().is_some_and(is_excluded)
+}
+
+/// Whether the cart exchanges items bought with EBT for items that are not eligible for EBT.
+pub(crate) fn exchanges_ebt_items(cart: &Cart, ctx: &Context<'_>) -> bool {
+    let settings = ctx.reference.settings();
+    let Some(rule) = restriction(&settings, EBT) else {
+        return false;
+    };
+    let mut sold = cart
+        .live_lines()
+        .filter(|line| line.detail.returned.is_none());
+    PaymentTrail::of(cart, ctx).ebt > 0
+        && sold.any(|line| line.is_non_merchandise() || !allows(rule, line, ctx.reference))
+}
+
+/// Returns the most that a restricted tender can still pay, in minor units. No item is paid for twice: any
+/// group of restricted tenders can pay at most the cost of the items that at least one of them allows.
+pub(crate) fn payable_minor(
+    cart: &Cart,
+    totals: &Totals,
+    reference: &dyn Reference,
+    kind: &str,
+) -> i64 {
+    let settings = &*reference.settings();
+    let used: BTreeSet<&str> = cart.tenders.iter().map(Tender::kind).collect();
+    let mut groups = vec![vec![kind]];
+    for other in used {
+        if other != kind && restriction(settings, other).is_some() {
+            let larger: Vec<_> = groups
+                .iter()
+                .map(|group| [&group[..], &[other]].concat())
+                .collect();
+            groups.extend(larger);
+        }
+    }
+    let left = |group: &Vec<&str>| {
+        let rules = || group.iter().filter_map(|kind| restriction(settings, kind));
+        let lines = cart.live_lines().zip(&totals.lines);
+        let allowed = lines.filter(|(line, _)| rules().any(|rule| allows(rule, line, reference)));
+        let costs =
+            allowed.map(|(line, cost)| cost.net() + cost.deposit + cost.added_tax(&line.tax));
+        let paid = cart
+            .tenders
+            .iter()
+            .filter(|tender| group.contains(&tender.kind()));
+        costs
+            .chain(paid.map(|tender| -tender.amount()))
+            .map(Money::minor)
+            .sum::<i64>()
+    };
+    groups.iter().map(left).min().unwrap_or(0).max(0)
+}
+
+/// Builds an EBT tender for the unpaid pre-tax cost of the eligible items, up to `max`.
+pub(crate) fn ebt_tender(
+    cart: &Cart,
+    totals: &Totals,
+    (rule, reference): (&TenderRule, &dyn Reference),
+    max: Money,
+) -> Tender {
+    let mut eligible: Vec<(&Line, &LineTotal)> = cart.live_lines().zip(&totals.lines).collect();
+    eligible.retain(|(line, _)| {
+        allows(rule, line, reference)
+            && !line.is_non_merchandise()
+            && line.detail.returned.is_none()
+    });
+    eligible.sort_by_key(|(line, _)| Reverse(line.tax.rate));
+    let zero = Money::zero(max.currency());
+    let (mut amount, mut lines) = (zero, Vec::new());
+    for (line, cost) in eligible {
+        let open = cost.net() + cost.deposit - cost.tax_detail.ebt_paid.unwrap_or(zero);
+        let part = min_amount(open, max - amount);
+        if part > zero {
+            amount += part;
+            lines.push((line.number, part));
+        }
+    }
+    Tender::Ebt { amount, lines }
+}
+
+/// Returns the amount of each line that these tenders cover with EBT.
+pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
+    let mut sums: BTreeMap<u32, Money> = BTreeMap::new();
+    for tender in tenders {
+        if let Tender::Ebt { lines, .. } = tender {
+            for (line, part) in lines {
+                sums.entry(*line)
+                    .and_modify(|sum| *sum += *part)
+                    .or_insert(*part);
+            }
+        }
+    }
+    sums.into_iter().collect()
+}

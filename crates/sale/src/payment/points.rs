@@ -1,0 +1,120 @@
+//! Loyalty points. Promotions award them to the customer, and they can be spent like money if the settings
+//! give them a value.
+//!
+//! Balances are counted in points and stored alongside store credit balances, under a distinct key prefix.
+//! Returning items deducts the points they earned, in proportion to their price. If the customer has already
+//! spent those points, the balance becomes negative.
+
+use catalog::{CustomerId, PointsValue};
+use model::{
+    Cart, LimitedResource, Reason, ReceiptCode, RefundableTender, Refusal, Tender, points_key,
+};
+use money::{Money, Rounding};
+
+use crate::Context;
+
+/// Returns the points to deduct for returned items that were bought in other stores. Only applies to
+/// chain-wide customers.
+pub(crate) fn deducted_for_other_stores(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)> {
+    let returns = crate::returns::history::returns_in(cart).into_iter();
+    let others = returns.filter(|(name, _)| ReceiptCode::is_from_other_store(name));
+    let lost = others.filter_map(|(name, here)| {
+        let mut sold = ctx.queries.receipt(name)?;
+        let before = sold.receipt.points_to_deduct(&sold.returned_milli);
+        for (line, milli) in here {
+            *sold.returned_milli.entry(line).or_default() += milli;
+        }
+        let points = sold.receipt.points_to_deduct(&sold.returned_milli) - before;
+        let customer = sold.receipt.customer?;
+        let is_known = ctx
+            .queries
+            .is_chain_wide(&LimitedResource::Points(customer.clone()));
+        (is_known && points > 0).then_some((customer, points))
+    });
+    lost.collect()
+}
+
+/// Returns the sale's customer and the value of points.
+fn rules(cart: &Cart, ctx: &Context<'_>) -> Result<(CustomerId, PointsValue), Refusal> {
+    let worth = ctx.reference.settings().points.clone();
+    let customer = cart.customer.as_ref().map(|(id, _, _)| id.clone());
+    let customer = customer.filter(|_| worth.value_minor > 0 && worth.is_valid());
+    Ok((customer.ok_or(Refusal::NoPoints)?, worth))
+}
+
+/// Returns a customer's points as far as this lane knows, minus what the open sale has spent.
+pub(crate) fn balance(cart: &Cart, customer: &CustomerId, ctx: &Context<'_>) -> i64 {
+    let known = ctx.queries.credit_minor(&points_key(customer)).unwrap_or(0);
+    let here = cart.tenders.iter().map(|tender| match tender {
+        Tender::Points {
+            customer: who,
+            points,
+            ..
+        } if who == customer => *points,
+        _ => 0,
+    });
+    here.fold(known, i64::saturating_sub)
+}
+
+/// Pays with points. The amount defaults to as many whole steps as the balance and `due` allow.
+pub(crate) fn spend(
+    cart: &Cart,
+    amount: Option<Money>,
+    due: Money,
+    ctx: &Context<'_>,
+) -> Result<Tender, Refusal> {
+    let (customer, worth) = rules(cart, ctx)?;
+    let step = i64::from(worth.step);
+    let available = balance(cart, &customer, ctx);
+    let steps = match amount {
+        Some(amount) if amount.minor() % worth.value_minor != 0 => {
+            let one = Money::from_minor(worth.value_minor, due.currency());
+            return Err(Refusal::amount(Reason::PointSteps(one)));
+        }
+        Some(amount) => amount.minor() / worth.value_minor,
+        None => (due.minor() / worth.value_minor).min(available / step),
+    };
+    let points = steps.saturating_mul(step);
+    if steps <= 0 || points > available {
+        if due.minor() >= worth.value_minor {
+            ctx.needs_balance(LimitedResource::Points(customer), false)?;
+        }
+        return Err(Refusal::InsufficientPoints {
+            points: available,
+            step: worth.step,
+        });
+    }
+    Ok(Tender::Points {
+        customer,
+        points,
+        amount: Money::from_minor(steps.saturating_mul(worth.value_minor), due.currency()),
+        balance: available - points,
+    })
+}
+
+/// Refunds money as points. `amount` is negative. If the original payment was in points, its customer gets
+/// the corresponding points back. Otherwise the sale's customer gets points at their current value.
+pub(crate) fn refund(
+    cart: &Cart,
+    amount: Money,
+    source: Option<&RefundableTender>,
+    ctx: &Context<'_>,
+) -> Result<Tender, Refusal> {
+    let source = source.filter(|_| !ctx.in_training);
+    let paid = source.and_then(|source| source.points_to_refund(amount));
+    let (customer, points) = match paid {
+        Some(paid) => paid,
+        None => {
+            let (customer, worth) = rules(cart, ctx)?;
+            let step = i64::from(worth.step);
+            let points = amount.ratio(step, worth.value_minor, Rounding::HalfUp);
+            (customer, points.minor())
+        }
+    };
+    Ok(Tender::Points {
+        balance: balance(cart, &customer, ctx).saturating_sub(points),
+        customer,
+        points,
+        amount,
+    })
+}

@@ -1,0 +1,660 @@
+//! Payments and refunds, split across any number of tenders.
+//!
+//! The amount due is fixed when payment begins. A negative amount is owed to the customer. Tenders minus
+//! change always equal the total exactly, because cash rounding is recorded as a separate tender.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use catalog::{Permission, Settings};
+use model::{
+    Cart, CartEvent, CartPhase, EBT, Event, LocalTime, PaymentMethod, Reason, Receipt,
+    ReceiptDetail, RefundMethod, RefundableTender, Refusal, Register, SaleEvent, Tender, Totals,
+};
+use money::{Money, Rounding};
+use promotions::CompiledBook;
+
+use crate::context::Decision;
+use crate::input::parse_amount;
+use crate::office::drawer;
+use crate::payment::{accounts, card, ebt, gift_cards, points, vouchers};
+use crate::pricing::price::price_with;
+use crate::pricing::{reprice, terms};
+use crate::returns::lookup::store_credit_number;
+use crate::returns::refunds::RefundPlan;
+use crate::returns::{receipted, unreceipted};
+use crate::session::employees::Operator;
+use crate::{Context, price};
+
+/// The maximum cash tender in dollars, scaled for other currencies. Anything larger is assumed to be a typo.
+const CASH_DOLLARS_MAX: i64 = 100_000;
+/// The maximum number of tenders in one sale.
+const TENDERS_MAX: usize = 50;
+/// The maximum length of a voucher or check number, in characters.
+const NUMBER_CHARS_MAX: usize = 40;
+
+/// The state of a sale during payment.
+pub(crate) struct PaymentState<'a> {
+    pub cart: Cow<'a, Cart>,
+    /// The cart's promotion book.
+    book: &'a CompiledBook,
+    settings: Arc<Settings>,
+    /// The cart's totals, if they were just computed.
+    totals: Option<Totals>,
+    due: Money,
+    already_paid: Money,
+    reference: &'a dyn catalog::Reference,
+    /// The events produced so far, including those that start the payment.
+    events: Vec<Event>,
+    at: LocalTime,
+}
+
+impl<'a> PaymentState<'a> {
+    /// Starts or continues a payment with the given tender kind.
+    pub fn begin(
+        register: &'a Register,
+        tender: &str,
+        ctx: &Context<'a>,
+    ) -> Result<PaymentState<'a>, Refusal> {
+        let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+        if cart.live_lines().next().is_none() {
+            return Err(Refusal::NothingToPay);
+        }
+        if cart.tenders.len() >= TENDERS_MAX {
+            return Err(Refusal::amount(Reason::TooManyTenders(TENDERS_MAX)));
+        }
+        ctx.needs_before_paying(register, cart);
+        receipted::check_still_returnable(cart, ctx)?;
+        receipted::check_reserved(register, cart, ctx)?;
+        unreceipted::recheck_daily_limit(cart, ctx)?;
+        let settings = ctx.reference.settings();
+        crate::cart::bans::check_cart(cart, ctx)?;
+        let (mut cart, book, mut events) = match cart.phase {
+            CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
+            CartPhase::Selling => {
+                crate::pricing::printed_coupons::check_still_earned(cart, ctx)?;
+                if ebt::exchanges_ebt_items(cart, ctx) {
+                    return Err(Refusal::EbtExchange);
+                }
+                let quoted = reprice::prepare_for_payment(cart, ctx);
+                (quoted.cart, quoted.book, quoted.events)
+            }
+        };
+        terms::check_price_for_tender(&cart, book, tender, settings.currency, ctx)?;
+        let (at, due, totals) = match cart.phase {
+            CartPhase::Paying { at, due } => (at, due, None),
+            CartPhase::Selling => {
+                let at = (ctx.now, cart.promotions_at(ctx.now));
+                let totals = price_with(&cart, book, at, settings.currency);
+                let as_of = reprice::pinned_promotion_time(&cart, book, ctx);
+                if as_of.is_some() {
+                    cart.to_mut().terms.as_of = as_of;
+                }
+                events.push(Event::Cart(CartEvent::TenderStarted {
+                    cart: cart.id,
+                    at: ctx.now,
+                    due: totals.total,
+                    as_of,
+                }));
+                (ctx.now, totals.total, Some(totals))
+            }
+        };
+        Ok(PaymentState {
+            book,
+            totals,
+            already_paid: cart.paid().unwrap_or(Money::zero(settings.currency)),
+            settings,
+            reference: ctx.reference,
+            cart,
+            due,
+            events,
+            at,
+        })
+    }
+
+    /// Resumes a payment in progress without rerunning the checks.
+    fn in_progress(register: &'a Register, ctx: &Context<'a>) -> Option<PaymentState<'a>> {
+        let cart = register.cart.as_ref()?;
+        let CartPhase::Paying { at, due } = cart.phase else {
+            return None;
+        };
+        let settings = ctx.reference.settings();
+        Some(PaymentState {
+            cart: Cow::Borrowed(cart),
+            book: ctx.book,
+            already_paid: cart.paid().unwrap_or(Money::zero(settings.currency)),
+            settings,
+            reference: ctx.reference,
+            totals: None,
+            due,
+            events: Vec::new(),
+            at,
+        })
+    }
+
+    /// Returns the events that start the payment, which are empty if it had already started.
+    pub fn into_events(self) -> Vec<Event> {
+        self.events
+    }
+
+    /// Returns the amount still due. A negative amount is to be refunded.
+    pub fn remaining(&self) -> Money {
+        self.due - self.already_paid
+    }
+
+    fn priced(&self) -> Totals {
+        price(&self.cart, self.book, self.at, self.settings.currency)
+    }
+
+    /// Returns the part of the amount due that this tender is allowed to pay. Refuses the tender if no items
+    /// are eligible.
+    pub fn payable(&self, tender: &str) -> Result<Money, Refusal> {
+        let left = self.remaining();
+        if left.minor() <= 0 || ebt::restriction(&self.settings, tender).is_none() {
+            return Ok(left);
+        }
+        let max = ebt::payable_minor(&self.cart, &self.priced(), self.reference, tender);
+        match Money::from_minor(max, left.currency()) {
+            max if max.is_zero() => Err(not_eligible(tender, max)),
+            max => Ok(min_amount(max, left)),
+        }
+    }
+
+    /// Reprices the sale after an EBT tender was added or removed, which changes the tax.
+    fn set_ebt_coverage(&mut self, covered: Vec<(u32, Money)>) {
+        self.cart.to_mut().terms.ebt_by_line = covered;
+        let totals = self.priced();
+        self.due = totals.total;
+        self.totals = Some(totals);
+    }
+
+    /// Returns an event that records the new amount due.
+    fn amount_due_event(&self) -> Event {
+        Event::Cart(CartEvent::TenderStarted {
+            cart: self.cart.id,
+            at: self.at,
+            due: self.due,
+            as_of: None,
+        })
+    }
+
+    /// Builds an EBT tender and removes the tax from the amount it covers.
+    fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
+        let settings = self.settings.clone();
+        let rule = ebt::restriction(&settings, EBT).ok_or(Refusal::EbtNotAccepted)?;
+        let (totals, payable) = (self.priced(), self.payable(EBT)?);
+        let mut max = min_amount(requested.unwrap_or(payable), payable);
+        // Removing tax lowers the amount due, and EBT never gives change, so the tender may have to shrink. A
+        // smaller tender only raises the tax, so this loop runs at most twice.
+        loop {
+            let tender = ebt::ebt_tender(&self.cart, &totals, (rule, self.reference), max);
+            let amount = tender.amount();
+            if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
+                return Err(not_eligible(EBT, amount));
+            }
+            self.set_ebt_coverage(ebt::ebt_by_line(self.cart.tenders.iter().chain([&tender])));
+            max = self.remaining();
+            if amount <= max {
+                if self.due != totals.total {
+                    self.events.push(self.amount_due_event());
+                }
+                return Ok(tender);
+            }
+        }
+    }
+
+    /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
+    pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
+        let left = self.remaining();
+        let Some(rule) = self.settings.tenders.get(tender) else {
+            return Ok(());
+        };
+        let payable = self.payable(tender)?;
+        if min_amount(amount, left) > payable {
+            return Err(not_eligible(tender, payable));
+        }
+        let minor = |minor| Money::from_minor(minor, left.currency());
+        let (tender, counts) = (tender.to_owned(), min_amount(amount, left));
+        if counts.minor() < rule.min_minor {
+            let least = minor(rule.min_minor);
+            return Err(Refusal::TenderTooSmall { tender, least });
+        }
+        let same = self.cart.tenders.iter().filter(|t| t.kind() == tender);
+        let before = same.fold(0_i64, |sum, t| sum.saturating_add(t.amount().minor()));
+        let max = rule.max_minor.unwrap_or(i64::MAX).saturating_sub(before);
+        if counts.minor() > max {
+            let left = minor(max.max(0));
+            return Err(Refusal::TenderTooLarge { tender, left });
+        }
+        if rule.whole && amount < left {
+            return Err(Refusal::TenderMustCoverTotal { tender, left });
+        }
+        match rule.overpay_max_minor {
+            Some(over) if amount.minor().saturating_sub(left.minor()) > over => {
+                let left = minor(left.minor().saturating_add(over));
+                Err(Refusal::OverTender { left })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the maximum amount that can be tendered, including any overpayment allowed for this tender.
+    fn max_tender(&self, tender: &str) -> Money {
+        let rule = self.settings.tenders.get(tender);
+        let over = rule.and_then(|rule| rule.overpay_max_minor).unwrap_or(0);
+        let left = self.remaining();
+        Money::from_minor(left.minor().saturating_add(over), left.currency())
+    }
+
+    /// Returns the amount owed to the customer and the tenders to refund it to.
+    pub fn refunds(&self, ctx: &Context<'_>) -> RefundPlan {
+        RefundPlan::of(&self.cart, &self.cart.tenders, -self.due, ctx)
+    }
+
+    /// Refuses a refund that exceeds the limits for returns without a receipt. `amount` is positive.
+    pub fn check_unreceipted_limits(
+        &self,
+        method: RefundMethod,
+        amount: Money,
+    ) -> Result<(), Refusal> {
+        let limits = &self.settings.unreceipted_returns;
+        unreceipted::check_refund_tender(&self.cart, method.kind(), amount, -self.due, limits)
+    }
+
+    /// Applies these tenders and completes the sale if it is fully paid.
+    fn apply_tenders(
+        mut self,
+        register: &Register,
+        operator: &Operator<'_>,
+        mut tenders: Vec<Tender>,
+        ctx: &Context<'_>,
+    ) -> Decision {
+        let handed = tenders.iter().map(Tender::amount);
+        let over = handed.fold(self.already_paid, |sum, amount| sum + amount) - self.due;
+        if !self.due.is_negative() && over.minor() > 0 {
+            drawer::check_assigned(register, operator, &self.settings)?;
+            // Change is always rounded to the smallest coin.
+            let change = round_to_cash(over, &self.settings);
+            if change != over {
+                let amount = change - over;
+                tenders.push(Tender::Rounding { amount });
+            }
+        }
+        let mut all = self.cart.tenders.clone();
+        let mut paid = self.already_paid;
+        for tender in tenders {
+            paid += tender.amount();
+            self.events.push(Event::Cart(CartEvent::Tendered {
+                cart: self.cart.id,
+                tender: tender.clone(),
+            }));
+            all.push(tender);
+        }
+        let settled = if self.due.is_negative() {
+            paid <= self.due
+        } else {
+            paid >= self.due
+        };
+        if settled {
+            let receipt = self.receipt(register, operator, all, paid - self.due, ctx);
+            self.events.push(Event::Sale(SaleEvent::Completed {
+                cart: self.cart.id,
+                receipt: Box::new(receipt),
+            }));
+        }
+        Ok(self.events)
+    }
+
+    fn receipt(
+        &mut self,
+        register: &Register,
+        operator: &Operator<'_>,
+        tenders: Vec<Tender>,
+        change: Money,
+        ctx: &Context<'_>,
+    ) -> Receipt {
+        let cart = self.cart.as_ref();
+        let priced = || price(cart, self.book, self.at, self.settings.currency);
+        let totals = self.totals.take().unwrap_or_else(priced);
+        let (id, at) = (receipt_id(register, ctx), cart.promotions_at(self.at));
+        let coupons_printed =
+            crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
+        let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
+        let refunds = if self.due.is_negative() && !ctx.in_training {
+            RefundPlan::of(cart, &tenders, -self.due, ctx).recorded()
+        } else {
+            Vec::new()
+        };
+        let secret = (!register.is_training)
+            .then(|| crate::returns::lookup::secret(&format!("receipt {id}"), ctx));
+        Receipt {
+            id,
+            cart: cart.id,
+            lane_name: ctx.lane_name.to_owned(),
+            store_name: self.settings.store_name.clone(),
+            cashier: operator.cashier.employee.clone(),
+            cashier_name: operator.cashier.name.clone(),
+            customer: cart.customer.as_ref().map(|(id, _, _)| id.clone()),
+            day: cart.day.clone(),
+            opened_at: cart.opened_at,
+            priced_at: self.at,
+            book: cart.book,
+            reference: cart.reference.clone(),
+            lines: cart.live_lines().cloned().collect(),
+            totals,
+            tenders,
+            change: failpoints::instead(
+                "change-forgotten",
+                Money::zero(self.settings.currency),
+                change,
+            ),
+            detail: ReceiptDetail {
+                store: ctx.store.mark(),
+                secret,
+                notes: cart.notes.clone(),
+                terms: cart.terms.clone(),
+                coupons_used,
+                points_lost: crate::payment::points::deducted_for_other_stores(cart, ctx),
+                coupons_printed,
+                tracked: crate::returns::history::tracked(cart, self.book, at),
+                refunds,
+                refund_override: cart.refund_override.as_deref().cloned(),
+                voids: cart.voids.clone(),
+                voided_by: None,
+                training: register.is_training,
+                signature: register.signatures.initial_status(),
+            },
+        }
+    }
+}
+
+fn not_eligible(tender: &str, left: Money) -> Refusal {
+    let tender = tender.to_owned();
+    Refusal::TenderNotEligible { tender, left }
+}
+
+pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> String {
+    // The prefix distinguishes training receipts from real ones.
+    let mark = if register.is_training { "T" } else { "" };
+    format!("{mark}{}-{:06}", ctx.lane_number, receipt_number(register))
+}
+
+fn receipt_number(register: &Register) -> u64 {
+    register.receipts + u64::from(!failpoints::every(7, "receipt-number-reused"))
+}
+
+/// Applies tenders that were already accepted, without rechecking them, and completes the sale if it is fully
+/// paid.
+pub(crate) fn apply_accepted_tenders(
+    register: &Register,
+    operator: &Operator<'_>,
+    tenders: Vec<Tender>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let paying = PaymentState::in_progress(register, ctx).ok_or(Refusal::NotPaying)?;
+    paying.apply_tenders(register, operator, tenders, ctx)
+}
+
+/// Rounds an amount to the smallest coin.
+fn round_to_cash(amount: Money, settings: &Settings) -> Money {
+    let step = settings.cash_rounding_minor;
+    if step <= 1 {
+        return amount;
+    }
+    amount.ratio(1, step, Rounding::HalfUp).times(step)
+}
+
+/// Accepts cash, or refunds it if money is owed to the customer.
+pub(crate) fn cash(
+    register: &Register,
+    operator: &Operator<'_>,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let paying = PaymentState::begin(register, "cash", ctx)?;
+    drawer::check_assigned(register, operator, &paying.settings)?;
+    let left = paying.remaining();
+    let to_pay = round_to_cash(left, &paying.settings);
+    let amount = match amount {
+        None if left.is_negative() => round_to_cash(
+            -paying.refunds(ctx).default_amount(RefundMethod::Cash),
+            &paying.settings,
+        ),
+        None => to_pay,
+        Some(text) => {
+            let given = parse_amount(text, left)?;
+            if left.is_negative() { -given } else { given }
+        }
+    };
+    check_cash(amount, left, to_pay)?;
+    if left.is_negative() {
+        paying.check_unreceipted_limits(RefundMethod::Cash, -amount)?;
+        // The extra amount from rounding up does not count against the refundable amount.
+        let owed = if amount <= to_pay { left } else { amount };
+        paying
+            .refunds(ctx)
+            .check_allowed(RefundMethod::Cash, -owed)?;
+    } else {
+        paying.check_tender_rules("cash", amount)?
+    }
+    let settles = if left.is_negative() {
+        amount <= to_pay
+    } else {
+        amount >= to_pay
+    };
+    let mut tenders = vec![Tender::Cash { amount }];
+    if settles && left != to_pay {
+        let amount = left - to_pay;
+        tenders.push(Tender::Rounding { amount });
+    }
+    paying.apply_tenders(register, operator, tenders, ctx)
+}
+
+fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {
+    let bad = |reason| Err(Refusal::amount(reason));
+    if amount.minor().abs() > amount.currency().roughly_dollars(CASH_DOLLARS_MAX) {
+        return bad(Reason::TooMuchCash(amount));
+    }
+    if left.is_negative() && amount < to_pay {
+        return bad(Reason::RefundTooLarge(-to_pay));
+    }
+    if amount.is_zero() && !to_pay.is_zero() {
+        return bad(Reason::ZeroTender);
+    }
+    Ok(())
+}
+
+/// Pays or refunds with any method other than cash in the store's currency.
+pub(crate) fn pay_with(
+    register: &Register,
+    operator: &Operator<'_>,
+    with: &PaymentMethod,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    if let PaymentMethod::Card { tip } = with {
+        return card::pay(register, operator, tip.as_deref(), amount, ctx);
+    }
+    let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
+    let left = paying.remaining();
+    if left.is_negative() {
+        return refund(register, operator, paying, with, amount, ctx);
+    }
+    if let PaymentMethod::ForeignCash { currency } = with {
+        drawer::check_assigned(register, operator, &paying.settings)?;
+        let tender = foreign_cash_tender(&paying, currency, amount)?;
+        paying.check_tender_rules(with.kind(), tender.amount())?;
+        return paying.apply_tenders(register, operator, vec![tender], ctx);
+    }
+    let requested = amount.map(|text| parse_amount(text, left)).transpose()?;
+    let left = paying.payable(with.kind())?;
+    let amount = requested.unwrap_or(left);
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::ZeroTender));
+    }
+    let max = paying.max_tender(with.kind());
+    if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
+        return Err(Refusal::OverTender { left: max });
+    }
+    let tender = match with {
+        PaymentMethod::ForeignCash { .. } | PaymentMethod::Card { .. } => {
+            unreachable!("handled above")
+        }
+        PaymentMethod::Voucher { number } => {
+            vouchers::spend_voucher(&paying.cart, number, amount, max, ctx)?
+        }
+        PaymentMethod::Check { number } => {
+            operator.require(Permission::AcceptCheck, ctx)?;
+            Tender::Check {
+                number: parse_number(number)?,
+                amount,
+            }
+        }
+        PaymentMethod::StoreCredit { number } => {
+            vouchers::spend_credit(&paying.cart, number, requested, left, ctx)?
+        }
+        PaymentMethod::GiftCard { number } => {
+            gift_cards::spend(&paying.cart, number, requested, left, ctx)?
+        }
+        PaymentMethod::Ebt => paying.ebt_tender(requested)?,
+        PaymentMethod::Points => points::spend(&paying.cart, requested, left, ctx)?,
+        PaymentMethod::Account => accounts::charge(&paying.cart, amount, ctx)?,
+    };
+    paying.check_tender_rules(with.kind(), tender.amount())?;
+    paying.apply_tenders(register, operator, vec![tender], ctx)
+}
+
+pub(crate) fn min_amount(a: Money, b: Money) -> Money {
+    if a < b { a } else { b }
+}
+
+/// Refunds to store credit, points, a gift card, EBT or the customer's account.
+fn refund(
+    register: &Register,
+    operator: &Operator<'_>,
+    paying: PaymentState<'_>,
+    with: &PaymentMethod,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let method = match with {
+        PaymentMethod::StoreCredit { .. } => RefundMethod::StoreCredit,
+        PaymentMethod::GiftCard { .. } => RefundMethod::GiftCard,
+        PaymentMethod::Points => RefundMethod::Points,
+        PaymentMethod::Ebt => RefundMethod::Ebt,
+        PaymentMethod::Account => RefundMethod::Account,
+        PaymentMethod::ForeignCash { .. }
+        | PaymentMethod::Voucher { .. }
+        | PaymentMethod::Check { .. }
+        | PaymentMethod::Card { .. } => return Err(Refusal::NotForRefunds),
+    };
+    let owed = -paying.remaining();
+    let refunds = paying.refunds(ctx);
+    let amount = match amount {
+        Some(text) => parse_amount(text, owed)?,
+        None => refunds.default_amount(method),
+    };
+    if amount > owed {
+        return Err(Refusal::amount(Reason::RefundTooLarge(owed)));
+    }
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::ZeroTender));
+    }
+    paying.check_unreceipted_limits(method, amount)?;
+    refunds.check_allowed(method, amount)?;
+    let source = refunds.source(method, amount);
+    let tender = match with {
+        PaymentMethod::GiftCard { number } => {
+            gift_cards::refund(&paying.cart, number, -amount, ctx)?
+        }
+        PaymentMethod::Ebt if source.is_none() && !ctx.in_training => {
+            return Err(Refusal::NotForRefunds);
+        }
+        PaymentMethod::Ebt => Tender::Ebt {
+            amount: -amount,
+            lines: Vec::new(),
+        },
+        PaymentMethod::Points => points::refund(&paying.cart, -amount, source, ctx)?,
+        PaymentMethod::Account => match source.and_then(RefundableTender::customer) {
+            Some(customer) => Tender::Account {
+                customer: customer.clone(),
+                amount: -amount,
+            },
+            None => accounts::charge(&paying.cart, -amount, ctx)?,
+        },
+        _ => Tender::StoreCredit {
+            number: store_credit_number(&receipt_id(register, ctx), &paying.cart, ctx),
+            amount: -amount,
+        },
+    };
+    paying.apply_tenders(register, operator, vec![tender], ctx)
+}
+
+fn foreign_cash_tender(
+    paying: &PaymentState<'_>,
+    currency: &str,
+    amount: Option<&str>,
+) -> Result<Tender, Refusal> {
+    let bad = |why: fn(String) -> Reason| Refusal::amount(why(currency.to_owned()));
+    let taken = &paying.settings.foreign_cash;
+    let rate = taken.iter().find(|rate| rate.currency.code() == currency);
+    let rate = rate.ok_or_else(|| Refusal::CurrencyNotAccepted {
+        currency: currency.chars().take(3).collect(),
+    })?;
+    let text = amount.ok_or_else(|| bad(Reason::ForeignAmountNeeded))?;
+    let given = Money::parse(text, rate.currency).map_err(Refusal::amount)?;
+    if given.minor() <= 0 || given.minor() > rate.currency.roughly_dollars(CASH_DOLLARS_MAX) {
+        return Err(Refusal::amount(Reason::ForeignAmountOutOfRange(given)));
+    }
+    let amount = rate.convert(given, paying.settings.currency);
+    let amount = amount.ok_or_else(|| bad(Reason::NoRate))?;
+    Ok(Tender::ForeignCash {
+        given,
+        rate: rate.rate.clone(),
+        amount,
+    })
+}
+
+/// Validates a gift card, voucher or store credit number and converts it to uppercase.
+pub(crate) fn bearer_number(text: &str) -> Result<String, Refusal> {
+    parse_number(text).map(|number| number.to_ascii_uppercase())
+}
+
+pub(crate) fn parse_number(text: &str) -> Result<String, Refusal> {
+    let text = text.trim();
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/');
+    let fits = (1..=NUMBER_CHARS_MAX).contains(&text.chars().count());
+    if fits && text.chars().all(is_allowed) && !catalog::code_contains_card_data(text) {
+        Ok(text.to_owned())
+    } else {
+        Err(Refusal::BadNumber)
+    }
+}
+
+/// Voids one tender. If it was the only one, the sale goes back to scanning.
+pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
+    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    if matches!(cart.phase, CartPhase::Selling) {
+        return Err(Refusal::NotPaying);
+    }
+    let exists = usize::try_from(number).is_ok_and(|n| (1..=cart.tenders.len()).contains(&n));
+    if !exists {
+        return Err(Refusal::NoSuchTender { number });
+    }
+    let mut events = vec![Event::Cart(CartEvent::TenderVoided {
+        cart: cart.id,
+        number,
+    })];
+    let kept = (1..)
+        .zip(&cart.tenders)
+        .filter(|(place, _)| *place != number);
+    let covered = ebt::ebt_by_line(kept.map(|(_, tender)| tender));
+    if covered != cart.terms.ebt_by_line
+        && cart.tenders.len() > 1
+        && let Some(mut paying) = PaymentState::in_progress(register, ctx)
+    {
+        paying.set_ebt_coverage(covered);
+        events.push(paying.amount_due_event());
+    }
+    Ok(events)
+}

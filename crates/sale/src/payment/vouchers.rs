@@ -1,0 +1,85 @@
+//! Store credit and vouchers: numbered documents that can be spent like money.
+//!
+//! Store credit is a debt of the store to the bearer and can be spent in parts. A voucher can be used once.
+//! The store did not issue it and cannot verify its value.
+
+use model::{Cart, ReceiptCode, Refusal, Tender, store_credit_label, voucher_key};
+use money::Money;
+
+use crate::Context;
+use crate::payment::tender::{bearer_number, min_amount};
+
+/// Pays with a voucher worth `face`, of which at most `max` counts. Any excess is forfeited.
+pub(crate) fn spend_voucher(
+    cart: &Cart,
+    number: &str,
+    face: Money,
+    max: Money,
+    ctx: &Context<'_>,
+) -> Result<Tender, Refusal> {
+    let number = bearer_number(number)?;
+    let is_it =
+        |tender: &Tender| matches!(tender, Tender::Voucher { number: n, .. } if *n == number);
+    if cart.tenders.iter().any(is_it) {
+        return Err(Refusal::DuplicateVoucher { number });
+    }
+    if let Some(receipt) = ctx.queries.coupon_used(&voucher_key(&number)) {
+        return Err(Refusal::VoucherUsed { number, receipt });
+    }
+    Ok(Tender::Voucher {
+        number,
+        face,
+        amount: min_amount(face, max),
+    })
+}
+
+/// Parses a store credit number or barcode. Refuses store credit from another store, because its balance is
+/// in that store's ledger.
+fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+    let code = bearer_number(text)?;
+    let label = store_credit_label(&code);
+    let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
+        return Ok(code);
+    };
+    let note = code[..code.len() - issuer.mark.map_or(0, |mark| mark.len() + 1)].to_owned();
+    let Some(receipt) = issuer.other_store_code(ctx.store) else {
+        return Ok(note);
+    };
+    ctx.needs_remote_receipt(&receipt);
+    // If the receipt is unknown, identify the store by its mark.
+    let store_name = ctx.queries.receipt(&receipt);
+    let store_name = store_name.map(|sold| sold.receipt.store_name);
+    let mark = || issuer.mark.unwrap_or_default().to_ascii_uppercase();
+    Err(Refusal::OtherStoreCredit {
+        number: store_credit_label(&note),
+        store: store_name
+            .filter(|name| !name.is_empty())
+            .unwrap_or_else(mark),
+    })
+}
+
+/// Pays with store credit. The amount defaults to as much of `due` as the balance covers.
+pub(crate) fn spend_credit(
+    cart: &Cart,
+    number: &str,
+    amount: Option<Money>,
+    due: Money,
+    ctx: &Context<'_>,
+) -> Result<Tender, Refusal> {
+    let number = parse_store_credit(number, ctx)?;
+    let known = ctx.queries.credit_minor(&number);
+    let known = known.ok_or_else(|| Refusal::UnknownCredit {
+        number: number.clone(),
+    })?;
+    let here = cart.tenders.iter().map(|tender| match tender {
+        Tender::StoreCredit { number: n, amount } if *n == number => amount.minor(),
+        _ => 0,
+    });
+    let left = here.fold(known, i64::saturating_sub);
+    let left = Money::from_minor(left, due.currency());
+    let amount = amount.unwrap_or(min_amount(left, due));
+    if amount > left || amount.minor() <= 0 {
+        return Err(Refusal::InsufficientCredit { left });
+    }
+    Ok(Tender::StoreCredit { number, amount })
+}

@@ -1,0 +1,9 @@
+//! Prices, taxes, discounts, coupons and promotion limits.
+
+pub(crate) mod limits;
+pub(crate) mod price;
+pub(crate) mod price_check;
+pub(crate) mod printed_coupons;
+pub(crate) mod reprice;
+pub(crate) mod tax;
+pub(crate) mod terms;

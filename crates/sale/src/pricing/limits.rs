@@ -1,0 +1,227 @@
+//! Promotion limits per store, business day and customer.
+//!
+//! An event copies the remaining limits, as this lane knows them, into the open sale, so that the sale has
+//! the same price wherever it is computed. The limits are rechecked on every change to the sale and again
+//! when payment begins. A promotion whose remaining limit is unknown is not applied.
+//!
+//! A limited promotion is only applied if the sale can reserve it. See the `rights` module.
+
+use std::collections::BTreeMap;
+
+use model::{
+    Cart, CartEvent, CartPhase, Demand, Event, LimitedResource, LocalTime, Register, SaleEvent,
+    UnavailablePromotion, UnavailableReason,
+};
+use promotions::{
+    Basket, CompiledBook, Pricing, PromotionId, PromotionLimits, Shopper, evaluate,
+    limited_promotions,
+};
+
+use crate::pricing::price::{basket_of, shopper_of, shopper_with};
+use crate::reservations::gate::Allocation;
+use crate::{Context, evolve};
+
+/// Returns the promotions that would apply to the open sale if it were not for their limits. `is_offline`
+/// means that this lane may not apply promotions with store limits.
+pub fn unavailable_promotions(
+    cart: &Cart,
+    book: &CompiledBook,
+    at: LocalTime,
+    is_offline: bool,
+) -> Vec<UnavailablePromotion> {
+    let Some(currency) = book.currency() else {
+        return Vec::new();
+    };
+    let basket = basket_of(cart, currency);
+    let at = cart.promotions_at(at).into();
+    let unavailable_promotions =
+        promotions::exhausted_promotions(book, &basket, &shopper_of(cart), at);
+    let reason = |id: &PromotionId| {
+        if is_offline
+            && book
+                .limits_of(id)
+                .is_some_and(PromotionLimits::is_store_wide)
+        {
+            UnavailableReason::Offline
+        } else {
+            UnavailableReason::LimitReached
+        }
+    };
+    unavailable_promotions
+        .into_iter()
+        .map(|(id, name)| UnavailablePromotion {
+            promotion: id.to_string(),
+            name: name.to_owned(),
+            reason: reason(id),
+        })
+        .collect()
+}
+
+/// Appends an event that updates the open sale's remaining limits, if they have changed.
+pub(crate) fn with_limits(
+    register: &Register,
+    mut events: Vec<Event>,
+    ctx: &Context<'_>,
+) -> Vec<Event> {
+    let limited = [ctx.book, ctx.latest_book]
+        .iter()
+        .any(|book| book.has_cross_basket_limits() || book.depends_on_history());
+    // A resumed sale may use a different promotion book than `ctx`, so its limits are checked on its next
+    // change.
+    let resumed = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { .. }));
+    if !limited || events.iter().any(resumed) {
+        return events;
+    }
+    // Only the cart matters here.
+    let mut after = Register {
+        cart: register.cart.clone(),
+        ..Register::default()
+    };
+    events.iter().for_each(|event| evolve(&mut after, event));
+    if let Some(cart) = after.cart.filter(|cart| cart.phase == CartPhase::Selling) {
+        let repriced = events
+            .iter()
+            .any(|e| matches!(e, Event::Cart(CartEvent::Repriced { .. })));
+        let book = if repriced { ctx.latest_book } else { ctx.book };
+        events.extend(limits_update(&cart, book, ctx).map(Event::Cart));
+    }
+    events
+}
+
+/// Returns an event with the sale's remaining limits, if they have changed.
+pub(crate) fn limits_update(
+    cart: &Cart,
+    book: &CompiledBook,
+    ctx: &Context<'_>,
+) -> Option<CartEvent> {
+    let currency = book.currency()?;
+    let customer_snapshot = crate::returns::history::refreshed_snapshot(cart, book, ctx);
+    if !book.has_cross_basket_limits() && customer_snapshot.is_none() && cart.offers.is_empty() {
+        return None;
+    }
+    let basket = basket_of(cart, currency);
+    let limited = limited_promotions(book, &basket);
+    if limited.is_empty() && customer_snapshot.is_none() && cart.offers.is_empty() {
+        return None;
+    }
+    let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
+    let customer = cart.customer.as_ref().map(|(id, _, _)| id);
+    let found = ctx.queries.promotion_uses(&ids, &cart.day, customer);
+    let mut remaining_uses = cart.terms.remaining_uses.clone();
+    let mut redemptions = BTreeMap::new();
+    for ((id, limits), found) in limited.iter().zip(found) {
+        if limits.needs_reservation() {
+            remaining_uses.insert(id.0.clone(), limits.remaining(&found.before))
+        } else {
+            remaining_uses.remove(&id.0)
+        };
+        if limits.customer.or(limits.stamp_card).is_some() && customer.is_some() {
+            redemptions.insert(id.0.clone(), found.customer);
+        }
+    }
+    let mut shopper = shopper_with(
+        cart,
+        customer_snapshot
+            .as_deref()
+            .unwrap_or(&cart.terms.customer_snapshot),
+    );
+    shopper.redemptions.extend(by_id(&redemptions));
+    let offers = fit_to_reservations(
+        &mut remaining_uses,
+        (cart, basket, &shopper),
+        book,
+        &limited,
+        ctx,
+    );
+    // Ignore changes to limits that are higher than the sale could use anyway.
+    let pieces = cart.live_lines().map(|l| l.quantity.pieces().unwrap_or(1));
+    let pieces = pieces.fold(0, i64::saturating_add);
+    let max = u32::try_from(pieces).unwrap_or(u32::MAX);
+    let max = max.max(u32::try_from(cart.terms.coupons.len()).unwrap_or(u32::MAX));
+    let capped = |remaining_uses: &BTreeMap<String, u32>| -> BTreeMap<String, u32> {
+        let capped = remaining_uses
+            .iter()
+            .map(|(id, left)| (id.clone(), *left.min(&max)));
+        capped.collect()
+    };
+    let given_before = &cart.terms.customer_snapshot.history.redemptions;
+    let knows = |(id, times): (&String, &u32)| given_before.get(id).copied().unwrap_or(0) == *times;
+    let same = capped(&remaining_uses) == capped(&cart.terms.remaining_uses)
+        && redemptions.iter().all(knows)
+        && offers == cart.offers;
+    (!same || customer_snapshot.is_some()).then_some(CartEvent::LimitsUpdated {
+        cart: cart.id,
+        remaining_uses,
+        redemptions,
+        offers,
+        customer_snapshot,
+    })
+}
+
+fn by_id(counts: &BTreeMap<String, u32>) -> impl Iterator<Item = (PromotionId, u32)> {
+    counts
+        .iter()
+        .map(|(id, count)| (PromotionId(id.clone()), *count))
+}
+
+/// Lowers the sale's limits until every promotion it receives can be reserved, and returns the reservations
+/// needed.
+fn fit_to_reservations(
+    left: &mut BTreeMap<String, u32>,
+    (cart, mut basket, shopper): (&Cart, Basket, &Shopper),
+    book: &CompiledBook,
+    limited: &[(&PromotionId, &PromotionLimits)],
+    ctx: &Context<'_>,
+) -> Vec<Demand> {
+    if ctx.reservations.is_uncontended() || limited.is_empty() || failpoints::is("limit-ignored") {
+        return Vec::new();
+    }
+    // Lowering one promotion's limit can make another apply more often. The loop terminates because each
+    // round lowers a limit.
+    loop {
+        basket.reservations = by_id(left).collect();
+        let pricing = evaluate(book, &basket, shopper, cart.promotions_at(ctx.now).into());
+        let (mut cover, mut all, mut is_covered) = (Allocation::default(), Vec::new(), true);
+        for (id, limits) in limited {
+            for demand in uses(cart, &pricing, id, limits) {
+                if let Err((missing, _)) = cover.meet(&demand, &cart.reservations, ctx) {
+                    let max = u32::try_from(demand.reservation.units - missing).unwrap_or(0);
+                    let limit = left.entry(id.0.clone()).or_insert(u32::MAX);
+                    is_covered &= *limit <= max;
+                    *limit = max.min(*limit);
+                }
+                all.push(demand);
+            }
+        }
+        if is_covered {
+            return all;
+        }
+    }
+}
+
+/// Returns the amount of each of a promotion's limits that a sale uses.
+fn uses(cart: &Cart, pricing: &Pricing, id: &PromotionId, limits: &PromotionLimits) -> Vec<Demand> {
+    let times = i64::from(pricing.redemption_counts().get(id).copied().unwrap_or(0));
+    let given = pricing.applied.iter().find(|given| given.promotion == *id);
+    let worth = given.map_or(0, |given| given.amount.minor());
+    let (day, customer) = (Some(&cart.day), cart.customer.as_ref().map(|(id, ..)| id));
+    let scopes = [
+        (limits.store, None, None),
+        (limits.day, day, None),
+        (customer.and(limits.customer), None, customer),
+        (customer.and(limits.customer_day), day, customer),
+    ];
+    let used = scopes
+        .into_iter()
+        .filter(|_| times > 0)
+        .filter_map(|(limit, day, customer)| {
+            let resource = LimitedResource::Offer {
+                limit: limit?,
+                promotion: id.0.clone(),
+                day: day.cloned(),
+                customer: customer.cloned(),
+            };
+            Some(Demand::new(resource, times, worth))
+        });
+    used.collect()
+}

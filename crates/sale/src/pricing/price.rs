@@ -1,0 +1,341 @@
+//! Prices a cart: promotions, deposits and tax for each line, and the totals.
+//!
+//! The price is a pure function of the cart, its pinned promotion book and a point in time, so every lane and
+//! head office compute the same result.
+
+use std::collections::BTreeMap;
+
+use catalog::{CodeRules, Gtin, ItemCode, PartialReturns, ScannedCode, TaxId};
+use model::{
+    Cart, CustomerSnapshot, Line, LineTotal, LocalTime, PointsTotal, PromotionTotal, TaxDetail,
+    TaxPartTotal, TaxTotal, Totals,
+};
+use money::{Currency, Money, Rate, Rounding};
+use promotions::{
+    AppliedPromotion, Basket, BasketLine, CompiledBook, Hint, PricedUnits, Pricing, PromotionId,
+    PromotionLimits, PromotionVerdict, Shopper, evaluate,
+};
+
+use crate::pricing::{tax, terms};
+
+/// Whether promotions can apply to a line.
+fn is_promotable(line: &Line) -> bool {
+    line.detail.returned.is_none() && !line.is_non_merchandise()
+}
+
+/// Builds the promotion engine's input from the sale's lines and terms. Returns and gift card loads are left
+/// out, because their amounts are fixed and do not count toward promotions.
+pub fn basket_of(cart: &Cart, currency: Currency) -> Basket {
+    let sold = cart.live_lines().filter(|line| is_promotable(line));
+    let mut basket = Basket::new(currency, sold.map(basket_line).collect());
+    terms::apply(&cart.terms, &mut basket);
+    if !basket.coupon_requirements.is_empty() {
+        let sold = cart.live_lines().filter(|line| is_promotable(line));
+        for (priced, line) in basket.lines.iter_mut().zip(sold) {
+            priced.gtin = gtin_of(&line.code, currency);
+        }
+    }
+    basket
+}
+
+/// Returns the GTIN in a scanned code, if it has one.
+fn gtin_of(scanned: &str, currency: Currency) -> Option<Gtin> {
+    let rules = CodeRules {
+        layouts: &[],
+        currency,
+        // Dates do not matter here.
+        this_year: 2000,
+    };
+    match ScannedCode::parse(scanned, &rules).ok()? {
+        ScannedCode::Item(item) => match item.code {
+            ItemCode::Gtin(gtin) => Some(gtin),
+            _ => None,
+        },
+        ScannedCode::Coupon(_) => None,
+    }
+}
+
+/// Builds the promotion engine's view of the customer.
+pub fn shopper_of(cart: &Cart) -> Shopper {
+    shopper_with(cart, &cart.terms.customer_snapshot)
+}
+
+/// Like [`shopper_of`], but uses the given customer snapshot instead of the cart's.
+pub(crate) fn shopper_with(cart: &Cart, customer_snapshot: &CustomerSnapshot) -> Shopper {
+    let Some((id, _, tier)) = &cart.customer else {
+        return Shopper::default();
+    };
+    let given = customer_snapshot.history.redemptions.iter();
+    Shopper {
+        id: Some(id.clone()),
+        tier: Some(*tier),
+        groups: customer_snapshot.groups.clone(),
+        employee: customer_snapshot.employee,
+        contracts: customer_snapshot.contracts.clone(),
+        purchases: Some(customer_snapshot.history.receipts),
+        birthday: customer_snapshot.birthday,
+        spent_minor: customer_snapshot.history.spent_minor,
+        bought: customer_snapshot.bought.clone(),
+        stamps: customer_snapshot.history.stamps.clone(),
+        months: customer_snapshot.history.months.clone(),
+        redemptions: given
+            .map(|(id, times)| (PromotionId(id.clone()), *times))
+            .collect(),
+    }
+}
+
+/// Returns the promotions that the customer could get by buying a little more. `totals` must be the cart's
+/// current totals.
+pub fn hints(cart: &Cart, book: &CompiledBook, at: LocalTime, totals: &Totals) -> Vec<Hint> {
+    let basket = basket_of(cart, totals.total.currency());
+    let given = |id: &PromotionId| totals.applied_promotions().any(|given| given == id.0);
+    let at = cart.promotions_at(at).into();
+    promotions::hints(book, &basket, &shopper_of(cart), at, &given)
+}
+
+/// Explains why each candidate promotion does or does not apply to the cart, ordered by promotion id. This
+/// takes several times as long as pricing the cart.
+pub fn explain_promotions(
+    cart: &Cart,
+    book: &CompiledBook,
+    at: LocalTime,
+    currency: Currency,
+) -> Vec<PromotionVerdict> {
+    let basket = basket_of(cart, currency);
+    let at = cart.promotions_at(at).into();
+    promotions::explain(book, &basket, &shopper_of(cart), at).verdicts
+}
+
+/// Prices the cart's non-voided lines, using the promotions active at [`Cart::promotions_at`]. `currency` is
+/// the store's currency.
+pub fn price(cart: &Cart, book: &CompiledBook, at: LocalTime, currency: Currency) -> Totals {
+    price_with(cart, book, (at, cart.promotions_at(at)), currency)
+}
+
+/// Prices a cart as of `at`, using the promotions active at `promotions_at`.
+pub(crate) fn price_with(
+    cart: &Cart,
+    book: &CompiledBook,
+    (at, promotions_at): (LocalTime, LocalTime),
+    currency: Currency,
+) -> Totals {
+    let live: Vec<&Line> = cart.live_lines().collect();
+    let basket = basket_of(cart, currency);
+    let pricing = evaluate(book, &basket, &shopper_of(cart), promotions_at.into());
+
+    let zero = Money::zero(currency);
+    let mut totals = Totals {
+        lines: Vec::with_capacity(live.len()),
+        promotions: Vec::with_capacity(pricing.applied.len()),
+        taxes: Vec::new(),
+        gross: zero,
+        discount: zero,
+        deposits: zero,
+        tax_added: zero,
+        tax_included: zero,
+        total: zero,
+        gifts: gifts(&pricing, book),
+        points: pricing.points.into_iter().map(points_total).collect(),
+        next_coupons: coupon_codes(pricing.next_coupons),
+    };
+    let mut discounts = discounts(&mut totals, pricing.applied, book);
+    let mut units = units_in_return_order(cart, &pricing.units);
+    let sold = live.iter().filter(|l| l.detail.returned.is_none());
+    let mut promoted = basket.lines.iter();
+    let mut sold: Vec<(&Line, LineTotal)> = sold
+        .map(|line| {
+            let extended = if is_promotable(line) {
+                promoted.next().expect("the line is in the basket").extended
+            } else {
+                line.unit_price
+                    .for_quantity(line.quantity, Rounding::HalfUp)
+            };
+            let promotions = discounts.remove(&line.number).unwrap_or_default();
+            let total = LineTotal {
+                units: units.remove(&line.number).unwrap_or_default(),
+                ..line_total(line, extended, promotions)
+            };
+            (*line, total)
+        })
+        .collect();
+    tax::assess(cart, &mut sold, at);
+    let mut sold = sold.into_iter().map(|(_, total)| total);
+    let mut taxes: BTreeMap<TaxKey<'_>, TaxTotal> = BTreeMap::new();
+    for line in &live {
+        let total = match &line.detail.returned {
+            Some(of) => {
+                add_promotions(&mut totals.promotions, &of.cost);
+                of.cost.clone()
+            }
+            None => sold.next().expect("every sold line was priced"),
+        };
+        add_tax(&mut taxes, line, &total);
+        totals.gross += total.extended;
+        totals.discount += total.discount;
+        totals.deposits += total.deposit;
+        let on_top = total.added_tax(&line.tax);
+        totals.tax_added += on_top;
+        totals.tax_included += total.tax - on_top;
+        totals.lines.push(total);
+    }
+    totals.taxes = taxes.into_values().collect();
+    totals.total = totals.gross - totals.discount + totals.deposits + totals.tax_added;
+    totals
+}
+
+fn coupon_codes(coupons: Vec<promotions::NextCoupon>) -> Vec<String> {
+    coupons
+        .into_iter()
+        .flat_map(|coupon| vec![coupon.code; coupon.count as usize])
+        .collect()
+}
+
+/// Returns the unit prices of each line whose units differ in price, in the order in which they are returned.
+fn units_in_return_order(cart: &Cart, units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
+    let mut lines = units_that_differ(units);
+    if cart.terms.place.part_returns == PartialReturns::Prorated {
+        lines.values_mut().for_each(|units| units.reverse());
+    }
+    lines
+}
+
+/// Adds promotion discounts to the totals and returns them broken down by line.
+fn discounts(
+    totals: &mut Totals,
+    all: Vec<AppliedPromotion>,
+    book: &CompiledBook,
+) -> BTreeMap<u32, Vec<PromotionTotal>> {
+    let mut discounts: BTreeMap<u32, Vec<PromotionTotal>> = BTreeMap::new();
+    for applied in all {
+        let mut whole = PromotionTotal {
+            funded_by: book.funded_by(&applied.promotion).map(str::to_owned),
+            promotion: applied.promotion.0,
+            name: applied.name,
+            amount: applied.amount,
+            times: 0,
+        };
+        for (line, amount) in applied.per_line {
+            let part = PromotionTotal {
+                amount,
+                ..whole.clone()
+            };
+            discounts.entry(line).or_default().push(part);
+        }
+        whole.times = applied.times;
+        totals.promotions.push(whole);
+    }
+    discounts
+}
+
+/// Counts the applications of limited promotions that award something other than a discount.
+fn gifts(pricing: &Pricing, book: &CompiledBook) -> BTreeMap<String, u32> {
+    if !book.has_cross_basket_limits() {
+        return BTreeMap::new();
+    }
+    let is_gift = |id: &PromotionId| {
+        let takes_off = pricing.applied.iter().any(|off| off.promotion == *id);
+        !takes_off
+            && book
+                .limits_of(id)
+                .is_some_and(PromotionLimits::spans_baskets)
+    };
+    let gifts = pricing
+        .redemption_counts()
+        .into_iter()
+        .filter(|(id, _)| is_gift(id));
+    gifts.map(|(id, times)| (id.0.clone(), times)).collect()
+}
+
+fn basket_line(line: &Line) -> BasketLine {
+    BasketLine {
+        brand: line.brand.clone(),
+        floor: line.detail.floor,
+        attributes: line.detail.attributes.clone(),
+        fee: line.detail.fee,
+        tax: Some((line.tax.rate, line.tax.included)),
+        ..BasketLine::new(
+            line.number,
+            line.item.clone(),
+            line.department.clone(),
+            line.quantity,
+            line.unit_price,
+        )
+    }
+}
+
+/// Subtracts a returned line's discounts from the totals of the promotions it was bought with.
+fn add_promotions(sums: &mut Vec<PromotionTotal>, returned: &LineTotal) {
+    for part in &returned.promotions {
+        match sums.iter_mut().find(|sum| sum.promotion == part.promotion) {
+            Some(sum) => sum.amount += part.amount,
+            None => sums.push(part.clone()),
+        }
+    }
+}
+
+fn points_total(points: promotions::Points) -> PointsTotal {
+    PointsTotal {
+        promotion: points.promotion.0,
+        name: points.name,
+        points: points.points,
+    }
+}
+
+/// Computes a line's amounts before tax.
+fn line_total(line: &Line, extended: Money, promotions: Vec<PromotionTotal>) -> LineTotal {
+    let zero = Money::zero(extended.currency());
+    let discount = promotions.iter().fold(zero, |sum, part| sum + part.amount);
+    assert!(discount <= extended, "a discount never exceeds the price");
+    let pieces = line.quantity.pieces().unwrap_or(1);
+    let deposit = line.deposit.map_or(zero, |d| d.times(pieces));
+    LineTotal {
+        line: line.number,
+        extended,
+        discount,
+        deposit,
+        tax: zero,
+        promotions,
+        tax_detail: TaxDetail::default(),
+        units: Vec::new(),
+    }
+}
+
+/// Groups unit prices by line, keeping only lines whose units differ in price.
+fn units_that_differ(units: &[PricedUnits]) -> BTreeMap<u32, Vec<PricedUnits>> {
+    let lines = units.chunk_by(|a, b| a.line == b.line);
+    let differ = lines.filter(|units| units.len() > 1);
+    differ
+        .map(|units| (units[0].line, units.to_vec()))
+        .collect()
+}
+
+/// The key of a tax total.
+type TaxKey<'a> = (&'a TaxId, Rate, bool, bool);
+
+fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total: &LineTotal) {
+    let zero = Money::zero(total.extended.currency());
+    let exempt = total.tax_detail.exempt;
+    let key = (&line.tax.id, line.tax.rate, line.tax.included, exempt);
+    let tax = taxes.entry(key).or_insert_with(|| TaxTotal {
+        tax: line.tax.id.clone(),
+        name: line.tax.name.clone(),
+        rate: line.tax.rate,
+        included: line.tax.included,
+        taxable: zero,
+        amount: zero,
+        exempt,
+        parts: Vec::new(),
+    });
+    tax.taxable += total.taxable();
+    tax.amount += total.tax;
+    for part in &total.tax_detail.parts {
+        let same = |sum: &&mut TaxPartTotal| sum.name == part.name && sum.rate == part.rate;
+        match tax.parts.iter_mut().find(same) {
+            Some(sum) => {
+                sum.taxable += part.taxable;
+                sum.amount += part.amount;
+            }
+            None => tax.parts.push(part.clone()),
+        }
+    }
+}

@@ -1,0 +1,153 @@
+//! Price checks: the current price of an item, without selling it.
+//!
+//! One unit is priced as if it were the only line of a sale. If a sale is open, its customer and promotions
+//! are used, but not its coupons or manual discounts. Items that cannot be sold are refused, but there is no
+//! prompt for age or serial number.
+
+use catalog::CustomerId;
+use model::{
+    Cart, CartId, CartPhase, Command, CustomerCommand, CustomerSnapshot, Line, PriceCheck, Refusal,
+    Register, SaleSite, Terms,
+};
+use money::{Money, Quantity};
+
+use crate::cart::scan::{FoundItem, check_sellable, find_item, line_for};
+use crate::cart::{items, kits};
+use crate::office::drawer;
+use crate::pricing::limits;
+use crate::register::evolve_cart;
+use crate::{Context, decide, evolve, hints, price};
+
+/// Returns the price of the item with this code, or the reason it cannot be sold.
+pub fn price_check(
+    register: &Register,
+    code: &str,
+    ctx: &Context<'_>,
+) -> Result<PriceCheck, Refusal> {
+    let code = code.trim();
+    let open = register.cart.as_ref();
+    let mut found = find_item(code, ctx)?;
+    let linked = items::linked(&found.item, ctx)?;
+    let mut age_min = None;
+    for found in [&found].into_iter().chain(&linked) {
+        check_sellable(found, ctx)?;
+        age_min = age_min.max(found.item.age_min);
+    }
+    for part in kits::fixed_parts(&found.item, ctx) {
+        check_sellable(&part, ctx)?;
+        age_min = age_min.max(part.item.age_min);
+    }
+    items::open_price(&mut found, code, None, ctx)?;
+    default_to_one_unit(&mut found);
+    let item = found.item.id.clone();
+    let is_gift_card = found.item.selling.gift_card;
+    let mut lines = vec![line_for(found, code, 1, None, open, ctx)?];
+    if is_gift_card {
+        // The card number is irrelevant. It only marks the line as excluded from promotions.
+        lines[0].detail.gift_card.get_or_insert_default();
+    }
+    for (number, found) in (2..).zip(linked) {
+        let line = items::linked_line(&lines[0], found, number, open, ctx)?;
+        lines.push(line);
+    }
+    let mut cart = scratch_cart(register, lines, ctx);
+    if let Some(left) = limits::limits_update(&cart, ctx.book, ctx) {
+        evolve_cart(&mut cart, &left);
+    }
+    let totals = price(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
+    let line = &cart.lines[0];
+    Ok(PriceCheck {
+        description: line.description.clone(),
+        quantity: line.quantity,
+        unit_price: line.unit_price,
+        total: totals.total,
+        book: cart.book,
+        age_min,
+        stock_milli: ctx.queries.stock_milli(&item),
+        hints: hints(&cart, ctx.book, ctx.now, &totals),
+        item,
+        lines: cart.lines,
+        totals,
+    })
+}
+
+/// Returns how much the open sale's total would drop if this customer were set, or `None` if it would not
+/// drop.
+pub fn savings_for_customer(
+    register: &Register,
+    customer: &CustomerId,
+    ctx: &Context<'_>,
+) -> Option<Money> {
+    let currency = ctx.reference.settings().currency;
+    let total = |register: &Register| {
+        Some(
+            price(
+                register.active().cart.as_ref()?,
+                ctx.book,
+                ctx.now,
+                currency,
+            )
+            .total,
+        )
+    };
+    let (before, mut after) = (total(register)?, register.clone());
+    let customer = customer.clone();
+    for event in decide(
+        register,
+        &Command::Customer(CustomerCommand::SetCustomer { customer }),
+        ctx,
+    )
+    .ok()?
+    {
+        evolve(&mut after, &event);
+    }
+    Some(before - total(&after)?).filter(|saving| saving.minor() > 0)
+}
+
+/// Defaults a measured item to one unit, such as a kilogram, unless the code contains a weight or a price.
+fn default_to_one_unit(found: &mut FoundItem) {
+    let unit = found.item.sold_by;
+    if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
+        found.quantity = Some(Quantity::thousandths(1000, unit));
+    }
+}
+
+/// Builds a temporary cart that contains only these lines, with the open sale's customer.
+pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
+    let open = register.cart.as_ref();
+    let customer_snapshot = open.map_or(CustomerSnapshot::default(), |cart| {
+        cart.terms.customer_snapshot.clone()
+    });
+    let place = match open {
+        Some(cart) => cart.terms.place.clone(),
+        None => SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
+    };
+    Cart {
+        offers: Vec::new(),
+        reservations: Vec::new(),
+        takeovers: 0,
+        id: CartId {
+            lane: ctx.lane,
+            number: register.carts + 1,
+        },
+        book: open.map_or(ctx.reference.version(), |cart| cart.book),
+        day: drawer::day(register, ctx),
+        opened_at: open.map_or(ctx.now, |cart| cart.promotions_at(ctx.now)),
+        reference: None,
+        lines,
+        customer: open.and_then(|cart| cart.customer.clone()),
+        age_confirmed: 0,
+        phase: CartPhase::Selling,
+        tenders: Vec::new(),
+        notes: Vec::new(),
+        terms: Terms {
+            place,
+            customer_snapshot,
+            ..Terms::default()
+        },
+        document: None,
+        ticket_secret: None,
+        refund_override: None,
+        voids: None,
+    }
+}

@@ -1,0 +1,104 @@
+//! Coupons printed on a receipt for use on a future purchase.
+//!
+//! The serial number is the receipt number plus 40 secret bits: `THANKS:1-000042-9XW2M4TB`. A lane accepts
+//! such a coupon only if that receipt lists it.
+
+use model::{Cart, LocalTime, PresentedCoupon, PrintedCoupon, Reason, Refusal, Totals};
+use promotions::{CompiledBook, evaluate};
+
+use crate::Context;
+use crate::pricing::price::{basket_of, shopper_of};
+use crate::returns::{history, lookup};
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// Issues the coupons earned by a paid sale, using the promotions active at `at`.
+pub(crate) fn issue(
+    receipt: &str,
+    (cart, totals): (&Cart, &Totals),
+    (book, at): (&CompiledBook, LocalTime),
+    ctx: &Context<'_>,
+) -> Vec<PrintedCoupon> {
+    let mut printed = Vec::new();
+    if totals.next_coupons.is_empty() || ctx.in_training {
+        return printed;
+    }
+    let basket = basket_of(cart, totals.total.currency());
+    for earned in evaluate(book, &basket, &shopper_of(cart), at.into()).next_coupons {
+        let until = earned.valid_days.map(|days| {
+            let unix_ms = ctx.now.unix_ms + u64::from(days) * DAY_MS;
+            LocalTime { unix_ms, ..ctx.now }.business_day().0
+        });
+        for margin_minor in earned.margins_minor {
+            let secret = lookup::secret(&format!("coupon {receipt} {}", printed.len()), ctx);
+            printed.push(PrintedCoupon {
+                code: earned.code.clone(),
+                serial: format!("{receipt}-{secret}"),
+                until: until.clone(),
+                lines: earned.lines.clone(),
+                margin_minor,
+            });
+        }
+    }
+    printed
+}
+
+/// Returns the number of the receipt that issued a coupon, if the serial number has that format.
+pub(crate) fn receipt_of(presented: &PresentedCoupon) -> Option<&str> {
+    Some(presented.serial.as_ref()?.rsplit_once('-')?.0)
+}
+
+/// Refuses to begin payment if the items that earned one of the sale's coupons have been returned since the
+/// coupon was scanned.
+pub(crate) fn check_still_earned(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let refusals = cart
+        .terms
+        .coupons
+        .iter()
+        .filter_map(|coupon| verify(coupon, Some(cart), ctx).err());
+    let mut lapsed =
+        refusals.filter(|refusal| matches!(refusal, Refusal::CouponItemsReturned { .. }));
+    lapsed.next().map_or(Ok(()), Err)
+}
+
+/// Refuses a coupon that was never issued, has expired, or was earned by items that were later returned.
+pub(crate) fn verify(
+    presented: &PresentedCoupon,
+    cart: Option<&Cart>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let coupon = presented.code.clone();
+    let found = receipt_of(presented).and_then(|receipt| {
+        let sold = ctx.queries.receipt(receipt)?;
+        let mut all = sold.receipt.detail.coupons_printed.iter();
+        let printed = all
+            .find(|printed| printed.to_presented() == *presented)?
+            .clone();
+        Some((sold, printed))
+    });
+    let Some((mut sold, printed)) = found else {
+        if ctx.book.is_printed_only_coupon(&coupon) {
+            return Err(Refusal::CouponNotIssued { coupon });
+        }
+        return Ok(());
+    };
+    // ISO dates can be compared as strings.
+    if let Some(day) = printed.until.filter(|day| *day < ctx.now.business_day().0) {
+        return Err(Refusal::CouponOutsideValidity {
+            coupon,
+            good: Box::new(Reason::ValidUntil(day)),
+        });
+    }
+    let here = cart.and_then(|cart| history::returns_in(cart).remove(sold.receipt.id.as_str()));
+    for (line, milli) in here.unwrap_or_default() {
+        *sold.returned_milli.entry(line).or_default() += milli;
+    }
+    let lines = sold.receipt.lines.iter().zip(&sold.receipt.totals.lines);
+    let lines = lines.filter(|(line, _)| printed.lines.contains(&line.number));
+    let refunds =
+        lines.filter_map(|(line, total)| history::refund(line, total, &sold.returned_milli));
+    if refunds.map(|refund| -refund.net().minor()).sum::<i64>() > printed.margin_minor {
+        return Err(Refusal::CouponItemsReturned { coupon });
+    }
+    Ok(())
+}

@@ -1,0 +1,178 @@
+//! Price changes during an open sale.
+//!
+//! A sale keeps the prices and promotions that were valid when it was opened, even if a promotion ends in the
+//! meantime. When payment begins, the sale is repriced automatically if that lowers the total. Otherwise the
+//! cashier decides. Repricing does not affect coupons, manual discounts, refunds, or prices that were typed,
+//! overridden or printed on a label.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use catalog::Reference;
+use model::{Cart, CartEvent, Event, Line, LocalTime, Refusal, Register};
+use money::{Currency, Money};
+use promotions::{CompiledBook, changes_between};
+
+use crate::cart::open::editable_cart;
+use crate::context::Decision;
+use crate::input::check_line_cost;
+use crate::pricing::limits;
+use crate::pricing::price::{basket_of, shopper_of};
+use crate::register::evolve_cart;
+use crate::{Context, price};
+
+/// A cart and its promotions when payment begins.
+pub(crate) struct PreparedCart<'a> {
+    pub cart: Cow<'a, Cart>,
+    pub book: &'a CompiledBook,
+    /// The limit updates and repricing events that produced this cart.
+    pub events: Vec<Event>,
+}
+
+impl PreparedCart<'_> {
+    /// Rechecks the remaining promotion limits.
+    fn refresh_limits(&mut self, ctx: &Context<'_>) {
+        if let Some(event) = limits::limits_update(&self.cart, self.book, ctx) {
+            evolve_cart(self.cart.to_mut(), &event);
+            self.events.push(Event::Cart(event));
+        }
+    }
+}
+
+/// Prepares a cart for payment, applying the latest prices if they are better for the customer.
+pub(crate) fn prepare_for_payment<'a>(cart: &'a Cart, ctx: &Context<'a>) -> PreparedCart<'a> {
+    let mut prepared = PreparedCart {
+        cart: Cow::Borrowed(cart),
+        book: ctx.book,
+        events: Vec::new(),
+    };
+    prepared.refresh_limits(ctx);
+    let newer = repriced_in_context(&prepared.cart, ctx);
+    let newer = newer.map(|newer| (pinned_total(&prepared.cart, ctx), newer));
+    if let Some((before, newer)) = newer.filter(|(before, newer)| newer.due < *before) {
+        prepared.events.push(newer.event(before));
+        prepared.book = newer.book;
+        prepared.cart = Cow::Owned(newer.cart);
+        prepared.refresh_limits(ctx);
+    }
+    prepared
+}
+
+/// Returns the time at which the sale's promotions are evaluated, if the active promotions have changed since
+/// then.
+pub(crate) fn pinned_promotion_time(
+    cart: &Cart,
+    book: &CompiledBook,
+    ctx: &Context<'_>,
+) -> Option<LocalTime> {
+    let currency = ctx.reference.settings().currency;
+    let differs = promotions_changed(cart, book, ctx.now, currency);
+    differs.then(|| cart.promotions_at(ctx.now))
+}
+
+/// Whether a different set of promotions from the same book would apply now.
+fn promotions_changed(
+    cart: &Cart,
+    book: &CompiledBook,
+    now: LocalTime,
+    currency: Currency,
+) -> bool {
+    let then = cart.promotions_at(now);
+    book.may_change_between(then.into(), now.into()) && {
+        let (basket, shopper) = (basket_of(cart, currency), shopper_of(cart));
+        changes_between(book, (&basket, &shopper), (then.into(), now.into()))
+    }
+}
+
+/// Applies the latest prices to the open sale, even if the total goes up.
+pub(crate) fn reprice(register: &Register, ctx: &Context<'_>) -> Decision {
+    let cart = editable_cart(register)?;
+    let newer = repriced_in_context(cart, ctx).ok_or(Refusal::NoNewerPrices)?;
+    Ok(vec![newer.event(pinned_total(cart, ctx))])
+}
+
+/// Returns the event that reprices a sale whose total was `before`, or `None` if there are no newer prices.
+pub(crate) fn reprice_event(cart: &Cart, before: Money, ctx: &Context<'_>) -> Option<Event> {
+    Some(repriced_in_context(cart, ctx)?.event(before))
+}
+
+fn repriced_in_context<'a>(cart: &Cart, ctx: &Context<'a>) -> Option<RepricedCart<'a>> {
+    repriced(cart, ctx.reference, ctx.latest_book, ctx.now)
+}
+
+/// Returns a sale's total using its pinned book.
+fn pinned_total(cart: &Cart, ctx: &Context<'_>) -> Money {
+    let currency = ctx.reference.settings().currency;
+    price(cart, ctx.book, ctx.now, currency).total
+}
+
+/// Returns an open sale's total with the latest prices and promotions, or `None` if it already uses them.
+pub fn newest_total(
+    cart: &Cart,
+    reference: &dyn Reference,
+    newest: &CompiledBook,
+    now: LocalTime,
+) -> Option<Money> {
+    repriced(cart, reference, newest, now).map(|newer| newer.due)
+}
+
+/// A sale with the latest prices and promotions applied.
+struct RepricedCart<'a> {
+    cart: Cart,
+    book: &'a CompiledBook,
+    prices: BTreeMap<u32, Money>,
+    due: Money,
+}
+
+impl RepricedCart<'_> {
+    fn event(&self, before: Money) -> Event {
+        Event::Cart(CartEvent::Repriced {
+            cart: self.cart.id,
+            book: self.cart.book,
+            prices: self.prices.clone(),
+            before,
+            due: self.due,
+            as_of: self.cart.terms.as_of,
+        })
+    }
+}
+
+fn repriced<'a>(
+    cart: &Cart,
+    reference: &dyn Reference,
+    book: &'a CompiledBook,
+    now: LocalTime,
+) -> Option<RepricedCart<'a>> {
+    let (newest, currency) = (reference.version(), reference.settings().currency);
+    if newest <= cart.book && !promotions_changed(cart, book, now, currency) {
+        return None;
+    }
+    let lines = cart.live_lines();
+    let prices = lines.filter_map(|line| Some((line.number, newer_price(line, cart, reference)?)));
+    let prices: BTreeMap<u32, Money> = prices.collect();
+    let mut newer = cart.clone();
+    newer.reprice(newest, &prices);
+    newer.terms.as_of = Some(now);
+    let due = price(&newer, book, now, currency).total;
+    Some(RepricedCart {
+        cart: newer,
+        book,
+        prices,
+        due,
+    })
+}
+
+/// Returns the item's new price, if the line uses the item's regular price and that price has changed.
+fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Money> {
+    let detail = &line.detail;
+    if line.price_override.is_some() || detail.returned.is_some() || line.is_non_merchandise() {
+        return None;
+    }
+    let item = reference.item(&line.item)?;
+    let has_regular_price = !item.selling.open_price
+        && line.quantity.unit() == item.sold_by
+        && line.unit_price == item.price_at(cart.book);
+    let changed = has_regular_price && item.price != line.unit_price;
+    let bounded = check_line_cost(line.quantity, item.price, line.deposit).is_ok();
+    (changed && bounded).then_some(item.price)
+}

@@ -1,0 +1,170 @@
+//! Sales tax: levied by one or more authorities, added to or included in prices, and rounded per line or once
+//! per receipt.
+//!
+//! A line's tax is always the sum of its parts, and a sale's tax is the sum of its lines, so a returned line
+//! refunds exactly what was paid. All inputs are stored in the cart: the lines' tax categories, the store's
+//! rules and the customer's exemption.
+
+use std::collections::BTreeMap;
+
+use catalog::{TaxHoliday, TaxPart, TaxRounding, TaxThreshold};
+use model::{Cart, Line, LineTotal, LocalTime, TaxPartTotal};
+use money::{Money, Rate, Rounding, apportion};
+
+/// The tax of one authority on one line.
+struct Share<'a> {
+    /// The line's index.
+    index: usize,
+    /// `(true, authority)` if the category has several authorities, and `(false, category id)` otherwise.
+    authority: (bool, &'a str),
+    rate: Rate,
+    /// The tax is `rate / denominator` of the taxable amount, with both in millionths.
+    denominator: i64,
+    taxable: Money,
+    amount: Money,
+}
+
+/// Computes the tax on sold lines whose other amounts are already known. `at` is the time at which they are
+/// priced.
+pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTime) {
+    let rules = cart.terms.place.tax;
+    let certified = cart.terms.customer_snapshot.exemption.is_some();
+    let day = at.business_day().0;
+    let mut shares: Vec<Share<'_>> = Vec::with_capacity(lines.len());
+    for (index, (line, total)) in lines.iter_mut().enumerate() {
+        total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);
+        total.tax_detail.deposit_taxed = rules.deposits_taxed && !total.deposit.is_zero();
+        let covered = cart
+            .terms
+            .ebt_by_line
+            .iter()
+            .find(|(of, _)| *of == line.number);
+        total.tax_detail.ebt_paid = covered.map(|(_, paid)| *paid);
+        total.tax_detail.coupons_taxed = !line.tax.included
+            && !rules.manufacturer_coupons_reduce_tax
+            && !total.paid_by_manufacturers().is_zero();
+        if line.tax.included || !certified {
+            add_shares(&mut shares, (index, line), total, &day);
+        }
+    }
+    match rules.rounding {
+        TaxRounding::Line => shares.iter_mut().for_each(Share::round),
+        TaxRounding::Invoice => round_together(&mut shares),
+    }
+    for share in shares {
+        let (_, total) = &mut lines[share.index];
+        let amount = if total.tax_detail.exempt {
+            Money::zero(share.amount.currency()) - share.amount
+        } else {
+            share.amount
+        };
+        total.tax += amount;
+        if let (true, name) = share.authority {
+            total.tax_detail.parts.push(TaxPartTotal {
+                name: name.to_owned(),
+                rate: share.rate,
+                taxable: share.taxable,
+                amount,
+            });
+        }
+    }
+}
+
+/// Adds the taxes on one line.
+fn add_shares<'a>(
+    shares: &mut Vec<Share<'a>>,
+    (index, line): (usize, &'a Line),
+    total: &LineTotal,
+    day: &str,
+) {
+    let zero = Money::zero(total.extended.currency());
+    let share = |authority, rate, taxable| Share {
+        index,
+        authority,
+        rate,
+        denominator: Rate::WHOLE,
+        taxable,
+        amount: zero,
+    };
+    let first = shares.len();
+    match line.tax.parts.as_slice() {
+        [] => shares.push(share(
+            (false, &line.tax.id.0),
+            line.tax.rate,
+            total.taxable(),
+        )),
+        parts => shares.extend(parts.iter().map(|part| {
+            let taxable = taxable_for(part, line, total, day);
+            share((true, &part.name), part.rate, taxable)
+        })),
+    }
+    // A tax-inclusive price includes only the taxes that actually apply to it.
+    if line.tax.included {
+        let own = &mut shares[first..];
+        let taken = own.iter().filter(|share| !share.taxable.is_zero());
+        let rates: i64 = taken.map(|share| share.rate.millionths()).sum();
+        own.iter_mut().for_each(|share| share.denominator += rates);
+    }
+}
+
+/// Returns the taxable amount for one authority. Thresholds apply to the price per piece after discounts,
+/// excluding deposit. A weighed line counts as one piece.
+fn taxable_for(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Money {
+    let net = total.taxed_price();
+    let none = Money::zero(net.currency());
+    let pieces = i128::from(line.quantity.pieces().unwrap_or(1).max(1));
+    let whole = i128::from(net.minor());
+    let limit = |price: Money| i128::from(price.minor()) * pieces;
+    let free = |holiday: &TaxHoliday| {
+        let days = holiday.first_day.as_str()..=holiday.last_day.as_str();
+        days.contains(&day) && holiday.price_max.is_none_or(|max| whole <= limit(max))
+    };
+    if part.holidays.iter().any(free) {
+        return none;
+    }
+    match part.threshold {
+        Some(TaxThreshold::ExemptBelow(price)) if whole < limit(price) => none,
+        Some(TaxThreshold::OnlyAbove(price)) => {
+            let over = i64::try_from(whole - limit(price)).unwrap_or(0);
+            Money::from_minor(over.min(total.taxable().minor()).max(0), net.currency())
+        }
+        Some(TaxThreshold::ExemptBelow(_)) | None => total.taxable(),
+    }
+}
+
+impl Share<'_> {
+    fn round(&mut self) {
+        self.amount = self.tax_on(self.taxable);
+    }
+
+    fn tax_on(&self, taxable: Money) -> Money {
+        let rounding = match self.denominator {
+            Rate::WHOLE => {
+                failpoints::instead("tax-rounded-down", Rounding::Down, Rounding::HalfUp)
+            }
+            _ => Rounding::HalfUp,
+        };
+        taxable.ratio(self.rate.millionths(), self.denominator, rounding)
+    }
+}
+
+/// Rounds once per authority and rate, then allocates the result to lines by the largest remainder method.
+fn round_together(shares: &mut [Share<'_>]) {
+    let mut groups: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+    for (index, share) in shares.iter().enumerate() {
+        let key = (share.authority, share.rate, share.denominator);
+        groups.entry(key).or_default().push(index);
+    }
+    for indices in groups.values() {
+        let Some(first) = indices.first().map(|index| &shares[*index]) else {
+            continue;
+        };
+        let taxable: Vec<Money> = indices.iter().map(|index| shares[*index].taxable).collect();
+        let zero = Money::zero(first.taxable.currency());
+        let tax = first.tax_on(taxable.iter().fold(zero, |sum, one| sum + *one));
+        let weights: Vec<i64> = taxable.iter().map(|one| one.minor()).collect();
+        for (index, amount) in indices.iter().zip(apportion(tax, &weights)) {
+            shares[*index].amount = amount;
+        }
+    }
+}

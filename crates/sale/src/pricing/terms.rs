@@ -1,0 +1,372 @@
+//! The inputs other than lines that affect a sale's price: location, customer, coupons, manual discounts and
+//! the quoted tender.
+//!
+//! All of these are stored in the cart, and therefore in the journal and on the receipt, so a sale's price
+//! can be recomputed from its receipt. The customer keeps coupons that did not trigger a promotion. An
+//! offline lane does not accept single-use coupons. If two lanes accept the same coupon at the same time, the
+//! conflict is detected when their entries are applied.
+
+use std::collections::BTreeMap;
+
+use catalog::{CouponCode, Language, Purchases, Role};
+use model::{
+    COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX, DiscountValue, Event,
+    PresentedCoupon, Reason, Refusal, Register, SERIAL_MARK, Terms, Totals, tender_name,
+};
+use money::{Currency, Money, Rate};
+use promotions::{
+    Basket, CompiledBook, ManualDiscount, ManualDiscountValue, PromotionId,
+    refused_manual_discounts,
+};
+
+use crate::Context;
+use crate::cart::open::{editable_cart, with_cart};
+use crate::context::Decision;
+use crate::input::parse_amount;
+use crate::payment::gift_cards;
+use crate::pricing::price::{basket_of, price, shopper_of};
+use crate::session::employees::{Operator, require_reason};
+
+/// The maximum length of a tender name, in characters.
+const TENDER_CHARS_MAX: usize = 40;
+
+/// Copies a sale's terms into the promotion engine's basket.
+pub(crate) fn apply(terms: &Terms, basket: &mut Basket) {
+    basket.place = terms.place.place();
+    for coupon in &terms.coupons {
+        *basket.coupons.entry(coupon.code.clone()).or_default() += 1;
+        if let Some(asks) = &coupon.requirements {
+            let of_code = basket
+                .coupon_requirements
+                .entry(coupon.code.clone())
+                .or_default();
+            of_code.push(Purchases::clone(asks));
+        }
+    }
+    basket.tenders.extend(terms.tender.clone());
+    let rights = terms.remaining_uses.iter();
+    basket.reservations = rights
+        .map(|(id, left)| (PromotionId(id.clone()), *left))
+        .collect();
+    basket.manual = terms.discounts.iter().map(manual).collect();
+}
+
+fn manual(discount: &CartDiscount) -> ManualDiscount {
+    ManualDiscount {
+        line: discount.line,
+        off: match discount.value {
+            DiscountValue::Percent(rate) => ManualDiscountValue::Percent(rate),
+            DiscountValue::Amount(amount) => ManualDiscountValue::Amount(amount),
+        },
+        role: discount.role,
+        reason: discount.reason.clone(),
+    }
+}
+
+/// Looks up a coupon in the promotion book. `text` is the coupon's code, optionally followed by a colon and a
+/// serial number.
+pub(crate) fn find_coupon(book: &CompiledBook, text: &str) -> Option<PresentedCoupon> {
+    let (code, serial) = match text.split_once(SERIAL_MARK) {
+        Some((code, serial)) if book.find_coupon(text).is_none() && !serial.is_empty() => {
+            (code, Some(serial))
+        }
+        _ => (text, None),
+    };
+    Some(PresentedCoupon {
+        code: book.find_coupon(code)?.to_owned(),
+        serial: serial.map(|serial| serial.trim().to_ascii_uppercase()),
+        requirements: None,
+    })
+}
+
+/// Accepts a coupon with a standard code.
+pub(crate) fn add_standard_coupon(
+    register: &Register,
+    coupon: &CouponCode,
+    ctx: &Context<'_>,
+) -> Decision {
+    let presented = PresentedCoupon {
+        code: coupon.name(),
+        serial: coupon.serial.clone(),
+        requirements: coupon.requirements.clone().map(Box::new),
+    };
+    if !ctx.book.accepts_coupon(&presented.code) {
+        return Err(Refusal::CouponUnknown {
+            coupon: presented.code,
+        });
+    }
+    // ISO dates can be compared as strings.
+    let today = ctx.now.business_day().0;
+    let starts = coupon.starts.as_ref().filter(|day| **day > today);
+    let expires = coupon.expires.as_ref().filter(|day| **day < today);
+    let good = match (starts, expires) {
+        (Some(day), _) => Some(Reason::ValidFrom(day.clone())),
+        (None, Some(day)) => Some(Reason::ValidUntil(day.clone())),
+        (None, None) => None,
+    };
+    if let Some(good) = good {
+        let coupon = presented.code;
+        let good = Box::new(good);
+        return Err(Refusal::CouponOutsideValidity { coupon, good });
+    }
+    add_coupon(register, presented, ctx)
+}
+
+pub(crate) fn add_coupon(
+    register: &Register,
+    coupon: PresentedCoupon,
+    ctx: &Context<'_>,
+) -> Decision {
+    let there: &[PresentedCoupon] = match &register.cart {
+        Some(cart) => &cart.terms.coupons,
+        None => &[],
+    };
+    let again = match &coupon.serial {
+        Some(_) => there
+            .iter()
+            .any(|other| other.single_use_id() == coupon.single_use_id()),
+        None => false,
+    };
+    let counted = ctx.book.allows_multiple_coupons(&coupon.code);
+    let another = there.iter().any(|other| other.code == coupon.code);
+    if again || (another && !counted) || there.len() >= COUPONS_MAX {
+        return Err(Refusal::DuplicateCoupon {
+            coupon: coupon.to_string(),
+        });
+    }
+    if let Some(own) = coupon.single_use_id()
+        && let Some(receipt) = ctx.queries.coupon_used(&own)
+    {
+        return Err(Refusal::CouponUsed {
+            coupon: own,
+            receipt,
+        });
+    }
+    // The items that earned the coupon may have been returned in another store.
+    if let Some(receipt) = crate::pricing::printed_coupons::receipt_of(&coupon) {
+        ctx.needs_receipt(receipt);
+    }
+    crate::pricing::printed_coupons::verify(&coupon, register.cart.as_ref(), ctx)?;
+    if let Some(own) = coupon.single_use_id() {
+        ctx.needs_coupon(&own)?;
+    }
+    with_cart(register, ctx, |cart| {
+        Event::Cart(CartEvent::CouponAdded { cart, coupon })
+    })
+}
+
+/// Removes a coupon by its 1-based position.
+pub(crate) fn remove_coupon(register: &Register, number: u32) -> Decision {
+    let cart = editable_cart(register)?;
+    check_position(&cart.terms.coupons, number)?;
+    Ok(vec![Event::Cart(CartEvent::CouponRemoved {
+        cart: cart.id,
+        number,
+    })])
+}
+
+fn check_position<T>(list: &[T], number: u32) -> Result<(), Refusal> {
+    let there = usize::try_from(number).is_ok_and(|n| (1..=list.len()).contains(&n));
+    there.then_some(()).ok_or(Refusal::NoSuchOffer { number })
+}
+
+/// The arguments of a discount command.
+pub(crate) struct DiscountArgs<'a> {
+    pub line: Option<u32>,
+    pub percent: Option<&'a str>,
+    pub amount: Option<&'a str>,
+    pub reason: &'a str,
+}
+
+/// Applies a manual discount if it is within the role's limit. Earlier manual discounts on the same items
+/// count toward that limit.
+pub(crate) fn apply_discount(
+    register: &Register,
+    operator: &Operator<'_>,
+    args: &DiscountArgs<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = editable_cart(register)?;
+    if let Some(line) = args.line {
+        let line = crate::cart::lines::sold_line(cart, line)?;
+        gift_cards::check_price_editable(line)?;
+    }
+    let currency = ctx.reference.settings().currency;
+    let discount = |role| {
+        Ok::<_, Refusal>(CartDiscount {
+            line: args.line,
+            value: parse_discount(args, currency)?,
+            reason: require_reason(args.reason)?,
+            by: operator.id(),
+            role,
+        })
+    };
+    if cart.terms.discounts.len() >= DISCOUNTS_MAX {
+        return Err(Refusal::amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
+    }
+    let own = discount(operator.role())?;
+    let Some(left) = exceeds_role_limit(cart, &own, currency, ctx) else {
+        return Ok(vec![Event::Cart(CartEvent::DiscountApplied {
+            cart: cart.id,
+            discount: own,
+        })]);
+    };
+    for needs in [Role::Supervisor, Role::Manager] {
+        if needs > operator.role()
+            && exceeds_role_limit(cart, &discount(needs)?, currency, ctx).is_none()
+        {
+            return Err(Refusal::DiscountLimit { needs, left });
+        }
+    }
+    Err(Refusal::DiscountTooLarge)
+}
+
+fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<DiscountValue, Refusal> {
+    let parse_discount = match (args.percent, args.amount) {
+        (Some(percent), None) => {
+            let rate = Rate::parse_percent(percent.trim().trim_end_matches('%').trim());
+            DiscountValue::Percent(rate.map_err(Refusal::amount)?)
+        }
+        (None, Some(amount)) => DiscountValue::Amount(parse_amount(amount, Money::zero(currency))?),
+        _ => return Err(Refusal::amount(Reason::PercentOrAmount)),
+    };
+    match parse_discount {
+        DiscountValue::Percent(Rate::ZERO) => Err(Refusal::amount(Reason::ZeroDiscount)),
+        DiscountValue::Amount(amount) if amount.is_zero() => {
+            Err(Refusal::amount(Reason::ZeroDiscount))
+        }
+        parse_discount => Ok(parse_discount),
+    }
+}
+
+/// If the discount exceeds the role's limit, returns the amount that the role can still discount.
+fn exceeds_role_limit(
+    cart: &Cart,
+    discount: &CartDiscount,
+    currency: Currency,
+    ctx: &Context<'_>,
+) -> Option<Money> {
+    let mut with = cart.clone();
+    with.terms.discounts.push(discount.clone());
+    let basket = basket_of(&with, currency);
+    let at = with.promotions_at(ctx.now).into();
+    let refused = refused_manual_discounts(ctx.book, &basket, &shopper_of(&with), at);
+    let last = refused.last()?;
+    (last.discount + 1 == with.terms.discounts.len()).then_some(last.left)
+}
+
+pub(crate) fn void_discount(register: &Register, number: u32) -> Decision {
+    let cart = editable_cart(register)?;
+    check_position(&cart.terms.discounts, number)?;
+    Ok(vec![Event::Cart(CartEvent::DiscountVoided {
+        cart: cart.id,
+        number,
+    })])
+}
+
+/// Prices the sale as if it were paid entirely with `tender`, or with any tender if that is `None`.
+pub(crate) fn quote(register: &Register, tender: Option<&str>, ctx: &Context<'_>) -> Decision {
+    let cart = editable_cart(register)?;
+    let tender = tender.map(str::trim).filter(|tender| !tender.is_empty());
+    let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+    let named = tender.is_none_or(|t| t.len() <= TENDER_CHARS_MAX && t.chars().all(is_allowed));
+    if !named {
+        return Err(Refusal::BadTender);
+    }
+    let currency = ctx.reference.settings().currency;
+    let due = |cart: &Cart| price(cart, ctx.book, ctx.now, currency).total;
+    Ok(vec![Event::Cart(CartEvent::TenderQuoted {
+        cart: cart.id,
+        tender: tender.map(str::to_owned),
+        before: due(cart),
+        due: due(&quoted(cart, tender)),
+    })])
+}
+
+fn quoted(cart: &Cart, tender: Option<&str>) -> Cart {
+    let mut quoted = cart.clone();
+    quoted.terms.tender = tender.map(str::to_owned);
+    quoted
+}
+
+/// Returns the card brand that the sale was quoted for, if any. Any quoted name that is not a tender kind is
+/// treated as a brand.
+pub(crate) fn quoted_brand(cart: &Cart) -> Option<&str> {
+    let tender = cart.terms.tender.as_deref()?;
+    tender_name(tender, Language::English)
+        .is_none()
+        .then_some(tender)
+}
+
+/// Refuses a tender that would change the price from the one quoted. A card's brand is checked later, when
+/// the terminal responds.
+pub(crate) fn check_price_for_tender(
+    cart: &Cart,
+    book: &CompiledBook,
+    tender: &str,
+    currency: Currency,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let is_quoted = match quoted_brand(cart) {
+        Some(brand) => tender == brand || tender == "card",
+        None => cart.terms.tender.as_deref() == Some(tender),
+    };
+    if !book.depends_on_tenders() || is_quoted {
+        return Ok(());
+    }
+    let (at, told) = match cart.phase {
+        CartPhase::Paying { at, due } => (at, due),
+        CartPhase::Selling => (ctx.now, price(cart, book, ctx.now, currency).total),
+    };
+    let due = price(&quoted(cart, Some(tender)), book, at, currency).total;
+    // Once payment has begun, the customer may forgo a tender's discount, but may not keep a discount that
+    // the new tender does not qualify for.
+    let same = match cart.phase {
+        CartPhase::Selling => due == told,
+        CartPhase::Paying { .. } => due <= told,
+    };
+    same.then_some(())
+        .ok_or_else(|| Refusal::TenderChangesPrice {
+            tender: tender.to_owned(),
+            told,
+            due,
+        })
+}
+
+/// Returns the coupons that a sale redeems, which are those that triggered a promotion. If several share a
+/// code, only as many valid ones as needed are redeemed.
+pub(crate) fn used_coupons(
+    cart: &Cart,
+    book: &CompiledBook,
+    totals: &Totals,
+    currency: Currency,
+) -> Vec<PresentedCoupon> {
+    if cart.terms.coupons.is_empty() {
+        return Vec::new();
+    }
+    let basket = basket_of(cart, currency);
+    let mut needed: BTreeMap<&str, u32> = BTreeMap::new();
+    let points = totals
+        .points
+        .iter()
+        .map(|points| (points.promotion.as_str(), 1));
+    for (id, times) in totals.redemptions().chain(points) {
+        let id = PromotionId::from(id);
+        if let Some(code) = book.coupon_of(&id) {
+            let most = needed.entry(code).or_default();
+            *most = book
+                .coupons_needed(&id, times)
+                .unwrap_or(u32::MAX)
+                .max(*most);
+        }
+    }
+    let coupons = cart.terms.coupons.iter();
+    let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
+    let coupons = coupons.filter(|coupon| {
+        let taken = taken.entry(&coupon.code).or_default();
+        *taken += 1;
+        let needed = needed.get(coupon.code.as_str()).copied().unwrap_or(0);
+        *taken <= basket.valid_coupon_count(&coupon.code).min(needed)
+    });
+    coupons.cloned().collect()
+}

@@ -1,0 +1,4 @@
+//! Reserving limited resources before a sale spends them.
+
+pub(crate) mod demand;
+pub(crate) mod gate;

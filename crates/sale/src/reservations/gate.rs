@@ -1,0 +1,531 @@
+//! The single gate through which all limited resources are spent.
+//!
+//! The store grants *shares* to a lane. A sale *draws* on those shares, which is recorded in the lane's
+//! journal, and then *holds* the reservations until it ends, even if it moves to another lane. Commands are
+//! unaware of this: [`gate`] inspects the cart that results from their events. The `ledger` README explains
+//! why nothing can be spent twice.
+
+use catalog::{OfflineRule, Permission, ResourceKind};
+use model::{
+    CardEvent, CardOperation, Cart, CartEvent, CartPhase, Command, DayRisk, Demand, DocumentKind,
+    Event, LimitedResource, OverrideReason, Refusal, Register, Reservation, Risk, SaleEvent, Share,
+    Shortage,
+};
+use money::Money;
+
+use crate::context::Decision;
+use crate::decide::decide_as;
+use crate::office::drawer;
+use crate::reservations::demand::{demands, stock_demands};
+use crate::session::employees::{Operator, require_reason};
+use crate::{Context, evolve};
+
+fn total_value(demands: &[Demand]) -> i64 {
+    demands
+        .iter()
+        .fold(0, |sum, one| sum.saturating_add(one.worth_minor))
+}
+
+/// Updates a register's daily risk total for an event.
+pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
+    if let Event::Cart(CartEvent::ReservationsHeld {
+        risk: Some(risk), ..
+    }) = event
+    {
+        let today = risked.take().filter(|risked| risked.day == risk.day);
+        let new = || DayRisk {
+            day: risk.day.clone(),
+            minor: 0,
+            open: Vec::new(),
+        };
+        risked
+            .insert(today.unwrap_or_else(new))
+            .open
+            .extend_from_slice(&risk.taken);
+    }
+    let Some(risked) = risked else { return };
+    match event {
+        Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) => {
+            risked.open.retain(|Demand { reservation, .. }| {
+                reservation.resource.kind() == ResourceKind::Sale
+                    || held_units(reservations, &reservation.resource) > 0
+            })
+        }
+        Event::Sale(SaleEvent::Completed { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
+            risked.minor = risked
+                .minor
+                .saturating_add(total_value(&std::mem::take(&mut risked.open)));
+        }
+        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Surrendered { .. }) => {
+            risked.open.clear()
+        }
+        _ => {}
+    }
+}
+
+/// The resources available to a lane while it decides a command.
+#[derive(Clone, Copy, Debug)]
+pub struct Reservations<'a> {
+    shares: Option<&'a [Share]>,
+    is_offline: bool,
+    /// The employee who accepts the risk for this command.
+    risked_by: Option<&'a OverrideReason>,
+    /// The amount the lane has risked today, in minor units.
+    risked_minor: i64,
+}
+
+impl<'a> Reservations<'a> {
+    /// For a register that does not compete with other lanes, as in training mode.
+    pub const UNCONTENDED: Reservations<'static> = Reservations {
+        shares: None,
+        is_offline: false,
+        risked_by: None,
+        risked_minor: 0,
+    };
+
+    pub fn of(shares: &'a [Share], is_offline: bool) -> Reservations<'a> {
+        Reservations {
+            shares: Some(shares),
+            is_offline,
+            ..Reservations::UNCONTENDED
+        }
+    }
+
+    pub(crate) fn today(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
+        let risked = register.risked.as_ref();
+        let today = risked.filter(|risked| risked.day == drawer::day(register, ctx));
+        Reservations {
+            risked_minor: today.map_or(0, |risked| {
+                risked.minor.saturating_add(total_value(&risked.open))
+            }),
+            ..ctx.reservations
+        }
+    }
+
+    pub(crate) fn is_uncontended(&self) -> bool {
+        self.shares.is_none()
+    }
+
+    /// Draws as much of a reservation as possible from the lane's shares, oldest first. Returns the parts
+    /// drawn and the number of units still missing.
+    pub fn draw(&self, reservation: &Reservation) -> (Vec<Share>, i64) {
+        let (mut drawn, mut missing) = (Vec::new(), reservation.units);
+        for share in self
+            .shares
+            .unwrap_or_default()
+            .iter()
+            .filter(|share| share.reservation.resource == reservation.resource)
+        {
+            let units = share.reservation.units.min(missing);
+            if units > 0 {
+                missing -= units;
+                drawn.push(Share {
+                    id: share.id,
+                    reservation: Reservation {
+                        units,
+                        ..reservation.clone()
+                    },
+                });
+            }
+        }
+        (drawn, missing)
+    }
+}
+
+/// The shares drawn and the risks taken to meet one command's demands.
+#[derive(Default)]
+pub(crate) struct Allocation {
+    drawn: Vec<Share>,
+    risked: Vec<Demand>,
+}
+
+pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResource) -> i64 {
+    reservations
+        .iter()
+        .find(|reservation| reservation.resource == *resource)
+        .map_or(0, |reservation| reservation.units)
+}
+
+impl Allocation {
+    /// Meets a demand from the sale's existing reservations, then from the lane's shares, and finally by
+    /// taking a risk. On failure, returns the number of missing units with the refusal.
+    pub fn meet(
+        &mut self,
+        demand: &Demand,
+        holds: &[Reservation],
+        ctx: &Context<'_>,
+    ) -> Result<(), (i64, Refusal)> {
+        let Reservation { resource, units } = &demand.reservation;
+        let more = units - held_units(holds, resource);
+        if more <= 0 {
+            return Ok(());
+        }
+        if let LimitedResource::Coupon(coupon) = resource {
+            check_coupon_unused(resource, coupon, ctx).map_err(|refusal| (more, refusal))?;
+        }
+        if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
+            ctx.reservations.risked_by.ok_or((more, refusal))?;
+            self.risked.push(Demand::new(resource.clone(), more, 0));
+            return Ok(());
+        }
+        let (drawn, missing) = ctx.reservations.draw(&Reservation {
+            resource: resource.clone(),
+            units: more,
+        });
+        self.drawn.extend(drawn);
+        if missing <= 0 {
+            return self
+                .risk_unconfirmed_coupon(demand, ctx)
+                .map_err(|refusal| (more, refusal));
+        }
+        let part = i128::from(demand.worth_minor.max(0)) * i128::from(missing) / i128::from(*units);
+        let rest = Demand::new(
+            resource.clone(),
+            missing,
+            i64::try_from(part).unwrap_or(i64::MAX),
+        );
+        self.check_risk(&rest, ctx)
+            .map_err(|refusal| (missing, refusal))?;
+        self.risked.push(rest);
+        Ok(())
+    }
+
+    /// Returns the amount the lane may still risk today, in minor units.
+    fn risk_left(&self, ctx: &Context<'_>) -> i64 {
+        let settings = ctx.reference.settings();
+        let risked = ctx
+            .reservations
+            .risked_minor
+            .saturating_add(total_value(&self.risked));
+        settings
+            .offline
+            .risk_max(settings.currency)
+            .saturating_sub(risked)
+            .max(0)
+    }
+
+    /// Treats a coupon as a risk if another store may have redeemed it, even though this store has granted
+    /// it.
+    fn risk_unconfirmed_coupon(
+        &mut self,
+        demand: &Demand,
+        ctx: &Context<'_>,
+    ) -> Result<(), Refusal> {
+        let resource = &demand.reservation.resource;
+        if let LimitedResource::Coupon(coupon) = resource
+            && ctx.queries.is_unconfirmed(resource)
+        {
+            if demand.worth_minor > self.risk_left(ctx) {
+                return Err(Refusal::CouponUnconfirmed {
+                    coupon: coupon.clone(),
+                });
+            }
+            self.risked.push(demand.clone());
+        }
+        Ok(())
+    }
+
+    /// Requests the reservation from the store. If the store cannot be reached, applies the offline rule for
+    /// the resource's kind.
+    fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let (reservations, thing) = (&ctx.reservations, &demand.reservation.resource);
+        let settings = ctx.reference.settings();
+        let what = thing.name().localize(settings.language);
+        let shortage = (!reservations.is_offline)
+            .then(|| ctx.needs_reservation(&demand.reservation))
+            .flatten();
+        match shortage.filter(|_| !failpoints::is("denial-ignored")) {
+            Some(Shortage::AtLane(lane)) if lane != ctx.lane_number => {
+                return Err(Refusal::InUse { what, lane });
+            }
+            Some(Shortage::OnTicket(slip)) => {
+                return Err(Refusal::InUseBySuspendedSale { what, slip });
+            }
+            Some(_) => return Err(Refusal::NotConfirmed { what }),
+            None if !reservations.is_offline && failpoints::is("denial-ignored") => return Ok(()),
+            None => {}
+        }
+        let rule = match thing {
+            // Resuming an unpaid sale twice risks nothing, because each copy has to be paid for.
+            LimitedResource::SuspendedSale(_) if demand.worth_minor == 0 => OfflineRule::Accept,
+            _ => failpoints::instead(
+                "offer-redeemed-offline",
+                OfflineRule::Accept,
+                settings.offline.rule(thing.kind()),
+            ),
+        };
+        let money = |minor| Money::from_minor(minor, settings.currency);
+        let left = self.risk_left(ctx);
+        let is_allowed = rule == OfflineRule::Accept
+            || (rule == OfflineRule::Manager && reservations.risked_by.is_some());
+        match rule {
+            _ if is_allowed && demand.worth_minor <= left => Ok(()),
+            _ if !reservations.is_offline => Err(Refusal::NotConfirmed { what }),
+            OfflineRule::Refuse => Err(Refusal::Offline { what }),
+            _ if demand.worth_minor > left => Err(Refusal::RiskLimit {
+                what,
+                left: money(left),
+            }),
+            _ => Err(Refusal::RiskNeeded {
+                what,
+                amount: money(demand.worth_minor),
+            }),
+        }
+    }
+
+    fn into_event(
+        self,
+        register: &Register,
+        cart: &Cart,
+        reservations: Vec<Reservation>,
+        ctx: &Context<'_>,
+    ) -> Event {
+        let risk = (!self.risked.is_empty()).then(|| {
+            Box::new(Risk {
+                taken: self.risked,
+                day: drawer::day(register, ctx),
+                by: ctx.reservations.risked_by.cloned(),
+                seen: ctx.queries.journal_ends(),
+            })
+        });
+        Event::Cart(CartEvent::ReservationsHeld {
+            cart: cart.id,
+            reservations,
+            drawn: self.drawn,
+            risk,
+        })
+    }
+}
+
+fn check_coupon_unused(
+    resource: &LimitedResource,
+    code: &str,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let coupon = code.to_owned();
+    if let Some(receipt) = ctx.queries.coupon_used(code) {
+        return Err(Refusal::CouponUsed { coupon, receipt });
+    }
+    ctx.needs_coupon(code)?;
+    if ctx.reference.settings().offline.coupons_need_head_office
+        && ctx.queries.is_unconfirmed(resource)
+    {
+        Err(Refusal::CouponUnconfirmed { coupon })
+    } else {
+        Ok(())
+    }
+}
+
+/// Returns a refusal if the ledger shows an item as unavailable. The item is physically at the register, so a
+/// manager may override this.
+fn stock_conflict(
+    Reservation { resource, units }: &Reservation,
+    more: i64,
+    ctx: &Context<'_>,
+) -> Option<Refusal> {
+    match resource {
+        LimitedResource::Serial { serial, .. } => {
+            let serial = serial.clone();
+            (ctx.queries.supply(resource) < *units).then_some(Refusal::SerialSold { serial })
+        }
+        LimitedResource::Stock(item) => {
+            let (slip, ordered) = ctx.queries.reserved_by_orders(item)?;
+            let item = item.to_string();
+            (ctx.queries.supply(resource).saturating_sub(ordered) < more)
+                .then_some(Refusal::ReservedForOrder { item, slip })
+        }
+        _ => None,
+    }
+}
+
+/// Sets the reservations of a suspended sale: the resources it has paid with and, for an order, as much of
+/// its stock as is available.
+fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
+    if open.phase == CartPhase::Selling || failpoints::is("suspend-drops-reservations") {
+        open.reservations.retain(Reservation::is_stock);
+    }
+    let mut allocation = Allocation::default();
+    if is_order(open) {
+        let (wanted, before) = (stock_demands(open, true, ctx), open.reservations.clone());
+        open.reservations
+            .retain(|reservation| !reservation.is_stock());
+        for mut demand in wanted {
+            if let Err((missing, _)) = allocation.meet(&demand, &before, ctx) {
+                demand.reservation.units -= missing;
+            }
+            open.reservations
+                .extend((demand.reservation.units > 0).then_some(demand.reservation));
+        }
+    }
+    allocation
+}
+
+fn is_order(cart: &Cart) -> bool {
+    cart.document
+        .as_ref()
+        .is_some_and(|kept| kept.kind == DocumentKind::Order)
+}
+
+/// Whether this event makes a sale need reservations before payment begins.
+fn starts_reserving(event: &Event) -> bool {
+    match event {
+        Event::Sale(SaleEvent::Suspended { open, .. }) => is_order(open),
+        _ => matches!(event, Event::Cart(CartEvent::LimitsUpdated { .. })),
+    }
+}
+
+/// Executes a payment or resumes a sale, with an authorized employee accepting the risk.
+pub(crate) fn at_risk(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &Command,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::AcceptRisk, ctx)?;
+    let by = OverrideReason {
+        by: operator.id(),
+        reason: require_reason(reason)?,
+    };
+    let reservations = Reservations {
+        risked_by: Some(&by),
+        ..ctx.reservations
+    };
+    let events = decide_as(
+        register,
+        operator,
+        command,
+        &Context {
+            reservations,
+            ..*ctx
+        },
+    )?;
+    // Approving a risk must not approve any other kind of command.
+    if events
+        .iter()
+        .any(|event| moves_money(event) || matches!(event, Event::Sale(SaleEvent::Resumed { .. })))
+    {
+        Ok(events)
+    } else {
+        Err(Refusal::NothingToPay)
+    }
+}
+
+/// Whether this event moves money or starts to.
+fn moves_money(event: &Event) -> bool {
+    match event {
+        Event::Cart(CartEvent::Tendered { .. }) | Event::Sale(SaleEvent::Completed { .. }) => true,
+        Event::Card(CardEvent::CardRequested { request }) => {
+            request.inherited.is_none()
+                && !matches!(
+                    request.operation,
+                    CardOperation::Reverse { source: None, .. }
+                )
+        }
+        _ => false,
+    }
+}
+
+/// Returns the reservation needed to resume or take over a sale.
+fn resume_demand(event: &Event) -> Option<Demand> {
+    let Event::Sale(SaleEvent::Resumed {
+        ticket, open, from, ..
+    }) = event
+    else {
+        return None;
+    };
+    let resource = match from {
+        None if failpoints::is("resume-skips-reservation") => return None,
+        None => LimitedResource::SuspendedSale(ticket.clone()),
+        Some(from) => LimitedResource::OpenSale {
+            lane: from.lane,
+            takeover_id: ticket.clone(),
+            steps: from.steps,
+        },
+    };
+    // A sale in the payment phase can hold reservations even if nothing has been paid yet.
+    let least = i64::from(!open.reservations.iter().all(Reservation::is_stock));
+    let due_back = match open.phase {
+        CartPhase::Paying { due, .. } => -due.minor(),
+        CartPhase::Selling => 0,
+    };
+    Some(Demand::new(
+        resource,
+        1,
+        open.paid().map_or(0, Money::minor).max(due_back).max(least),
+    ))
+}
+
+/// Adds an event that records the sale's reservations after the command, or refuses the command if they
+/// cannot be obtained.
+pub(crate) fn gate(register: &Register, mut events: Vec<Event>, ctx: &Context<'_>) -> Decision {
+    let is_paying = events.iter().any(moves_money);
+    let resumed = events.iter().find_map(resume_demand);
+    let is_involved = register
+        .cart
+        .as_ref()
+        .is_some_and(|cart| !cart.reservations.is_empty() || !cart.offers.is_empty())
+        || events.iter().any(starts_reserving);
+    if ctx.reservations.is_uncontended() || !(is_paying || is_involved || resumed.is_some()) {
+        return Ok(events);
+    }
+    let leaves = |event: &Event| {
+        matches!(
+            event,
+            Event::Sale(SaleEvent::Completed { .. })
+                | Event::Sale(SaleEvent::Suspended { .. })
+                | Event::Card(CardEvent::CardRequested { .. })
+        )
+    };
+    let place = events.iter().position(leaves).unwrap_or(events.len());
+    let mut after = Register {
+        cart: register.cart.clone(),
+        ..Register::default()
+    };
+    events[..place]
+        .iter()
+        .for_each(|event| evolve(&mut after, event));
+    let Some(cart) = after.cart else {
+        return Ok(events);
+    };
+    if let Some(Event::Sale(SaleEvent::Suspended { open, .. })) = events.get_mut(place) {
+        let allocation = reserve_for_suspend(open, ctx);
+        if !allocation.drawn.is_empty() || !allocation.risked.is_empty() {
+            let held = allocation.into_event(register, &cart, open.reservations.clone(), ctx);
+            events.insert(place, held);
+        }
+        return Ok(events);
+    }
+
+    let (mut allocation, mut reservations, mut refused) = (Allocation::default(), Vec::new(), None);
+    if let Some(demand) = &resumed {
+        allocation
+            .meet(demand, &[], ctx)
+            .map_err(|(_, refusal)| refusal)?;
+    }
+    let may_grow = is_paying || (cart.phase == CartPhase::Selling && resumed.is_none());
+    for mut demand in demands(&cart, ctx) {
+        if !may_grow {
+            demand.reservation.units = demand
+                .reservation
+                .units
+                .min(held_units(&cart.reservations, &demand.reservation.resource));
+        }
+        // Keep going after a failure, so that all missing reservations are fetched in one round trip.
+        if let Err((missing, refusal)) = allocation.meet(&demand, &cart.reservations, ctx) {
+            demand.reservation.units -= missing;
+            refused.get_or_insert(refusal);
+        }
+        reservations.extend((demand.reservation.units > 0).then_some(demand.reservation));
+    }
+    if let Some(refusal) = refused.filter(|_| is_paying) {
+        return Err(refusal);
+    }
+    if reservations != cart.reservations || resumed.is_some() {
+        events.insert(
+            place,
+            allocation.into_event(register, &cart, reservations, ctx),
+        );
+    }
+    Ok(events)
+}

@@ -1,0 +1,101 @@
+//! Bottle returns: anyone can have a deposit refunded, without a receipt.
+//!
+//! A container is identified by the code of the item it held. The refund is that item's deposit, the price of
+//! the deposit items linked to it, or the item's own price if it is a deposit item.
+
+use catalog::{Item, ItemId, Permission, SellingOptions};
+use model::{
+    CartEvent, Event, LINES_MAX, Line, Refusal, Register, ReturnOrigin, Returner, UnreceiptedReturn,
+};
+use money::Money;
+use promotions::CompiledBook;
+
+use crate::cart::open::{refuse_if_paying, with_cart_all};
+use crate::cart::scan::{FoundItem, find_item, line_for};
+use crate::context::Decision;
+use crate::pricing::price_check::scratch_cart;
+use crate::returns::receipted::uniform_refund;
+use crate::session::employees::Operator;
+use crate::{Context, price};
+
+/// The return reason recorded in the journal.
+const REASON: &str = "empties";
+
+pub(crate) fn refund_deposit(
+    register: &Register,
+    operator: &Operator<'_>,
+    code: &str,
+    quantity: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::BottleReturn, ctx)?;
+    let cart = register.cart.as_ref();
+    if let Some(refusal) = cart.and_then(refuse_if_paying) {
+        return Err(refusal);
+    }
+    let code = code.trim();
+    let item = find_item(code, ctx)?.item;
+    let description = item.description.clone();
+    let deposits = deposits(item, ctx);
+    if deposits.is_empty() {
+        return Err(Refusal::NoDeposit { description });
+    }
+    let lines = cart.map_or(0, |cart| cart.lines.len());
+    if lines + deposits.len() > LINES_MAX {
+        return Err(Refusal::CartFull { lines });
+    }
+    let next = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let lines = (next..).zip(deposits).map(|(number, item)| {
+        let is_deposit = item.selling.is_deposit;
+        let mut line = line_for(FoundItem::plain(item), code, number, quantity, cart, ctx)?;
+        if !is_deposit {
+            line.unit_price = Money::zero(line.unit_price.currency());
+        }
+        Ok(deposit_refund_line(register, operator, line, ctx))
+    });
+    let lines = lines.collect::<Result<Vec<Line>, Refusal>>()?;
+    with_cart_all(register, ctx, |cart| {
+        let lines = lines.into_iter();
+        lines
+            .map(|line| Event::Cart(CartEvent::LineAdded { cart, line }))
+            .collect()
+    })
+}
+
+/// Returns the items that carry a deposit, out of this item and its linked items.
+fn deposits(item: Item, ctx: &Context<'_>) -> Vec<Item> {
+    let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
+    let linked: Vec<Item> = linked
+        .filter_map(|id: &ItemId| ctx.reference.item(id))
+        .collect();
+    let all = [item].into_iter().chain(linked);
+    all.filter(|item| item.deposit.is_some() || item.selling.is_deposit)
+        .collect()
+}
+
+/// Converts a line into a refund of its deposit at the current price, including tax.
+fn deposit_refund_line(
+    register: &Register,
+    operator: &Operator<'_>,
+    mut line: Line,
+    ctx: &Context<'_>,
+) -> Line {
+    let currency = ctx.reference.settings().currency;
+    let cart = scratch_cart(register, vec![line.clone()], ctx);
+    let costs = price(&cart, &CompiledBook::empty(), ctx.now, currency);
+    let whole = line.quantity.milli();
+    line.detail.returned = Some(Box::new(ReturnOrigin {
+        receipt: String::new(),
+        line: 0,
+        before_milli: 0,
+        cost: uniform_refund(&costs.lines[0], line.number, (0, whole), whole),
+        reason: REASON.to_owned(),
+        restock: false,
+        gift: false,
+        unreceipted: Some(Box::new(UnreceiptedReturn {
+            from: Returner::BottleReturn,
+            by: operator.id(),
+        })),
+    }));
+    line
+}

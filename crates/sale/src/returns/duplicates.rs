@@ -1,0 +1,127 @@
+//! Corrects a sale that two lanes both completed, by voiding the second receipt.
+//!
+//! The customer has left, so no money changes hands. A payment that appears on both receipts was made only
+//! once, so it is just removed from the ledger. Balances debited by the second receipt are restored. Anything
+//! else that the customer paid twice becomes store credit.
+
+use model::{
+    CardPayment, CardTenderRef, Cart, Cashier, DuplicateReceipt, Event, OverrideReason, PostVoid,
+    Receipt, Refusal, Register, SaleEvent, Tender, voucher_of,
+};
+use money::Money;
+
+use crate::context::Decision;
+use crate::payment::tender::{apply_accepted_tenders, receipt_id};
+use crate::reservations::gate;
+use crate::returns::lookup::store_credit_number;
+use crate::returns::voids;
+use crate::session::employees::Operator;
+use crate::{Context, Reservations};
+
+/// Voids a duplicate receipt on behalf of the cashier who issued it. Refused temporarily while a sale is
+/// open, and permanently if the receipt includes a refund or any of its items were returned.
+pub fn void_duplicate(
+    register: &Register,
+    duplicate: &DuplicateReceipt,
+    ctx: &Context<'_>,
+) -> Decision {
+    if register.cart.is_some() || register.training.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    let ctx = &Context {
+        reservations: Reservations::today(register, ctx),
+        ..*ctx
+    };
+    let sold = ctx
+        .queries
+        .receipt(&duplicate.receipt)
+        .ok_or_else(|| Refusal::UnknownReceipt {
+            receipt: duplicate.receipt.clone(),
+        })?;
+    let receipt = &sold.receipt;
+    voids::check_voidable(&receipt.day, &sold, ctx)?;
+    let reason = OverrideReason {
+        by: receipt.cashier.clone(),
+        reason: i18n::paper::Duplicate {
+            receipt: &duplicate.first,
+        }
+        .localize(ctx.reference.settings().language),
+    };
+    let mut voids = PostVoid {
+        duplicate_of: Some(duplicate.first.clone()),
+        ..voids::post_void(receipt, reason, ctx)
+    };
+    // Vouchers stay in the drawer, so they cannot be reused. An extra voucher is refunded as store credit.
+    voids.released.retain(|key| voucher_of(key).is_none());
+    let (mut events, after) = voids::open_void(register, receipt, voids, ctx)?;
+    let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let mut tenders = book_reversals(receipt, &duplicate.posted_twice, cart, ctx)?;
+    let amount = tenders
+        .iter()
+        .fold(-receipt.totals.total, |left, tender| left - tender.amount());
+    if amount.is_negative() {
+        let number = store_credit_number(&receipt_id(register, ctx), cart, ctx);
+        tenders.push(Tender::StoreCredit { number, amount });
+    }
+    let cashier = Cashier {
+        employee: receipt.cashier.clone(),
+        name: receipt.cashier_name.clone(),
+        role: catalog::Role::Cashier,
+        since: ctx.now,
+    };
+    // No money changes hands, so the tenders appear only on the receipt and the drawer stays closed.
+    let paid = apply_accepted_tenders(
+        &after,
+        &Operator {
+            cashier: &cashier,
+            approver: None,
+        },
+        tenders,
+        ctx,
+    )?;
+    events.extend(
+        paid.into_iter()
+            .filter(|event| matches!(event, Event::Sale(SaleEvent::Completed { .. }))),
+    );
+    gate::gate(register, events, ctx)
+}
+
+/// Returns the negated tenders that can be reversed without handing anything to the customer.
+fn book_reversals(
+    receipt: &Receipt,
+    posted_twice: &[u32],
+    cart: &Cart,
+    ctx: &Context<'_>,
+) -> Result<Vec<Tender>, Refusal> {
+    let mut cards = Vec::new();
+    let mut others = Receipt {
+        tenders: Vec::new(),
+        change: Money::zero(receipt.change.currency()),
+        ..receipt.clone()
+    };
+    for (number, tender) in (1..).zip(&receipt.tenders) {
+        match tender {
+            Tender::GiftCard { .. }
+            | Tender::StoreCredit { .. }
+            | Tender::Points { .. }
+            | Tender::Account { .. } => others.tenders.push(tender.clone()),
+            _ if !posted_twice.contains(&number) => {}
+            Tender::Card { amount, card } => {
+                let refund_of = Some(CardTenderRef {
+                    receipt: receipt.id.clone(),
+                    tender: number,
+                });
+                cards.push(Tender::Card {
+                    amount: -*amount,
+                    card: Box::new(CardPayment {
+                        refund_of,
+                        ..card.as_ref().clone()
+                    }),
+                });
+            }
+            _ => others.tenders.push(tender.clone()),
+        }
+    }
+    cards.extend(voids::reversed_tenders(&others, cart, ctx)?);
+    Ok(cards)
+}

@@ -1,0 +1,96 @@
+//! Receipt numbers, barcodes and store credit numbers.
+//!
+//! Every store numbers its receipts from 1, so a store mark disambiguates them: `1-000042-K7QF`. A number
+//! without a mark belongs to this store, and a `G` prefix denotes the gift receipt. Staff use these codes to
+//! look up receipts.
+//!
+//! The barcode proves possession of the printed receipt. It contains the lane number, `R` (or `G` on a gift
+//! receipt), the sequence number in base 32, the store mark and 40 secret bits: `1R1AK7QF9XW2M4TB`. This fits
+//! on an 80 mm roll. The barcode, or a URL that ends in it, is accepted wherever a receipt number is.
+//!
+//! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
+//! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
+
+use model::{ALPHABET, Cart, ReceiptCode, Refusal, STORE_CREDIT, SoldReceipt, Tender};
+
+use crate::Context;
+
+/// Returns the number of the store credit issued by a receipt.
+pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> String {
+    // A receipt issues only one store credit number, even if the lane restarts between two refunds.
+    let issued = cart.tenders.iter().find_map(|tender| match tender {
+        Tender::StoreCredit { number, amount } if amount.is_negative() => Some(number.clone()),
+        _ => None,
+    });
+    issued.unwrap_or_else(|| {
+        let secret = secret(&format!("credit note {receipt_id} {}", cart.id.number), ctx);
+        format!("{STORE_CREDIT}{receipt_id}-{secret}")
+    })
+}
+
+/// Derives a secret from `subject` that cannot be predicted outside this process.
+pub(crate) fn secret(subject: &str, ctx: &Context<'_>) -> String {
+    let bytes = (ctx.keyed_hash)(subject).to_be_bytes();
+    String::from_iter(bytes.map(|byte| char::from(ALPHABET[usize::from(byte % 32)])))
+}
+
+/// Finds a receipt by its typed or scanned code and returns it with its local name. Another store's receipt
+/// is found only if head office has sent it and it is in this store's currency.
+pub(crate) fn find(text: &str, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
+    let (name, sold) = find_by_name(ReceiptCode::name(text, ctx.store), ctx)?;
+    if let Some(presented) = ReceiptCode::parse(text).and_then(|code| code.secret) {
+        check_secret(presented, sold.receipt.detail.secret.as_deref())?;
+    }
+    Ok((name, sold))
+}
+
+pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), Refusal> {
+    if issued.is_some_and(|issued| issued.eq_ignore_ascii_case(presented)) {
+        Ok(())
+    } else {
+        Err(Refusal::InvalidBarcode)
+    }
+}
+
+fn find_by_name(name: String, ctx: &Context<'_>) -> Result<(String, SoldReceipt), Refusal> {
+    if !ReceiptCode::is_from_other_store(&name) {
+        return match ctx.queries.receipt(&name) {
+            Some(sold) => Ok((name, sold)),
+            None => Err(Refusal::UnknownReceipt {
+                receipt: name.chars().take(40).collect(),
+            }),
+        };
+    }
+    if ctx.queries.is_unanswered(&name) {
+        return Err(Refusal::HeadOfficeUnreachable { receipt: name });
+    }
+    let currency = ctx.reference.settings().currency;
+    let found = ctx.queries.receipt(&name);
+    match found.filter(|sold| sold.receipt.change.currency() == currency) {
+        Some(sold) => Ok((name, sold)),
+        None => Err(Refusal::OtherStore { receipt: name }),
+    }
+}
+
+/// Replaces an unknown-code refusal with a more specific one if the code belongs to a receipt.
+pub(crate) fn refine_refusal(refusal: Refusal, code: &str, ctx: &Context<'_>) -> Refusal {
+    let is_unknown = matches!(
+        refusal,
+        Refusal::UnknownCode { .. } | Refusal::BadCode { .. }
+    );
+    let Some(parsed) = ReceiptCode::parse(code).filter(|_| is_unknown) else {
+        return refusal;
+    };
+    if ReceiptCode::is_from_other_store(&ReceiptCode::name(code, ctx.store)) {
+        ctx.needs_receipt(code);
+    }
+    match find(code, ctx) {
+        // Anyone could print a barcode that contains only a sequence number.
+        Ok(_) if parsed.secret.is_none() => Refusal::InvalidBarcode,
+        Ok((receipt, _)) if parsed.is_gift => Refusal::ReceiptScanned {
+            receipt: ReceiptCode::gift_name(&receipt),
+        },
+        Ok((receipt, _)) => Refusal::ReceiptScanned { receipt },
+        Err(refusal) => refusal,
+    }
+}

@@ -1,0 +1,439 @@
+//! Returns: the returnable quantities on a receipt, and the exact refund amounts.
+//!
+//! A line's amounts are divided among its units by a rule that does not depend on how many are returned at
+//! once. For the first `n` of `N` units, the price, deposit and tax are each `n/N` of the line's amount
+//! rounded down, and the price after promotions is `n/N` rounded up. Partial returns in any order therefore
+//! add up to the line, to the cent. Units with different prices are returned in the order set by
+//! [`catalog::PartialReturns`], each at its own price. These prices are stored on the receipt, so every lane in
+//! every store refunds the same amount.
+//!
+//! The stores in a chain accept each other's returns. Before a refund, head office reserves the items for the
+//! sale so that no other sale can refund them too. Items from another store are never refunded without a
+//! reservation. Items from this store are, because a sale must not wait for the WAN. Head office detects any
+//! duplicates later.
+
+use catalog::Permission;
+use model::{
+    Cart, CartEvent, CartPhase, Event, LINES_MAX, Line, LineData, LineDetail, LineTotal,
+    PromotionTotal, ReceiptCode, Refusal, Register, ReturnOrigin, TaxDetail, TaxPartTotal,
+    truncate_text,
+};
+use money::{Money, Quantity, Rounding, Unit, apportion};
+
+use crate::Context;
+use crate::cart::items;
+use crate::cart::open::{refuse_if_paying, with_cart};
+use crate::context::Decision;
+use crate::input::parse_quantity;
+use crate::returns::lookup;
+use crate::session::employees::{Operator, require_reason};
+
+/// The arguments of a return command.
+pub(crate) struct ReturnArgs<'a> {
+    pub receipt: &'a str,
+    pub line: u32,
+    pub quantity: Option<&'a str>,
+    pub reason: &'a str,
+    pub restock: bool,
+    pub serial: Option<&'a str>,
+}
+
+pub(crate) fn add_return(
+    register: &Register,
+    operator: &Operator<'_>,
+    args: &ReturnArgs<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    // Request the receipt before any refusal, so that an approver can see head office's data.
+    ctx.needs_receipt(args.receipt);
+    operator.require(Permission::Return, ctx)?;
+    if let Some(refusal) = register.cart.as_ref().and_then(refuse_if_paying) {
+        return Err(refusal);
+    }
+    let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
+    if lines >= LINES_MAX {
+        return Err(Refusal::CartFull { lines });
+    }
+    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let line = return_line(register, args, number, ctx)?;
+    check_serial_not_returned(&line, register.cart.as_ref(), ctx)?;
+    let others = register.cart.iter().flat_map(Cart::live_lines);
+    let refund = others.chain([&line]).map(refund_amount);
+    let refund = refund.fold(Money::zero(line.unit_price.currency()), |sum, one| {
+        sum + one
+    });
+    operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
+    // Reserve last: a reservation is released when its sale ends, and a refused command does not open a sale.
+    ctx.needs_return(register, args.receipt, [args.line]);
+    with_cart(register, ctx, |cart| {
+        Event::Cart(CartEvent::LineAdded { cart, line })
+    })
+}
+
+/// Returns the refund amount of a receipted return line.
+fn refund_amount(line: &Line) -> Money {
+    let zero = Money::zero(line.unit_price.currency());
+    match &line.detail.returned {
+        Some(origin) if origin.unreceipted.is_none() => {
+            // The amounts of returns are negative.
+            zero - origin.cost.net() - origin.cost.deposit - origin.cost.added_tax(&line.tax)
+        }
+        _ => zero,
+    }
+}
+
+fn return_line(
+    register: &Register,
+    args: &ReturnArgs<'_>,
+    number: u32,
+    ctx: &Context<'_>,
+) -> Result<Line, Refusal> {
+    let reason = require_reason(args.reason)?;
+    let (name, sold) = lookup::find(args.receipt, ctx)?;
+    let id = name.as_str();
+    if let Some(by) = &sold.receipt.detail.voided_by {
+        return Err(Refusal::ReceiptVoided {
+            receipt: name,
+            by: by.clone(),
+        });
+    }
+    let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
+    let source = source.filter(|line| line.detail.returned.is_none());
+    let source = source.ok_or(Refusal::NoSuchLine { line: args.line })?;
+    let item = ctx.reference.item(&source.item);
+    let is_final_sale = item.is_some_and(|item| item.selling.not_returnable);
+    if is_final_sale || source.is_non_merchandise() {
+        return Err(Refusal::NotReturnable {
+            description: source.description.clone(),
+        });
+    }
+    items::check_serial_matches(source, args.serial, ctx)?;
+    let before =
+        sold.returned_milli(args.line) + returned_in_cart(register.cart.as_ref(), id, args.line);
+    let whole = source.quantity.milli();
+    let left = whole - before;
+    let quantity = match args.quantity {
+        Some(text) => parse_quantity(text, source.quantity.unit())?,
+        None => quantity(left, source.quantity.unit()),
+    };
+    if left <= 0 || quantity.milli() > left {
+        return Err(Refusal::AlreadyReturned {
+            description: source.description.clone(),
+            left: quantity_text(left.max(0), source.quantity.unit()),
+        });
+    }
+    let total = sold
+        .receipt
+        .totals
+        .lines
+        .iter()
+        .find(|l| l.line == args.line);
+    let total = total.ok_or(Refusal::NoSuchLine { line: args.line })?;
+    let part = (before, before + quantity.milli());
+    let cost = refund_of(total, number, part, whole);
+    let origin = ReturnOrigin {
+        receipt: id.to_owned(),
+        line: args.line,
+        before_milli: before,
+        cost,
+        reason: truncate_text(&reason),
+        restock: args.restock,
+        gift: ReceiptCode::is_gift(args.receipt),
+        unreceipted: None,
+    };
+    Ok(build_return_line(source, number, quantity, origin))
+}
+
+/// Builds the line that returns `quantity` of `source`.
+pub(crate) fn build_return_line(
+    source: &Line,
+    number: u32,
+    quantity: Quantity,
+    origin: ReturnOrigin,
+) -> Line {
+    let sold = &source.detail;
+    Line::from(LineData {
+        number,
+        quantity,
+        price_override: None,
+        voided: false,
+        detail: LineDetail {
+            returned: Some(Box::new(origin)),
+            marks: sold.marks.clone(),
+            kit: sold.kit.clone(),
+            fee: sold.fee,
+            package_quantity: sold.package_quantity,
+            by_lot: sold.by_lot,
+            gift_card: sold.gift_card.clone(),
+            account: sold.account.clone(),
+            ..LineDetail::default()
+        },
+        ..LineData::clone(source)
+    })
+}
+
+fn quantity(milli: i64, unit: Unit) -> Quantity {
+    match unit {
+        Unit::Each => Quantity::each(milli / 1000),
+        unit => Quantity::thousandths(milli, unit),
+    }
+}
+
+fn quantity_text(milli: i64, unit: Unit) -> String {
+    quantity(milli, unit).to_string()
+}
+
+/// Refuses a return whose refund is out of date, either because another lane has since returned some of the
+/// same items or because an earlier return line was removed from this cart.
+pub(crate) fn check_still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let mut seen: Vec<(&str, u32)> = Vec::new();
+    if failpoints::is("items-refunded-twice") {
+        return Ok(());
+    }
+    for line in cart.live_lines() {
+        let returned = line.detail.returned.as_ref();
+        let Some(origin) = returned.filter(|origin| origin.unreceipted.is_none()) else {
+            continue;
+        };
+        // When several lines return the same original line, only the first depends on returns outside this
+        // cart.
+        if seen.contains(&(&origin.receipt, origin.line)) {
+            continue;
+        }
+        seen.push((&origin.receipt, origin.line));
+        let sold = ctx.queries.receipt(&origin.receipt);
+        let known = sold
+            .as_ref()
+            .map_or(0, |sold| sold.returned_milli(origin.line));
+        let differ = sold.iter().any(|sold| sold.units_differ(origin.line));
+        let mut source = sold.iter().flat_map(|sold| &sold.receipt.lines);
+        let source = source.find(|source| source.number == origin.line);
+        let left = source.map(|source| source.quantity.milli() - known);
+        // A voided line leaves a gap, so check the total quantity as well as the first line's offset.
+        let fits = left
+            .is_none_or(|left| returned_in_cart(Some(cart), &origin.receipt, origin.line) <= left);
+        if fits && known <= origin.before_milli && (!differ || are_contiguous(cart, origin, known))
+        {
+            continue;
+        }
+        return Err(Refusal::AlreadyReturned {
+            description: line.description.clone(),
+            left: quantity_text(left.unwrap_or(0).max(0), line.quantity.unit()),
+        });
+    }
+    let mut returns = cart
+        .live_lines()
+        .filter(|line| line.detail.returned.is_some());
+    returns.try_for_each(|line| check_serial_not_returned(line, Some(cart), ctx))
+}
+
+/// Refuses a serialized item that was already returned, either earlier or on another line of this cart, with
+/// or without a receipt.
+pub(crate) fn check_serial_not_returned(
+    line: &Line,
+    cart: Option<&Cart>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let is_twin = |other: &Line| {
+        other.number != line.number
+            && other.detail.returned.is_some()
+            && other.serialized_item() == line.serialized_item()
+    };
+    let is_twice = line.serialized_item().is_some()
+        && items::requires_serial(&line.item, ctx)
+        && cart.into_iter().flat_map(Cart::live_lines).any(is_twin);
+    if is_twice
+        || is_serial_returned(
+            line,
+            line.receipted_return().map(|(receipt, ..)| receipt),
+            ctx,
+        )
+    {
+        Err(Refusal::AlreadyReturned {
+            description: line.description.clone(),
+            left: quantity_text(0, line.quantity.unit()),
+        })
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether the ledger shows this line's serialized item as already returned. Items sold by another store are
+/// skipped, because this store's record of them may be out of date.
+pub(crate) fn is_serial_returned(line: &Line, receipt: Option<&str>, ctx: &Context<'_>) -> bool {
+    let piece = line
+        .serialized_item()
+        .filter(|_| !receipt.is_some_and(ReceiptCode::is_from_other_store));
+    piece.is_some_and(|piece| {
+        items::requires_serial(&line.item, ctx) && ctx.queries.is_serial_returned(&piece, receipt)
+    })
+}
+
+/// Whether the cart's returns of a line are contiguous and start right after the first `known_milli`
+/// thousandths.
+fn are_contiguous(cart: &Cart, line: &ReturnOrigin, known_milli: i64) -> bool {
+    let mut next = known_milli;
+    let lines = cart.live_lines();
+    let mut of_line = lines.filter_map(|own| {
+        let origin = own.detail.returned.as_ref()?;
+        let is_same = origin.receipt == line.receipt && origin.line == line.line;
+        is_same.then_some((origin.before_milli, own.quantity.milli()))
+    });
+    of_line.all(|(before, milli)| before == std::mem::replace(&mut next, before + milli))
+}
+
+/// Refuses to refund items that head office has not reserved for this sale, either because another sale has
+/// returned them or because they are from another store and head office is unreachable.
+pub(crate) fn check_reserved(
+    register: &Register,
+    cart: &Cart,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    // Training mode refunds nothing, and a reservation made when payment began is still valid.
+    let is_settled = register.is_training || matches!(cart.phase, CartPhase::Paying { .. });
+    if is_settled || failpoints::is("items-refunded-twice") {
+        return Ok(());
+    }
+    for line in cart.live_lines() {
+        let Some((receipt, origin, _)) = line.receipted_return() else {
+            continue;
+        };
+        match ctx.queries.reserved_return_milli(cart.id, receipt, origin) {
+            Some(reserved) if reserved >= returned_in_cart(Some(cart), receipt, origin) => {}
+            Some(left) => {
+                return Err(Refusal::AlreadyReturned {
+                    description: line.description.clone(),
+                    left: quantity_text(left.max(0), line.quantity.unit()),
+                });
+            }
+            None if ReceiptCode::is_from_other_store(receipt) => {
+                let receipt = receipt.to_owned();
+                return Err(Refusal::HeadOfficeUnreachable { receipt });
+            }
+            None => {}
+        }
+    }
+    Ok(())
+}
+
+/// Returns the quantity of a receipt line that the open cart already returns, in thousandths.
+fn returned_in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
+    let lines = cart.into_iter().flat_map(Cart::live_lines);
+    lines
+        .filter(|own| {
+            let returned = own.detail.returned.as_ref();
+            returned.is_some_and(|origin| origin.receipt == receipt && origin.line == line)
+        })
+        .map(|own| own.quantity.milli())
+        .sum()
+}
+
+/// Computes the refund, as negative amounts, for the range `part` of a line whose quantity is `whole`.
+/// Quantities are in thousandths.
+pub(crate) fn refund_of(total: &LineTotal, line: u32, part: (i64, i64), whole: i64) -> LineTotal {
+    if total.units.is_empty() {
+        uniform_refund(total, line, part, whole)
+    } else {
+        per_unit_refund(total, line, part, whole)
+    }
+}
+
+/// Computes the refund for a line whose units all have the same price.
+pub(crate) fn uniform_refund(
+    total: &LineTotal,
+    line: u32,
+    (from, to): (i64, i64),
+    whole: i64,
+) -> LineTotal {
+    let share = |amount: Money, milli| amount.ratio(milli, whole, Rounding::Down);
+    let refund = refund_before_tax(total, line, (from, to), whole, &|milli| {
+        let net = total.net().ratio(milli, whole, Rounding::Up);
+        let extended = share(total.extended, milli);
+        if net > extended { extended } else { net }
+    });
+    with_tax_of(refund, total, &|amount| {
+        share(amount, from) - share(amount, to)
+    })
+}
+
+/// Computes the refund for a line whose units have different prices. Units are returned in a fixed order,
+/// each at its own price and with proportional tax.
+fn per_unit_refund(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: i64) -> LineTotal {
+    let net = |milli: i64| {
+        let (mut left, mut sum) = (milli / 1000, Money::zero(total.extended.currency()));
+        for units in &total.units {
+            let taken = left.min(i64::from(units.count));
+            sum += units.paid.times(taken);
+            left -= taken;
+        }
+        sum
+    };
+    let taxable = |milli| -refund_before_tax(total, line, (0, milli), whole, &net).tax_base();
+    let refund = refund_before_tax(total, line, (from, to), whole, &net);
+    let all = taxable(whole).minor().max(1);
+    with_tax_of(refund, total, &|amount| {
+        let up_to = |milli| amount.ratio(taxable(milli).minor(), all, Rounding::Down);
+        up_to(from) - up_to(to)
+    })
+}
+
+/// Computes a refund before tax. `net` maps a quantity in thousandths to its price after promotions. It must
+/// be monotonic, so that no refund is negative. The discount is the remainder of the price.
+fn refund_before_tax(
+    total: &LineTotal,
+    line: u32,
+    (from, to): (i64, i64),
+    whole: i64,
+    net: &dyn Fn(i64) -> Money,
+) -> LineTotal {
+    let share = |amount: Money, milli| amount.ratio(milli, whole, Rounding::Down);
+    let off = |milli| share(total.extended, milli) - net(milli);
+    let weights = total
+        .promotions
+        .iter()
+        .map(|origin| origin.amount.minor().max(0));
+    let weights: Vec<i64> = weights.collect();
+    let offs = apportion(off(from), &weights)
+        .into_iter()
+        .zip(apportion(off(to), &weights));
+    let promotions = total.promotions.iter().zip(offs);
+    let promotions = promotions.map(|(promotion, (before, after))| PromotionTotal {
+        amount: before - after,
+        ..promotion.clone()
+    });
+    LineTotal {
+        line,
+        extended: share(total.extended, from) - share(total.extended, to),
+        discount: off(from) - off(to),
+        deposit: share(total.deposit, from) - share(total.deposit, to),
+        promotions: promotions
+            .filter(|promotion| !promotion.amount.is_zero())
+            .collect(),
+        units: Vec::new(),
+        ..total.clone()
+    }
+}
+
+/// Adds the proportional share of tax to a partial refund.
+fn with_tax_of(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> Money) -> LineTotal {
+    let parts = total.tax_detail.parts.iter().map(|origin| TaxPartTotal {
+        taxable: part(origin.taxable),
+        amount: part(origin.amount),
+        ..origin.clone()
+    });
+    let parts: Vec<TaxPartTotal> = parts.collect();
+    let zero = Money::zero(total.tax.currency());
+    LineTotal {
+        // Each part is rounded separately, so the tax is their sum.
+        tax: match parts.first() {
+            Some(_) => parts.iter().fold(zero, |sum, p| sum + p.amount),
+            None => part(total.tax),
+        },
+        tax_detail: TaxDetail {
+            parts,
+            ebt_paid: total.tax_detail.ebt_paid.map(part),
+            ..total.tax_detail.clone()
+        },
+        ..refund
+    }
+}

@@ -1,0 +1,271 @@
+//! Returns without a receipt. They require an identified person, use the current price, and are subject to
+//! the limits in the store's settings.
+//!
+//! The ledger totals these refunds per business day and per customer or identity document. An offline lane
+//! cannot issue them without taking a risk ([`crate::Reservations`]), because other lanes may be using up the
+//! daily limit. If two lanes exceed the limit at the same time, the ledger reports it.
+
+use catalog::{Permission, UnreceiptedReturns};
+use model::{
+    BusinessDay, Cart, CartEvent, Event, LINES_MAX, Line, Reason, Refusal, Register, ReturnOrigin,
+    Returner, UnreceiptedReturn, refund_by_returner, truncate_text,
+};
+use money::Money;
+
+use crate::cart::items;
+use crate::cart::open::{refuse_if_paying, with_cart};
+use crate::cart::scan::{ScanDetails, find_item, line_for};
+use crate::context::Decision;
+use crate::office::drawer;
+use crate::pricing::price_check::scratch_cart;
+use crate::returns::receipted::uniform_refund;
+use crate::session::employees::{Operator, require_reason};
+use crate::{Context, price};
+
+/// The maximum length of an identity document's description, in characters.
+const DOCUMENT_CHARS_MAX: usize = 60;
+
+/// The arguments of a command to return an item without a receipt.
+pub(crate) struct UnreceiptedReturnArgs<'a> {
+    pub code: &'a str,
+    pub details: ScanDetails<'a>,
+    pub document: Option<&'a str>,
+    pub reason: &'a str,
+    pub restock: bool,
+}
+
+pub(crate) fn add_return(
+    register: &Register,
+    operator: &Operator<'_>,
+    args: &UnreceiptedReturnArgs<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::ReturnUnreceipted, ctx)?;
+    let cart = register.cart.as_ref();
+    if let Some(refusal) = cart.and_then(refuse_if_paying) {
+        return Err(refusal);
+    }
+    let lines = cart.map_or(0, |cart| cart.lines.len());
+    if lines >= LINES_MAX {
+        return Err(Refusal::CartFull { lines });
+    }
+    let unreceipted = UnreceiptedReturn {
+        from: returner(args.document, cart)?,
+        by: operator.id(),
+    };
+    let reason = require_reason(args.reason)?;
+    let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
+    let mut line = current_line(register, args, number, ctx)?;
+    crate::returns::receipted::check_serial_not_returned(&line, cart, ctx)?;
+    let sold = price(
+        &scratch_cart(register, vec![line.clone()], ctx),
+        ctx.book,
+        ctx.now,
+        ctx.reference.settings().currency,
+    );
+    let whole = line.quantity.milli();
+    line.detail.returned = Some(Box::new(ReturnOrigin {
+        receipt: String::new(),
+        line: 0,
+        before_milli: 0,
+        cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
+        reason,
+        restock: args.restock,
+        gift: false,
+        unreceipted: Some(Box::new(unreceipted)),
+    }));
+    let day = match cart {
+        Some(cart) => cart.day.clone(),
+        None => drawer::day(register, ctx),
+    };
+    check_limits(cart, &line, &day, ctx)?;
+    with_cart(register, ctx, |cart| {
+        Event::Cart(CartEvent::LineAdded { cart, line })
+    })
+}
+
+/// Builds the line as it would be sold now, except that recalled and expired items are accepted.
+fn current_line(
+    register: &Register,
+    args: &UnreceiptedReturnArgs<'_>,
+    number: u32,
+    ctx: &Context<'_>,
+) -> Result<Line, Refusal> {
+    let code = args.code.trim();
+    let mut found = find_item(code, ctx)?;
+    if found.item.selling.not_returnable || found.item.selling.gift_card {
+        return Err(Refusal::NotReturnable {
+            description: found.item.description,
+        });
+    }
+    let cart = register.cart.as_ref();
+    items::apply_details(&mut found, code, &args.details, cart, ctx)?;
+    line_for(found, code, number, args.details.quantity, cart, ctx)
+}
+
+/// Identifies the returner by their document or, if there is none, as the sale's customer.
+fn returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
+    let Some(text) = document else {
+        let customer = cart.and_then(|cart| cart.customer.as_ref());
+        let (customer, _, _) = customer.ok_or(Refusal::NotIdentified)?;
+        return Ok(Returner::Customer {
+            customer: customer.clone(),
+        });
+    };
+    let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
+    if !text.chars().any(char::is_alphanumeric) {
+        return Err(Refusal::NotIdentified);
+    }
+    if text.chars().count() > DOCUMENT_CHARS_MAX {
+        return Err(Refusal::note(Reason::DocumentTooLong(DOCUMENT_CHARS_MAX)));
+    }
+    if catalog::code_contains_card_data(&text) {
+        return Err(Refusal::note(Reason::CardNumber));
+    }
+    Ok(Returner::Document {
+        note: truncate_text(&text),
+    })
+}
+
+/// Returns a sale's total refunds without a receipt, in minor units.
+fn cart_total(cart: &Cart) -> i64 {
+    let sums = cart.live_lines().filter_map(refund_by_returner);
+    sums.fold(0, |sum, (_, minor)| sum.saturating_add(minor))
+}
+
+/// Checks that adding `line` stays within the per-return and per-day limits.
+fn check_limits(
+    cart: Option<&Cart>,
+    line: &Line,
+    day: &BusinessDay,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let settings = ctx.reference.settings();
+    let limits = &settings.unreceipted_returns;
+    let (key, requested) =
+        refund_by_returner(line).expect("the line is a return without a receipt");
+    let before = cart.map_or(0, cart_total);
+    let lines = cart.into_iter().flat_map(Cart::live_lines);
+    let here = lines
+        .filter_map(refund_by_returner)
+        .filter(|(of, _)| *of == key);
+    let here = here.fold(0, |sum: i64, (_, minor)| sum.saturating_add(minor));
+    let today = ctx
+        .queries
+        .unreceipted_minor(day, &key)
+        .saturating_add(here);
+    let left = remaining_limit(limits, settings.currency, before, today);
+    if requested > left {
+        return Err(Refusal::ReturnLimit {
+            left: Money::from_minor(left, settings.currency),
+        });
+    }
+    Ok(())
+}
+
+fn remaining_limit(
+    limits: &UnreceiptedReturns,
+    currency: money::Currency,
+    before: i64,
+    today: i64,
+) -> i64 {
+    let of_return = limits.return_max(currency).saturating_sub(before);
+    let of_day = limits.day_max(currency).saturating_sub(today);
+    of_return.min(of_day).max(0)
+}
+
+/// Rechecks the daily limit, which other lanes may have used up in the meantime.
+pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let settings = ctx.reference.settings();
+    let mut sums: Vec<(String, i64)> = Vec::new();
+    for (key, minor) in cart.live_lines().filter_map(refund_by_returner) {
+        match sums.iter_mut().find(|(of, _)| *of == key) {
+            Some((_, sum)) => *sum = sum.saturating_add(minor),
+            None => sums.push((key, minor)),
+        }
+    }
+    for (key, minor) in sums {
+        let today = ctx.queries.unreceipted_minor(&cart.day, &key);
+        let left = settings.unreceipted_returns.day_max(settings.currency) - today;
+        if minor > left {
+            return Err(Refusal::ReturnLimit {
+                left: Money::from_minor(left.max(0), settings.currency),
+            });
+        }
+    }
+    Ok(())
+}
+
+/// Returns the part of the amount owed that is for returns without a receipt, in minor units. Purchases in
+/// the same sale are offset against other refunds first.
+pub(crate) fn owed_minor(cart: &Cart, owed: Money) -> i64 {
+    cart_total(cart).min(owed.minor()).max(0)
+}
+
+/// Returns the part of the amount owed that is for bottle returns, in minor units. It can be refunded to
+/// anyone with any tender.
+pub(crate) fn owed_for_bottles_minor(cart: &Cart, owed: Money) -> i64 {
+    let is_bottle_return = |line: &Line| {
+        let from = line.unreceipted().map(|unreceipted| &unreceipted.from);
+        from == Some(&Returner::BottleReturn)
+    };
+    owed_for(
+        cart,
+        is_bottle_return,
+        owed.minor() - owed_minor(cart, owed),
+    )
+}
+
+/// Returns the part of the amount owed that is for returns with a gift receipt, in minor units.
+pub(crate) fn owed_for_gifts_minor(cart: &Cart, owed: Money) -> i64 {
+    let is_gift = |line: &Line| line.detail.returned.as_ref().is_some_and(|of| of.gift);
+    let others = owed_minor(cart, owed) + owed_for_bottles_minor(cart, owed);
+    owed_for(cart, is_gift, owed.minor() - others)
+}
+
+/// Returns the total refund of the matching lines, capped at `owed_minor`.
+fn owed_for(cart: &Cart, which: impl Fn(&Line) -> bool, owed_minor: i64) -> i64 {
+    let lines = cart.live_lines().filter(|line| which(line));
+    let sum = lines.fold(0_i64, |sum, line| sum.saturating_add(line.refund_minor()));
+    sum.min(owed_minor).max(0)
+}
+
+/// Checks that a tender may refund `amount`, which is positive, in a sale that owes the customer `owed` in
+/// total. Returns with a receipt and purchases do not count toward the limits.
+pub(crate) fn check_refund_tender(
+    cart: &Cart,
+    tender: &str,
+    amount: Money,
+    owed: Money,
+    limits: &UnreceiptedReturns,
+) -> Result<(), Refusal> {
+    let bound = owed_minor(cart, owed);
+    if bound <= 0 {
+        return Ok(());
+    }
+    let free = owed.minor().saturating_sub(bound);
+    let refunded = |counts: &dyn Fn(&str) -> bool| -> i64 {
+        let tenders = cart.tenders.iter().filter(|t| counts(t.kind()));
+        tenders.fold(0, |sum: i64, t| sum.saturating_sub(t.amount().minor()))
+    };
+    let allowed = limits.tenders.contains(tender);
+    let max = match (allowed, tender) {
+        (true, "cash") => {
+            let of_cash = free.saturating_add(limits.cash_max(amount.currency()));
+            of_cash.saturating_sub(refunded(&|kind| kind == "cash"))
+        }
+        (true, _) => return Ok(()),
+        (false, _) => {
+            let other = |kind: &str| kind != "rounding" && !limits.tenders.contains(kind);
+            free.saturating_sub(refunded(&other))
+        }
+    };
+    if amount.minor() <= max {
+        Ok(())
+    } else {
+        Err(Refusal::RefundLimit {
+            tender: tender.to_owned(),
+            left: Money::from_minor(max.max(0), amount.currency()),
+        })
+    }
+}

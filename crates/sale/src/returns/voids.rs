@@ -1,0 +1,429 @@
+//! Post-voids: undoing a whole receipt shortly after it was completed by mistake.
+//!
+//! A void is a separate receipt, structured like a return. Each of its lines returns one original line at
+//! exactly its original cost, which also restores stock, points and limits and prevents further returns. Its
+//! tenders are the original ones, negated. Unlike a return, a void also undoes account payments and gift card
+//! loads, as long as the money has not been spent.
+//!
+//! Cards are refunded first, one at a time. The terminal that made a charge reverses it. If a different
+//! terminal is used or the reversal is declined, the card gets a refund instead. The sale stays open until
+//! the last card is refunded, and like any return it can be suspended or refunded with another method.
+
+use std::collections::BTreeMap;
+
+use catalog::Permission;
+use model::{
+    BusinessDay, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart, CartEvent, CartId,
+    CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
+    Reason, Receipt, Refusal, Register, ReturnOrigin, Returner, SaleEvent, SoldReceipt, Tender,
+    gift_card_of, truncate_text,
+};
+use money::Money;
+
+use crate::cart::open::open_cart;
+use crate::context::Decision;
+use crate::office::{customers, drawer};
+use crate::payment::tender::apply_accepted_tenders;
+use crate::payment::{card, gift_cards, points};
+use crate::returns::lookup;
+use crate::returns::receipted::{build_return_line, uniform_refund};
+use crate::session::employees::{Operator, require_reason};
+use crate::{Context, evolve, price};
+
+/// Describes the void of a receipt: the codes that it releases and the printed coupons that it revokes.
+pub(crate) fn post_void(receipt: &Receipt, reason: OverrideReason, ctx: &Context<'_>) -> PostVoid {
+    let coupons = receipt.detail.coupons_printed.iter();
+    let coupons = coupons.map(PrintedCoupon::to_presented);
+    // A coupon that was already redeemed is not revoked.
+    let is_unused = |coupon: &PresentedCoupon| {
+        let single = coupon.single_use_id();
+        single.is_some_and(|single| ctx.queries.coupon_used(&single).is_none())
+    };
+    PostVoid {
+        receipt: receipt.id.clone(),
+        reason,
+        released: receipt.single_use_ids().collect(),
+        coupons: coupons.filter(is_unused).collect(),
+        duplicate_of: None,
+    }
+}
+
+/// Returns the event that abandons the void. Only valid before anything has been refunded.
+pub(crate) fn abandon(void: &PostVoid, cart: CartId, ctx: &Context<'_>) -> Event {
+    Event::Sale(SaleEvent::CartVoided {
+        cart,
+        reason: void.reason.reason.clone(),
+        at: ctx.now,
+    })
+}
+
+/// Voids a receipt, or starts voiding it if it has card payments.
+pub(crate) fn void(
+    register: &Register,
+    operator: &Operator<'_>,
+    receipt: &str,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    // Check whether any items were returned in another store.
+    ctx.needs_receipt(receipt);
+    operator.require(Permission::VoidReceipt, ctx)?;
+    let reason = OverrideReason {
+        by: operator.id(),
+        reason: require_reason(reason)?,
+    };
+    let (_, sold) = lookup::find(receipt, ctx)?;
+    check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
+    let receipt = &sold.receipt;
+    operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
+    let settings = ctx.reference.settings();
+    if moves_cash(receipt) {
+        drawer::check_assigned(register, operator, &settings)?;
+    }
+    let (mut events, after) = open_void(register, receipt, post_void(receipt, reason, ctx), ctx)?;
+    // Another store may be processing a return of these items right now.
+    let sold_lines = || {
+        receipt
+            .lines
+            .iter()
+            .filter(|line| line.detail.returned.is_none())
+    };
+    ctx.needs_return(register, &receipt.id, sold_lines().map(|line| line.number));
+    ctx.needs_points_of(receipt);
+    let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?.id;
+    let is_reserved_elsewhere = |line: &Line| {
+        ctx.queries
+            .reserved_return_milli(cart, &receipt.id, line.number)
+            .is_some_and(|kept| kept < line.quantity.milli())
+    };
+    if sold_lines().any(is_reserved_elsewhere) {
+        let (receipt, cause) = (sold.name(), Box::new(Reason::PartlyReturned));
+        return Err(Refusal::NotVoidable {
+            receipt,
+            why: cause,
+        });
+    }
+    events.extend(next_step(&after, operator, ctx)?);
+    Ok(events)
+}
+
+/// Returns a void's events up to the start of payment, and the resulting register.
+pub(crate) fn open_void(
+    register: &Register,
+    receipt: &Receipt,
+    voids: PostVoid,
+    ctx: &Context<'_>,
+) -> Result<(Vec<Event>, Register), Refusal> {
+    let cart = CartId {
+        lane: ctx.lane,
+        number: register.carts + 1,
+    };
+    let reason = voids.reason.reason.clone();
+    let mut events = vec![open_cart(register, None, Some(Box::new(voids)), ctx)];
+    // Ignore a customer who has since been erased, because they have no balance to protect.
+    let customer = receipt.customer.as_ref();
+    events.extend(customer.and_then(|id| customers::set(id, cart, ctx).ok()));
+    let lines = receipt.lines.iter().zip(&receipt.totals.lines);
+    events.extend(lines.map(|(line, total)| {
+        Event::Cart(CartEvent::LineAdded {
+            cart,
+            line: reversal_line(&receipt.id, line, total, &reason),
+        })
+    }));
+    let mut after = register.clone();
+    events.iter().for_each(|event| evolve(&mut after, event));
+    let open = after.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let began = Event::Cart(CartEvent::TenderStarted {
+        cart,
+        at: ctx.now,
+        due: price(open, ctx.book, ctx.now, receipt.change.currency()).total,
+        as_of: None,
+    });
+    evolve(&mut after, &began);
+    events.push(began);
+    Ok((events, after))
+}
+
+/// Refuses a receipt that cannot be voided on this business day.
+pub(crate) fn check_voidable(
+    day: &BusinessDay,
+    sold: &SoldReceipt,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let receipt = &sold.receipt;
+    if let Some(by) = &receipt.detail.voided_by {
+        return Err(Refusal::ReceiptVoided {
+            receipt: receipt.id.clone(),
+            by: by.clone(),
+        });
+    }
+    match reason_not_voidable(day, sold, ctx) {
+        None => Ok(()),
+        Some(reason) => Err(Refusal::NotVoidable {
+            receipt: sold.name(),
+            why: Box::new(reason),
+        }),
+    }
+}
+
+fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
+    let receipt = &sold.receipt;
+    let is_return = |line: &Line| line.detail.returned.is_some() && !is_bottle_return(line);
+
+    if sold.is_from_other_store {
+        Some(Reason::FromOtherStore)
+    } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(is_return) {
+        Some(Reason::ContainsReturns)
+    } else if receipt.day != *day {
+        Some(Reason::DifferentDay(receipt.day.0.clone()))
+    } else if sold.returned_milli.values().any(|milli| *milli > 0)
+        || receipt
+            .lines
+            .iter()
+            .any(|line| crate::returns::receipted::is_serial_returned(line, Some(&receipt.id), ctx))
+    {
+        Some(Reason::PartlyReturned)
+    } else if receipt.tenders.iter().any(Tender::is_charged_later) {
+        Some(Reason::ChargedLater)
+    } else {
+        already_spent(receipt, ctx)
+    }
+}
+
+fn is_bottle_return(line: &Line) -> bool {
+    let from = line.unreceipted().map(|of| &of.from);
+    from == Some(&Returner::BottleReturn)
+}
+
+/// Returns a reason if money that the receipt added to a gift card or store credit has been spent.
+fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
+    let mut added: BTreeMap<String, i64> = BTreeMap::new();
+    for (key, minor) in receipt.credit_changes() {
+        let sum = added.entry(key).or_default();
+        *sum = sum.saturating_add(minor);
+    }
+    let mut loaded = added.into_iter().filter(|(_, minor)| *minor > 0);
+    loaded.find_map(|(key, minor)| {
+        let number = gift_card_of(&key).unwrap_or(&key).to_owned();
+        let held = ctx.queries.credit_minor(&key).unwrap_or(0);
+        let left = Money::from_minor(held.max(0), receipt.change.currency());
+        (held < minor).then_some(Reason::AlreadySpent { number, left })
+    })
+}
+
+/// Builds the line that reverses `line`.
+fn reversal_line(receipt: &str, line: &Line, total: &LineTotal, reason: &str) -> Line {
+    let whole = line.quantity.milli();
+    let cost = uniform_refund(total, line.number, (0, whole), whole);
+    let of = match &line.detail.returned {
+        // Voiding a bottle return charges the deposit again.
+        Some(empties) => ReturnOrigin {
+            cost,
+            ..empties.as_ref().clone()
+        },
+        None => ReturnOrigin {
+            receipt: receipt.to_owned(),
+            line: line.number,
+            before_milli: 0,
+            cost,
+            reason: truncate_text(reason),
+            restock: true,
+            gift: false,
+            unreceipted: None,
+        },
+    };
+    build_return_line(line, line.number, line.quantity, of)
+}
+
+/// Whether this is a void in which only cards have been refunded so far, so that it can continue
+/// automatically.
+pub(crate) fn can_continue(cart: &Cart) -> bool {
+    let is_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
+    cart.voids.is_some()
+        && matches!(cart.phase, CartPhase::Paying { .. })
+        && cart.tenders.iter().all(is_card)
+}
+
+/// Performs the next step of a void: refunds the next card or, once all cards are done, all remaining
+/// tenders.
+pub(crate) fn next_step(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
+    let sold = ctx.queries.receipt(&voids.receipt);
+    let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
+        receipt: voids.receipt.clone(),
+    })?;
+    // Recheck, because the void may have been open or suspended for a while.
+    if cart.tenders.is_empty() {
+        check_voidable(&drawer::day(register, ctx), &sold, ctx)?;
+    }
+    let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
+        let tenders = reversed_tenders(&sold.receipt, cart, ctx)?;
+        return apply_accepted_tenders(register, operator, tenders, ctx);
+    };
+    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
+    let operation = if terminal == card.terminal {
+        CardOperation::Reverse {
+            amount: card.approval.amount,
+            original: card.approval.transaction.clone(),
+            tender: None,
+            source: Some(of),
+        }
+    } else {
+        refund(of, amount, card, terminal)
+    };
+    let request = card::request(register, operator, cart.id, terminal, operation, ctx);
+    Ok(vec![Event::Card(CardEvent::CardRequested { request })])
+}
+
+/// Returns the receipt's first card tender that has not been refunded yet, with its amount.
+fn next_card<'r>(
+    receipt: &'r Receipt,
+    cart: &Cart,
+) -> Option<(CardTenderRef, Money, &'r CardPayment)> {
+    let mut tenders = (1..).zip(&receipt.tenders);
+    tenders.find_map(|(tender, paid)| {
+        let Tender::Card { amount, card } = paid else {
+            return None;
+        };
+        let of = CardTenderRef {
+            receipt: receipt.id.clone(),
+            tender,
+        };
+        let is_refund = |tender: &Tender| {
+            matches!(tender, Tender::Card { card, .. } if card.refund_of.as_ref() == Some(&of))
+        };
+        (!cart.tenders.iter().any(is_refund)).then_some((of, *amount, card.as_ref()))
+    })
+}
+
+/// Builds a refund of a card's full charge, including the tip and any surcharge.
+fn refund(
+    source: CardTenderRef,
+    amount: Money,
+    card: &CardPayment,
+    terminal: &str,
+) -> CardOperation {
+    let is_here = terminal == card.terminal;
+    CardOperation::Refund {
+        amount,
+        tip: Some(card.approval.amount - amount).filter(|extra| extra.minor() > 0),
+        source,
+        original: card.approval.transaction.clone(),
+        charged_at: (!is_here).then(|| card.terminal.clone()),
+    }
+}
+
+/// Builds the refund to use when a terminal declines to reverse a charge.
+pub(crate) fn fallback_refund(
+    of: &CardTenderRef,
+    terminal: &str,
+    ctx: &Context<'_>,
+) -> Option<CardOperation> {
+    let (amount, card) = find_card_tender(of, ctx)?;
+    Some(refund(of.clone(), amount, &card, terminal))
+}
+
+/// Looks up a card tender and returns its amount and payment details.
+pub(crate) fn find_card_tender(
+    of: &CardTenderRef,
+    ctx: &Context<'_>,
+) -> Option<(Money, CardPayment)> {
+    let sold = ctx.queries.receipt(&of.receipt)?;
+    let place = usize::try_from(of.tender).ok()?.checked_sub(1)?;
+    match sold.receipt.tenders.into_iter().nth(place)? {
+        Tender::Card { amount, card } => Some((amount, *card)),
+        _ => None,
+    }
+}
+
+fn moves_cash(receipt: &Receipt) -> bool {
+    let in_drawer = |tender: &Tender| {
+        matches!(
+            tender,
+            Tender::Cash { .. }
+                | Tender::ForeignCash { .. }
+                | Tender::Voucher { .. }
+                | Tender::Check { .. }
+        )
+    };
+    receipt.tenders.iter().any(in_drawer)
+}
+
+/// Returns a receipt's non-card tenders, negated. Change is netted against cash.
+pub(crate) fn reversed_tenders(
+    receipt: &Receipt,
+    cart: &Cart,
+    ctx: &Context<'_>,
+) -> Result<Vec<Tender>, Refusal> {
+    let (mut after, mut cash) = (cart.clone(), receipt.change);
+    for tender in receipt.tenders.iter().cloned() {
+        let back = match tender {
+            Tender::Card { .. } => continue,
+            Tender::Cash { amount } => {
+                cash -= amount;
+                continue;
+            }
+            Tender::Rounding { amount } => Tender::Rounding { amount: -amount },
+            Tender::ForeignCash {
+                given,
+                rate,
+                amount,
+            } => Tender::ForeignCash {
+                given: -given,
+                rate,
+                amount: -amount,
+            },
+            Tender::Voucher {
+                number,
+                face,
+                amount,
+            } => Tender::Voucher {
+                number,
+                face: -face,
+                amount: -amount,
+            },
+            Tender::Ebt { amount, .. } => Tender::Ebt {
+                amount: -amount,
+                lines: Vec::new(),
+            },
+            Tender::Check { number, amount } => Tender::Check {
+                number,
+                amount: -amount,
+            },
+            Tender::StoreCredit { number, amount } => Tender::StoreCredit {
+                number,
+                amount: -amount,
+            },
+            Tender::Account { customer, amount } => Tender::Account {
+                customer,
+                amount: -amount,
+            },
+            Tender::GiftCard { number, amount, .. } => {
+                gift_cards::refund(&after, &number, -amount, ctx)?
+            }
+            Tender::Points {
+                customer,
+                points,
+                amount,
+                ..
+            } => Tender::Points {
+                balance: points::balance(&after, &customer, ctx).saturating_add(points),
+                customer,
+                points: -points,
+                amount: -amount,
+            },
+        };
+        after.tenders.push(back);
+    }
+    let mut tenders = after.tenders.split_off(cart.tenders.len());
+    tenders.extend((!cash.is_zero()).then_some(Tender::Cash { amount: cash }));
+    Ok(tenders)
+}

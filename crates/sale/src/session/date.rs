@@ -1,0 +1,71 @@
+//! Confirmation of an uncertain date. While a lane's clock may be wrong, it refuses to start anything tied to
+//! a business day until someone confirms the date. An open sale already has its day and can be finished.
+
+use catalog::Permission;
+use jiff::civil::DateTime;
+use jiff::tz::Offset;
+use model::{BusinessDay, DrawerEvent, Event, LocalTime, Refusal, SaleEvent, SessionEvent};
+
+use crate::Context;
+use crate::context::Decision;
+use crate::session::employees::Operator;
+
+/// How far the time a cashier enters may lag the lane's clock.
+const BEHIND_MS_MAX: u64 = 15 * 60_000;
+/// A date further ahead than this is more likely a typo than a long closure.
+const AHEAD_MS_MAX: u64 = 300 * 86_400_000;
+
+pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> {
+    let is_dated = |event: &Event| {
+        matches!(
+            event,
+            Event::Sale(SaleEvent::CartOpened { .. })
+                | Event::Sale(SaleEvent::Resumed { .. })
+                | Event::Drawer(DrawerEvent::DayOpened { .. })
+                | Event::Drawer(DrawerEvent::StoreClosed { .. })
+                | Event::Drawer(DrawerEvent::DrawerOpened { .. })
+                | Event::Drawer(DrawerEvent::CashMoved { .. })
+        )
+    };
+    if events.iter().any(is_dated) && ctx.queries.is_date_uncertain() {
+        return Err(Refusal::DateUncertain {
+            day: ctx.now.business_day(),
+            time: ctx.now.hour_minute(),
+        });
+    }
+    Ok(())
+}
+
+/// Confirms the date. Any cashier may enter a plausible date while the lane is uncertain. Anything else
+/// requires permission to set the clock.
+pub(crate) fn confirm(
+    operator: &Operator<'_>,
+    day: &BusinessDay,
+    time: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    let at = parse(day, time, ctx.now.offset_minutes).ok_or(Refusal::BadDate)?;
+    let now_ms = ctx.now.unix_ms;
+    let likely = now_ms.saturating_sub(BEHIND_MS_MAX)..now_ms.saturating_add(AHEAD_MS_MAX);
+    if !ctx.queries.is_date_uncertain() || !likely.contains(&at.unix_ms) {
+        operator.require(Permission::SetClock, ctx)?;
+    }
+    Ok(vec![Event::Session(SessionEvent::DateConfirmed {
+        was: ctx.now,
+        by: operator.id(),
+        at,
+    })])
+}
+
+fn parse(day: &BusinessDay, time: &str, offset_minutes: i32) -> Option<LocalTime> {
+    let civil = DateTime::strptime("%Y-%m-%d %H:%M", format!("{day} {}", time.trim())).ok()?;
+    let moment = Offset::from_seconds(offset_minutes * 60)
+        .ok()?
+        .to_timestamp(civil)
+        .ok()?;
+    let unix_ms = u64::try_from(moment.as_millisecond()).ok()?;
+    (unix_ms >= LocalTime::EARLIEST_MS).then_some(LocalTime {
+        unix_ms,
+        offset_minutes,
+    })
+}

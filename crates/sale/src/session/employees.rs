@@ -1,0 +1,219 @@
+//! Authorization: roles, approvals, reasons.
+
+use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
+use model::{
+    Approver, Cashier, Command, Event, Pin, Refusal, Register, SessionCommand, SessionEvent,
+    placeholder, truncate_text,
+};
+use money::Money;
+
+use crate::Context;
+use crate::context::Decision;
+use crate::decide::decide_as;
+use crate::session::training;
+
+/// The employees responsible for a command: the cashier and the approver, if any.
+pub(crate) struct Operator<'a> {
+    pub cashier: &'a Cashier,
+    pub approver: Option<Approver>,
+}
+
+impl Operator<'_> {
+    pub fn role(&self) -> Role {
+        let approver = self.approver.as_ref().map(|approver| approver.role);
+        approver.map_or(self.cashier.role, |role| role.max(self.cashier.role))
+    }
+
+    /// Returns the id of the approver if there is one, and of the cashier otherwise.
+    pub fn id(&self) -> EmployeeId {
+        match &self.approver {
+            Some(approver) => approver.employee.clone(),
+            None => self.cashier.employee.clone(),
+        }
+    }
+
+    /// Refuses an action that neither the cashier nor the approver is permitted to perform.
+    pub fn require(&self, action: Permission, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let needs = ctx.reference.settings().role_for(action);
+        if self.role() >= needs {
+            Ok(())
+        } else {
+            Err(Refusal::NotAllowed { needs })
+        }
+    }
+}
+
+impl Operator<'_> {
+    /// Refuses an amount above the limit of the responsible person's role.
+    pub fn check_limit(
+        &self,
+        amount: Money,
+        limit: impl FnOnce(&RoleLimits) -> Option<u32>,
+        ctx: &Context<'_>,
+    ) -> Result<(), Refusal> {
+        let settings = ctx.reference.settings();
+        let limit = settings.role_limits.get(&self.role()).and_then(limit);
+        match limit.map(i64::from) {
+            Some(most) if amount.minor() > most => Err(Refusal::RoleLimit {
+                most: Money::from_minor(most, amount.currency()),
+            }),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Returns the signed-in cashier. A cashier who has left the store or lost their role may only finish an open
+/// sale or training session.
+pub(crate) fn active_cashier<'a>(register: &'a Register, ctx: &Context<'_>) -> Option<&'a Cashier> {
+    let cashier = register.cashier.as_ref()?;
+    let is_busy = register.cart.is_some() || register.training.is_some();
+    let has_left = || {
+        let known = ctx.reference.employee(&cashier.employee);
+        known.is_some_and(|known| known.left || known.role < cashier.role)
+    };
+    (is_busy || !has_left()).then_some(cashier)
+}
+
+/// An approval for one command.
+pub(crate) struct CommandApproval {
+    pub approver: Approver,
+    /// The lane where the approval was given, if it was remote.
+    pub lane: Option<u32>,
+    pub reason: String,
+}
+
+/// Decides a command that someone approves on this lane.
+pub(crate) fn decide_with_approval(
+    register: &Register,
+    cashier: &Cashier,
+    (employee, pin): (&EmployeeId, &Pin),
+    (command, reason): (&Command, &str),
+    ctx: &Context<'_>,
+) -> Decision {
+    let approver = authenticate(register, employee, pin, ctx)?;
+    let granted = CommandApproval {
+        approver,
+        lane: None,
+        reason: approval_reason(command, reason)?,
+    };
+    execute_approved(register, cashier, granted, command, ctx)
+}
+
+/// Verifies an employee's PIN and checks that they have at least the given role.
+pub fn verify_role(
+    register: &Register,
+    employee: &EmployeeId,
+    pin: &Pin,
+    min_role: Role,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    if authenticate(register, employee, pin, ctx)?.role >= min_role {
+        Ok(())
+    } else {
+        Err(Refusal::NotAllowed { needs: min_role })
+    }
+}
+
+/// Authenticates an employee by number and PIN, or by badge. All commands authenticate through this function.
+pub(crate) fn authenticate(
+    register: &Register,
+    employee: &EmployeeId,
+    pin: &Pin,
+    ctx: &Context<'_>,
+) -> Result<Approver, Refusal> {
+    let found = if pin.is_badge() {
+        // A badge cannot be guessed, so it works even while its holder's PIN is rate-limited.
+        let holder = ctx.reference.badge_holder(&pin.0);
+        holder.filter(|holder| employee.0.is_empty() || holder.id == *employee)
+    } else {
+        let seconds = register
+            .wrong_pins
+            .wait_s(&attempt_counter_id(employee, ctx), ctx.now);
+        if seconds > 0 {
+            return Err(Refusal::TooManyWrongPins { seconds });
+        }
+        let known = ctx.reference.employee(employee);
+        // Check the PIN even for an unknown employee, so that timing does not reveal which numbers exist.
+        let matches = (ctx.pin_matches)(known.as_ref().unwrap_or(&dummy_employee()), pin);
+        known.filter(|_| matches)
+    };
+    let found = found.filter(|found| !found.left).ok_or(Refusal::WrongPin)?;
+    Ok(Approver {
+        employee: found.id,
+        name: found.name,
+        role: found.role,
+    })
+}
+
+fn dummy_employee() -> Employee {
+    Employee {
+        id: "".into(),
+        name: String::new(),
+        role: Role::Cashier,
+        pin_hash: String::new(),
+        left: true,
+    }
+}
+
+/// Returns the id under which wrong PINs are journaled. An unknown employee number could be a PIN or a swiped
+/// card, so it is replaced with a placeholder.
+pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> EmployeeId {
+    match ctx.reference.employee(employee) {
+        Some(known) => known.id,
+        None => placeholder((ctx.keyed_hash)(&format!("employee {employee}"))),
+    }
+}
+
+/// Decides an approved command and prepends an event that records the approval.
+pub(crate) fn execute_approved(
+    register: &Register,
+    cashier: &Cashier,
+    granted: CommandApproval,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Decision {
+    let approval = Event::Session(SessionEvent::Approved {
+        by: granted.approver.employee.clone(),
+        name: granted.approver.name.clone(),
+        role: granted.approver.role,
+        requested_by: cashier.employee.clone(),
+        command: command.name().to_owned(),
+        at: ctx.now,
+        reason: granted.reason,
+        lane: granted.lane,
+    });
+    let mut events = if training::applies_to(register, command) {
+        vec![training::wrap(approval)]
+    } else {
+        vec![approval]
+    };
+    let operator = Operator {
+        cashier,
+        approver: Some(granted.approver),
+    };
+    events.extend(decide_as(register, &operator, command, ctx)?);
+    Ok(events)
+}
+
+/// Returns the reason for an approval: the command's own reason if it has one, and `reason` otherwise.
+pub(crate) fn approval_reason(command: &Command, reason: &str) -> Result<String, Refusal> {
+    if matches!(
+        command,
+        Command::Session(SessionCommand::Approved { .. })
+            | Command::Session(SessionCommand::SignIn { .. })
+    ) {
+        return Err(Refusal::NotApprovable);
+    }
+    match command.reason().map(str::trim) {
+        Some(own) if !own.is_empty() => Ok(truncate_text(own)),
+        _ => require_reason(reason),
+    }
+}
+
+/// Trims and truncates a reason, and refuses an empty one.
+pub(crate) fn require_reason(reason: &str) -> Result<String, Refusal> {
+    match reason.trim() {
+        "" => Err(Refusal::ReasonNeeded),
+        reason => Ok(truncate_text(reason)),
+    }
+}

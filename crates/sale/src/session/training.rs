@@ -1,0 +1,97 @@
+//! Training mode, implemented as a nested register that uses the same reference data.
+//!
+//! Commands are decided and applied as usual, but on a register that starts empty and is discarded when
+//! training ends. Its events are journaled inside [`model::TrainingEvent::Training`], so they do not affect rules, totals,
+//! sequence numbers or stock, and a lane that crashes is still in training mode after it restarts. Signing in
+//! or out, suspending sales and using the card terminal are refused, because they have effects outside the
+//! register.
+
+use catalog::Permission;
+use model::{
+    CartCommand, Command, Event, ItemCommand, PaymentMethod, Refusal, Register, SessionCommand,
+    TenderCommand, Training, TrainingEvent, is_ticket,
+};
+
+use crate::context::Decision;
+use crate::decide::decide_on_register;
+use crate::session::employees::Operator;
+use crate::{Context, Reservations};
+
+pub(crate) fn begin(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
+    operator.require(Permission::Training, ctx)?;
+    if register.training.is_some() {
+        return Err(Refusal::InTraining);
+    }
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    Ok(vec![Event::Training(TrainingEvent::TrainingStarted {
+        by: operator.id(),
+        at: ctx.now,
+    })])
+}
+
+pub(crate) fn end(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
+    operator.require(Permission::Training, ctx)?;
+    match register.training {
+        Some(_) => Ok(vec![Event::Training(TrainingEvent::TrainingEnded {
+            by: operator.id(),
+            at: ctx.now,
+        })]),
+        None => Err(Refusal::NotInTraining),
+    }
+}
+
+/// Decides a command on the training register.
+pub(crate) fn decide(
+    training: &Training,
+    operator: &Operator<'_>,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Decision {
+    if has_external_effects(command) {
+        return Err(Refusal::InTraining);
+    }
+    let ctx = Context {
+        terminal: None,
+        in_training: true,
+        reservations: Reservations::UNCONTENDED,
+        ..*ctx
+    };
+    let events = decide_on_register(&training.register, operator, command, &ctx)?;
+    Ok(events.into_iter().map(wrap).collect())
+}
+
+/// Wraps an event in [`model::TrainingEvent::Training`].
+pub(crate) fn wrap(event: Event) -> Event {
+    Event::Training(TrainingEvent::Training {
+        event: Box::new(event),
+    })
+}
+
+/// Whether a command applies to the training register.
+pub(crate) fn applies_to(register: &Register, command: &Command) -> bool {
+    let changes_mode = matches!(
+        command,
+        Command::Session(SessionCommand::BeginTraining)
+            | Command::Session(SessionCommand::EndTraining)
+    );
+    register.training.is_some() && !changes_mode
+}
+
+fn has_external_effects(command: &Command) -> bool {
+    match command {
+        Command::Session(SessionCommand::SignOut)
+        | Command::Cart(CartCommand::Suspend)
+        | Command::Cart(CartCommand::SaveDocument { .. })
+        | Command::Cart(CartCommand::Resume { .. })
+        | Command::Cart(CartCommand::TakeOver { .. })
+        | Command::Tender(TenderCommand::CancelCard)
+        | Command::Tender(TenderCommand::DeferCard { .. }) => true,
+        Command::Tender(TenderCommand::Tender { with, .. }) => {
+            matches!(with, PaymentMethod::Card { .. })
+        }
+        Command::Item(ItemCommand::Scan { code, .. }) => is_ticket(code.trim()),
+        _ => false,
+    }
+}

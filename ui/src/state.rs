@@ -1,0 +1,541 @@
+//! The state of the checkout window. It depends on neither egui nor a clock: the lane supplies the sale, and
+//! the window supplies the elapsed time.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use api::{CustomerProfile, FirstRun, ItemMatch, LaneView, Mode, Query, RequestId};
+use catalog::Language;
+use devices::{PrintKind, ReceiptStyle, receipt_document, render_text};
+use model::{
+    ApprovalRequest, Cart, CartPhase, Command, ItemCommand, Line, LocalTime, PendingCardRequest,
+    Pin, Receipt,
+};
+use money::{Money, Unit};
+use serde::{Deserialize, Serialize};
+
+use crate::commands::{Action, ScreenState};
+use crate::entry::EntryText;
+use crate::form::Form;
+use crate::message::{Effect, Message};
+use crate::panel::{ListKind, Panel};
+use crate::texts::localize;
+
+/// The maximum number of jobs waiting for the lane. Further scans are refused with an error notice.
+pub const OUTBOX_MAX: usize = 500;
+
+/// The maximum number of refused scans that are kept on screen.
+pub const REFUSED_MAX: usize = 20;
+
+/// The maximum number of recent employees offered on the sign-in screen.
+pub const RECENT_EMPLOYEES_MAX: usize = 8;
+
+/// How long a command may go unanswered before the cashier is told, in milliseconds.
+pub const SLOW_MS: u64 = 400;
+
+/// The delay before retrying when the lane is unavailable, in milliseconds.
+pub const RETRY_MS: u64 = 1_000;
+
+/// How long touches are ignored after the controls under the finger have changed, in milliseconds.
+pub const TOUCH_DEBOUNCE_MS: u64 = 250;
+
+/// The most search results shown.
+pub const SEARCH_RESULTS_MAX: usize = 50;
+
+/// The severity of a notice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoticeKind {
+    /// Information only.
+    Info,
+    /// The action was refused.
+    Refused,
+    /// The lane failed to perform the action.
+    Failed,
+}
+
+/// A message for the cashier that needs no response. It is shown in the input line until something replaces
+/// it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Notice {
+    pub kind: NoticeKind,
+    pub message: String,
+    pub hint: String,
+    /// Inputs with a sequence number up to this one do not clear the notice, because the cashier had not seen
+    /// it yet.
+    pub input_seq: u64,
+}
+
+/// A scanned code that was not sold. It stays on screen until it is sold or dismissed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefusedScan {
+    pub code: String,
+    pub reason: String,
+    /// Whether the code is missing from the catalog.
+    pub is_unknown: bool,
+}
+
+/// A unit of work that waits in the outbox.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Job {
+    Send(Command),
+    Query(Query),
+    /// A key press whose meaning depends on earlier input, together with the text typed before it.
+    Press {
+        action: Action,
+        typed: String,
+    },
+    /// Restores a line that was just voided by selling it again.
+    Restore {
+        line: u32,
+    },
+    /// A touch on a cash button. An `amount` of `None` means the exact amount due.
+    Cash {
+        amount: Option<String>,
+    },
+}
+
+/// A job with the sequence number of the input that created it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct QueuedJob {
+    pub job: Job,
+    pub input_seq: u64,
+}
+
+/// The command that the lane is currently processing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InFlightCommand {
+    pub ticket: RequestId,
+    pub command: Command,
+    pub input_seq: u64,
+    /// When it was sent, in milliseconds since the window opened.
+    pub at_ms: u64,
+}
+
+/// The lane is not accepting commands because it is starting or shutting down.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LaneDown {
+    pub message: String,
+    /// When to retry the queued jobs, in milliseconds since the window opened.
+    pub retry_at_ms: u64,
+}
+
+/// A prompt that must be answered before the sale can continue. Later scans are queued until then.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ItemPrompt {
+    pub missing: MissingInput,
+    pub description: String,
+    /// The command to retry once the prompt is answered.
+    pub command: Command,
+    pub input_seq: u64,
+}
+
+/// The information that is still needed to sell an item.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MissingInput {
+    /// The customer must be at least `years` old, that is, born on or before `born`.
+    Age {
+        years: u8,
+        born: String,
+    },
+    /// The price per unit, kilogram or pound.
+    Price,
+    Weight(Unit),
+    Serial,
+    /// A gift card number.
+    GiftCard,
+    Lot,
+    /// The next kit component. `left` is the number of components still to be chosen.
+    KitComponent {
+        left: u32,
+        options: String,
+    },
+}
+
+/// A command that is waiting for approval.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PendingApproval {
+    pub command: Command,
+    pub reason: String,
+    /// The id of the approval request, or `None` until the lane has assigned one.
+    pub id: Option<String>,
+    /// Whether another command has been sent since. That withdraws the request, so it must be sent again.
+    pub needs_resend: bool,
+    /// Whether the command is being approved at this lane.
+    pub approved_locally: bool,
+}
+
+/// A color scheme.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ColorScheme {
+    #[default]
+    Light,
+    Dark,
+    Contrast,
+}
+
+/// The size of text and buttons.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum TextScale {
+    #[default]
+    Normal,
+    Large,
+    Largest,
+}
+
+/// The display preferences of this screen. They are local and never shared with other lanes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Appearance {
+    pub scheme: ColorScheme,
+    pub scale: TextScale,
+    /// The width of a bank card on this screen, in points at zoom 1, or `None` until the screen is
+    /// calibrated.
+    pub card_width: Option<u16>,
+    /// Whether the customer display is shown in a second window.
+    pub customer_display: bool,
+}
+
+/// The state of first-time setup.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SetupState {
+    pub kind: FirstRun,
+    /// The language chosen by the person doing the setup.
+    pub language: Language,
+    /// The most recently submitted form, which is reopened if the request fails.
+    pub form: Option<Form>,
+    /// The PIN used to sign in the new manager once setup completes.
+    pub pin: Option<Pin>,
+    /// Whether the initial items will be imported from a file.
+    pub imports_file: bool,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Model {
+    /// Present until first-time setup is complete.
+    pub setup: Option<SetupState>,
+    /// The lane's latest view, or `None` until the lane has started.
+    pub view: Option<Arc<LaneView>>,
+    /// When `view` was received, in milliseconds since the window opened.
+    pub view_at_ms: u64,
+    /// Milliseconds since the window opened.
+    pub clock_ms: u64,
+    pub entry: EntryText,
+    /// The employee number entered during sign-in. While it is set, the input line takes the PIN.
+    pub signing_in: Option<String>,
+    /// The number and name of each employee who has signed in since the window opened, most recent first.
+    pub recent_employees: Vec<(String, String)>,
+    pub locked: bool,
+    /// Whether the payment screen is shown.
+    pub paying: bool,
+    /// The receipt of the sale that was just paid, kept until the next sale begins.
+    pub receipt: Option<Box<Receipt>>,
+    pub prompt: Option<ItemPrompt>,
+    /// The stack of panels shown in place of the item tiles. The last one is on top.
+    pub panels: Vec<Panel>,
+    pub notice: Option<Notice>,
+    pub refused_scans: Vec<RefusedScan>,
+    /// Whether the cashier has been warned about refused scans, so that the next attempt to pay proceeds.
+    pub warned: bool,
+    /// A job awaiting confirmation. It is queued if the given action is triggered next.
+    pub confirm: Option<(Action, Job)>,
+    /// The line voided by the last key press. Pressing the same key again restores it.
+    pub just_voided_line: Option<u32>,
+    /// When a tender, coupon or discount was last voided, in milliseconds since the window opened.
+    pub last_void_ms: u64,
+    pub pending_approval: Option<PendingApproval>,
+    /// The cash to hand back to the customer once the lane has voided the payment.
+    pub cash_to_return: Option<Money>,
+    /// The code of the item being added to the catalog. The item is sold once it has been added.
+    pub new_item_code: Option<String>,
+    /// The search text that was typed, and the code of the item that it matched.
+    pub name_match: Option<(String, String)>,
+    /// The line selected by the cashier. If `None`, line actions apply to the newest line.
+    pub selected: Option<u32>,
+    /// The line that was added or changed last.
+    pub last_changed_line: Option<u32>,
+    /// The scroll offset of the sale lines or of a text panel, in points.
+    pub scroll_offset: f32,
+    /// The page of tenders that is shown, counting from the newest.
+    pub tender_page: usize,
+    /// The details of the sale's customer.
+    pub customer: Option<Box<CustomerProfile>>,
+    /// The amount saved by adding the customer to the sale, kept until it has been shown.
+    pub customer_saving: Option<Money>,
+    /// The items without a barcode, grouped by department.
+    pub tiles: Vec<(String, Vec<ItemMatch>)>,
+    /// The price book version that the tiles were requested for.
+    pub tiles_version: Option<u64>,
+    /// The earliest time to request the tiles again, in milliseconds since the window opened.
+    pub tiles_refresh_at_ms: u64,
+    /// The page of tiles that is shown, or `None` for the keypad.
+    pub page: Option<usize>,
+    pub appearance: Appearance,
+    /// When the current panel appeared, in milliseconds since the window opened. `field_shown_ms` is the
+    /// corresponding time for its current field.
+    pub panel_shown_ms: u64,
+    pub field_shown_ms: u64,
+    /// Whether the last input was a touch, in which case the user may have no keyboard.
+    pub by_touch: bool,
+    /// Whether the on-screen keyboard shows capitals and symbols for the next key.
+    pub shifted: bool,
+    pub outbox: VecDeque<QueuedJob>,
+    /// While a job is running, the position in `outbox` where its follow-up jobs are inserted, ahead of all
+    /// later input.
+    pub insert_at: Option<usize>,
+    pub in_flight: Option<InFlightCommand>,
+    /// The ticket of the query whose reply will open a panel.
+    pub awaited_reply: Option<RequestId>,
+    /// Set while the lane is unavailable.
+    pub lane_down: Option<LaneDown>,
+    pub next_ticket: RequestId,
+    /// The sequence number of the cashier's latest input.
+    pub input_seq: u64,
+    /// Effects that `update` has not yet returned to its caller.
+    pub effects: Vec<Effect>,
+}
+
+impl Model {
+    pub fn new() -> Model {
+        Model {
+            next_ticket: 1,
+            page: Some(0),
+            ..Model::default()
+        }
+    }
+
+    pub fn cart(&self) -> Option<&Cart> {
+        self.view.as_ref()?.register.cart.as_ref()
+    }
+
+    pub fn signed_in(&self) -> bool {
+        let view = self.view.as_ref();
+        view.is_some_and(|view| view.register.cashier.is_some())
+    }
+
+    /// Returns the role of the signed-in employee.
+    pub fn role(&self) -> Option<catalog::Role> {
+        Some(self.view.as_ref()?.register.cashier.as_ref()?.role)
+    }
+
+    /// Returns whether the lane is stopped and must not sell.
+    pub fn is_stopped(&self) -> bool {
+        let view = self.view.as_ref();
+        view.is_some_and(|view| matches!(view.status.mode, Mode::Stopped { .. }))
+    }
+
+    pub fn is_training(&self) -> bool {
+        let view = self.view.as_ref();
+        view.is_some_and(|view| view.register.is_training)
+    }
+
+    /// Returns the lines that have not been voided, oldest first.
+    pub fn lines(&self) -> Vec<&Line> {
+        let cart = self.cart();
+        cart.map(|cart| cart.live_lines().collect())
+            .unwrap_or_default()
+    }
+
+    /// Returns the line that is shown enlarged below the others: the most recently changed line, or else the
+    /// last one.
+    pub fn newest_line(&self) -> Option<&Line> {
+        let lines = self.lines();
+        let fresh = lines
+            .iter()
+            .find(|line| Some(line.number) == self.last_changed_line);
+        fresh.or(lines.last()).copied()
+    }
+
+    /// Groups the lines into display rows. Consecutive scans of the same item share a row, except while a
+    /// line is selected.
+    pub fn rows(&self) -> Vec<Vec<&Line>> {
+        let is_plain = |line: &Line| {
+            line.quantity.pieces().is_some_and(|pieces| pieces > 0)
+                && line.price_override.is_none()
+                && line.detail.returned.is_none()
+        };
+        let alike = |one: &&Line, next: &&Line| {
+            self.selected.is_none()
+                && is_plain(one)
+                && is_plain(next)
+                && (&one.code, one.unit_price, &one.detail)
+                    == (&next.code, next.unit_price, &next.detail)
+        };
+        self.lines().chunk_by(alike).map(<[_]>::to_vec).collect()
+    }
+
+    /// Returns the row that contains a line.
+    pub fn row_of(&self, line: u32) -> Vec<&Line> {
+        self.rows()
+            .into_iter()
+            .find(|row| row.iter().any(|of| of.number == line))
+            .unwrap_or_default()
+    }
+
+    /// Returns the line that the next line action applies to.
+    pub fn current_line(&self) -> Option<&Line> {
+        let lines = self.lines();
+        let marked = lines.iter().find(|line| Some(line.number) == self.selected);
+        marked.copied().or_else(|| self.newest_line())
+    }
+
+    /// Returns the total due for the open cart.
+    pub fn due(&self) -> Option<Money> {
+        let view = self.view.as_ref()?;
+        match view.register.cart.as_ref()?.phase {
+            CartPhase::Paying { due, .. } => Some(due),
+            CartPhase::Selling => Some(view.totals.as_ref()?.total),
+        }
+    }
+
+    /// Returns the balance still due. It is negative if money is owed to the customer.
+    pub fn balance_due(&self) -> Option<Money> {
+        let due = self.due()?;
+        let paid = self.cart()?.paid();
+        Some(paid.map_or(due, |paid| due - paid))
+    }
+
+    /// Returns whether the sale has at least one tender.
+    pub fn has_tenders(&self) -> bool {
+        self.cart().is_some_and(|cart| !cart.tenders.is_empty())
+    }
+
+    /// Returns the pending card terminal request for the open sale.
+    pub fn pending_card_request(&self) -> Option<&PendingCardRequest> {
+        let view = self.view.as_ref()?;
+        view.register.cards.in_flight.as_deref()
+    }
+
+    /// Returns the screen state, which is determined by the topmost element that takes input.
+    pub fn screen_state(&self) -> ScreenState {
+        match &self.view {
+            _ if self.setup.is_some() && !self.panels.is_empty() => ScreenState::FirstRun,
+            _ if self.setup.is_some() => ScreenState::Starting,
+            None => ScreenState::Starting,
+            Some(_) if !self.signed_in() => ScreenState::SignIn,
+            Some(_) if self.locked => ScreenState::Locked,
+            Some(_) if self.prompt.is_some() => ScreenState::Prompt,
+            Some(_) if !self.panels.is_empty() => ScreenState::Panel,
+            Some(_) if self.receipt.is_some() => ScreenState::ChangeDue,
+            Some(_) if self.is_paying() => ScreenState::Paying,
+            Some(_) => ScreenState::Sale,
+        }
+    }
+
+    /// Returns whether a touch was meant for the control now on screen, and not for one that was there a
+    /// moment ago.
+    pub fn is_intentional_touch(&self, message: &Message) -> bool {
+        let since_ms = match message {
+            Message::Pick(_) | Message::ReturnItems(_) => self.field_shown_ms,
+            Message::Void(_) => self.last_void_ms,
+            Message::Typed(_)
+            | Message::Sell(_)
+            | Message::Page(_)
+            | Message::Do(Action::Submit | Action::Erase | Action::Back) => self.panel_shown_ms,
+            _ => return true,
+        };
+        since_ms == 0 || self.clock_ms.saturating_sub(since_ms) >= TOUCH_DEBOUNCE_MS
+    }
+
+    pub fn is_paying(&self) -> bool {
+        let is_due = self
+            .cart()
+            .is_some_and(|cart| matches!(cart.phase, CartPhase::Paying { .. }));
+        self.paying || is_due || self.pending_card_request().is_some()
+    }
+
+    /// Returns whether the item search list is open.
+    pub fn is_searching_items(&self) -> bool {
+        let top = self.panels.last();
+        matches!(top, Some(Panel::List(list)) if matches!(list.kind, ListKind::Items { .. }))
+    }
+
+    /// Returns the pending approval requests, starting with this lane's oldest.
+    pub fn approvals(&self) -> &[ApprovalRequest] {
+        let view = self.view.as_ref();
+        view.map_or(&[], |view| &view.approvals)
+    }
+
+    /// Returns the receipt that print and email actions apply to: the one on screen, or else the last one.
+    pub fn current_receipt(&self) -> Option<&Receipt> {
+        if let Some(Panel::Receipt(of)) = self.panels.last() {
+            return Some(&of.found.receipt);
+        }
+        let register = &self.view.as_ref()?.register;
+        self.receipt.as_deref().or(register.last_receipt.as_deref())
+    }
+
+    /// Returns the lane's name for the current receipt. The number alone is ambiguous, because a receipt from
+    /// another store may have the same number.
+    pub fn receipt_name(&self) -> Option<String> {
+        match self.panels.last() {
+            Some(Panel::Receipt(of)) => Some(of.found.name.clone()),
+            _ => self.current_receipt().map(|receipt| receipt.id.clone()),
+        }
+    }
+
+    /// Returns the language of the window, which the lane also uses for messages and printing.
+    pub fn language(&self) -> Language {
+        if let Some(opening) = &self.setup {
+            return opening.language;
+        }
+        let view = self.view.as_ref();
+        view.map(|view| view.language).unwrap_or_default()
+    }
+
+    pub fn localize(&self, id: &'static str) -> &'static str {
+        localize(self.language(), id)
+    }
+
+    /// Renders a receipt as plain text, laid out as it is printed.
+    pub fn receipt_text(&self, receipt: &Receipt) -> String {
+        let view = self.view.as_ref();
+        let style = ReceiptStyle {
+            address: view.map(|view| view.address.clone()).unwrap_or_default(),
+            footer: view
+                .map(|view| view.receipt_footer.clone())
+                .unwrap_or_default(),
+            language: self.language(),
+            kind: PrintKind::Original,
+            // Images are omitted on screen.
+            ..ReceiptStyle::default()
+        };
+        render_text(&receipt_document(receipt, &style))
+    }
+
+    /// Returns the codes of the queued scans, oldest first.
+    pub fn queued_codes(&self) -> Vec<&str> {
+        let codes = self.outbox.iter().filter_map(|queued| match &queued.job {
+            Job::Send(
+                Command::Item(ItemCommand::Scan { code, .. })
+                | Command::Item(ItemCommand::Sell { code, .. }),
+            ) => Some(code.as_str()),
+            _ => None,
+        });
+        codes.collect()
+    }
+
+    /// Returns the current price book version if the tiles belong to a different one.
+    pub fn tiles_version_to_load(&self) -> Option<u64> {
+        Some(self.view.as_ref()?.status.book_version)
+            .filter(|book| self.tiles_version != Some(*book))
+    }
+
+    /// Returns whether a command has been in flight long enough to tell the cashier.
+    pub fn is_slow(&self) -> bool {
+        let sent = self.in_flight.as_ref();
+        sent.is_some_and(|sent| self.clock_ms.saturating_sub(sent.at_ms) >= SLOW_MS)
+    }
+
+    /// Returns the store's current time: the time in the last view plus the time elapsed since.
+    pub fn now(&self) -> Option<LocalTime> {
+        let view = self.view.as_ref()?;
+        Some(LocalTime {
+            unix_ms: view.now.unix_ms + self.clock_ms.saturating_sub(self.view_at_ms),
+            ..view.now
+        })
+    }
+
+    /// Returns the number of milliseconds until the displayed minute changes.
+    pub fn ms_to_next_minute(&self) -> Option<u64> {
+        Some(60_000 - self.now()?.unix_ms % 60_000)
+    }
+}
