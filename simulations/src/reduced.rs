@@ -21,6 +21,7 @@ use model::{
 };
 use promotions::{CompiledBook, PromotionFile};
 use sale::{Context, DecideError, Lookups, Need, Reservations, decide, evolve};
+use strum::VariantArray;
 
 use crate::random::SimRng;
 use crate::{fixtures, scenario};
@@ -31,7 +32,7 @@ const IN_MEMORY: &str = "in-memory tables cannot fail";
 const LONG_MS: u64 = 60_000;
 
 /// The limited resource that the lanes compete for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, VariantArray)]
 pub enum Contest {
     GiftCard,
     Points,
@@ -115,14 +116,7 @@ fn id(lane: usize) -> LaneId {
 }
 
 impl Contest {
-    pub const ALL: [Contest; 6] = [
-        Contest::GiftCard,
-        Contest::Points,
-        Contest::Refund,
-        Contest::TakeOver,
-        Contest::Doorbuster,
-        Contest::TwoStores,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     pub fn lanes(self) -> usize {
         if self == Contest::Doorbuster { 20 } else { 5 }

@@ -167,7 +167,7 @@ async fn a_store_recovers_from_a_lost_majority_and_salvages_returning_lanes() {
     let mut repaired = Lane::start(&repaired.dir).await;
     repaired
         .wait("the lane learns of the new epoch", |status| {
-            has_warning(status, "recovered on another lane")
+            has_warning(status, "recovered on another register")
         })
         .await;
     repaired.sell(&item).await;

@@ -225,7 +225,7 @@ fn every_path_works_on_real_lanes() {
         "/../tests/processes/window_day.txt"
     ))
     .expect("the script");
-    let mut untried: BTreeSet<&str> = Command::NAMES.iter().copied().chain(Query::NAMES).collect();
+    let mut untried: BTreeSet<&str> = Command::NAMES.iter().chain(Query::NAMES).copied().collect();
     let mut codes = <[String; 3]>::default();
     for (who, steps) in day
         .lines()

@@ -13,8 +13,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A request that reads data or performs an action outside of a sale.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Clone, Debug, PartialEq, Eq, Serialize, Deserialize, strum::IntoStaticStr, strum::VariantNames,
+)]
 #[serde(tag = "type", rename_all = "kebab-case", deny_unknown_fields)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Query {
     /// Searches for items by name, department or code.
     Items {
@@ -134,65 +137,11 @@ pub enum Query {
 
 impl Query {
     /// The names of all queries.
-    pub const NAMES: [&str; 26] = [
-        "items",
-        "tiles",
-        "customers",
-        "customer",
-        "purchases",
-        "receipt",
-        "suspended-sales",
-        "open-sales",
-        "gift-card",
-        "price",
-        "explain-price",
-        "report-x",
-        "exceptions",
-        "settle",
-        "print",
-        "email",
-        "redirect-print-jobs",
-        "ask-approval",
-        "approve",
-        "add-item",
-        "item-files",
-        "import-items",
-        "invite",
-        "set-up",
-        "join",
-        "unlock",
-    ];
+    pub const NAMES: &[&str] = <Query as strum::VariantNames>::VARIANTS;
 
     /// Returns the query's name as used in the API.
     pub fn name(&self) -> &'static str {
-        match self {
-            Query::Items { .. } => "items",
-            Query::Tiles => "tiles",
-            Query::Customers { .. } => "customers",
-            Query::Customer { .. } => "customer",
-            Query::Purchases { .. } => "purchases",
-            Query::Receipt { .. } => "receipt",
-            Query::SuspendedSales => "suspended-sales",
-            Query::OpenSales => "open-sales",
-            Query::GiftCard { .. } => "gift-card",
-            Query::Price { .. } => "price",
-            Query::ExplainPrice => "explain-price",
-            Query::ReportX => "report-x",
-            Query::Exceptions => "exceptions",
-            Query::Settle { .. } => "settle",
-            Query::Print { .. } => "print",
-            Query::Email { .. } => "email",
-            Query::RedirectPrintJobs => "redirect-print-jobs",
-            Query::AskApproval { .. } => "ask-approval",
-            Query::Approve { .. } => "approve",
-            Query::AddItem { .. } => "add-item",
-            Query::ItemFiles => "item-files",
-            Query::ImportItems { .. } => "import-items",
-            Query::Invite => "invite",
-            Query::SetUp { .. } => "set-up",
-            Query::Join { .. } => "join",
-            Query::Unlock { .. } => "unlock",
-        }
+        self.into()
     }
 }
 

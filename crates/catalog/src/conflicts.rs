@@ -23,8 +23,11 @@ pub enum RecordKind {
 
 /// How a conflict between the store and head office is resolved. A manager is notified whenever the store's
 /// version is kept, or is overwritten despite being newer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum ConflictRule {
     HeadOffice,
     /// Keep the store's version. The conflict is recorded but needs no review.
@@ -38,12 +41,7 @@ pub enum ConflictRule {
 impl ConflictRule {
     /// Returns the name used in the settings file.
     pub fn name(self) -> &'static str {
-        match self {
-            ConflictRule::HeadOffice => "head-office",
-            ConflictRule::Store => "store",
-            ConflictRule::Newest => "newest",
-            ConflictRule::Ask => "ask",
-        }
+        self.into()
     }
 }
 

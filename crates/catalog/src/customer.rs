@@ -5,6 +5,7 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use strum::VariantArray;
 
 use crate::gs1::days_in_month;
 use crate::item::text_id;
@@ -94,9 +95,22 @@ impl CustomerDetail {
 /// A field of a customer. Files, commands and journals all use the same text format for its value. An empty
 /// string clears the field.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    VariantArray,
+    strum::IntoStaticStr,
 )]
 #[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
 pub enum CustomerField {
     Name,
     /// A phone number, such as `+1 555-0123`.
@@ -135,39 +149,11 @@ pub struct CustomerFieldError {
 }
 
 impl CustomerField {
-    pub const ALL: [CustomerField; 13] = [
-        CustomerField::Name,
-        CustomerField::Phone,
-        CustomerField::Email,
-        CustomerField::Birthday,
-        CustomerField::Consent,
-        CustomerField::Tier,
-        CustomerField::Groups,
-        CustomerField::Contracts,
-        CustomerField::Employee,
-        CustomerField::OnAccount,
-        CustomerField::Exemption,
-        CustomerField::ExemptUntil,
-        CustomerField::Note,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the field's name in files, commands and journals.
     pub fn name(self) -> &'static str {
-        match self {
-            CustomerField::Name => "name",
-            CustomerField::Phone => "phone",
-            CustomerField::Email => "email",
-            CustomerField::Birthday => "birthday",
-            CustomerField::Consent => "consent",
-            CustomerField::Tier => "tier",
-            CustomerField::Groups => "groups",
-            CustomerField::Contracts => "contracts",
-            CustomerField::Employee => "employee",
-            CustomerField::OnAccount => "on_account",
-            CustomerField::Exemption => "exemption",
-            CustomerField::ExemptUntil => "exempt_until",
-            CustomerField::Note => "note",
-        }
+        self.into()
     }
 
     /// Returns whether the field affects how much the customer pays, or when.

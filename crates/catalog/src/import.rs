@@ -61,8 +61,11 @@ pub struct ColumnUse {
 pub type PinHasher = Box<dyn FnMut(&str) -> String + Send>;
 
 /// The kind of records in a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, strum::IntoStaticStr,
+)]
 #[serde(rename_all = "lowercase")]
+#[strum(serialize_all = "lowercase")]
 pub enum ImportKind {
     Items,
     Departments,
@@ -99,14 +102,7 @@ impl ImportKind {
 
     /// Returns the name used in messages and on the command line, such as `items`.
     pub fn name(self) -> &'static str {
-        match self {
-            ImportKind::Items => "items",
-            ImportKind::Departments => "departments",
-            ImportKind::Taxes => "taxes",
-            ImportKind::Employees => "employees",
-            ImportKind::Customers => "customers",
-            ImportKind::Recalls => "recalls",
-        }
+        self.into()
     }
 }
 

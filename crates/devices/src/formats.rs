@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use catalog::Language;
 use i18n::{Text, paper};
 use model::BusinessDay;
+use strum::VariantArray;
 
 use crate::{COLUMNS, Document, ReceiptAttachment, escpos, html, pdf, text};
 
@@ -79,7 +80,8 @@ impl Roll {
 }
 
 /// An output format for documents.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
 pub enum DocumentFormat {
     /// Plain text, [`crate::COLUMNS`] wide.
     Text,
@@ -92,20 +94,10 @@ pub enum DocumentFormat {
 }
 
 impl DocumentFormat {
-    pub const ALL: [DocumentFormat; 4] = [
-        DocumentFormat::Text,
-        DocumentFormat::Escpos,
-        DocumentFormat::Html,
-        DocumentFormat::Pdf,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     pub fn name(self) -> &'static str {
-        match self {
-            DocumentFormat::Text => "text",
-            DocumentFormat::Escpos => "escpos",
-            DocumentFormat::Html => "html",
-            DocumentFormat::Pdf => "pdf",
-        }
+        self.into()
     }
 
     /// Returns the format's MIME type.

@@ -21,7 +21,7 @@ use model::{
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    Context, DecideError, NoOtherLanes, Reservations, decide, evolve, handle_card_response,
+    Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, handle_card_response,
     handle_offline_charge,
 };
 use testkit::totals::assert_balances;
@@ -180,8 +180,8 @@ impl TestLane {
     }
 
     fn submit(&mut self, command: &Command) -> Result<(), Refusal> {
-        let decided = self.with_context(|context| decide(&self.register, command, context));
-        let events = decided.map_err(DecideError::refusal)?;
+        let events =
+            self.with_context(|context| decide_without_fetching(&self.register, command, context))?;
         self.append(events);
         Ok(())
     }

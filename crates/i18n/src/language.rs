@@ -2,10 +2,13 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use strum::VariantArray;
 
 /// A language for printed documents and messages, including its number and date formats. Serialized as its
 /// ISO 639-1 code.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema, VariantArray,
+)]
 pub enum Language {
     #[default]
     #[serde(rename = "en")]
@@ -19,12 +22,7 @@ pub enum Language {
 }
 
 impl Language {
-    pub const ALL: [Language; 4] = [
-        Language::English,
-        Language::German,
-        Language::French,
-        Language::Spanish,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the ISO 639-1 code.
     pub fn code(self) -> &'static str {

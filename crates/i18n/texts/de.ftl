@@ -571,7 +571,6 @@ unprinted-no-head-office = Der Bon { $receipt } ist von einer anderen Filiale, u
 unprinted-not-applicable = Zu diesem Bon gibt es das nicht: einen Geschenkbon gibt es zu Verkauftem, einen Kartenbeleg zu Kartenzahlungen, eine Gutschrift zu dem, was so erstattet wurde, und nichts davon zu einer Schulung.
 unprinted-no-printer = Diese Kasse hat keinen Drucker: mit --printer starten, oder den Bon an einer anderen Kasse drucken.
 unprinted-queue-full = Zu viele Ausdrucke warten schon auf den Drucker: ihn zuerst in Ordnung bringen, oder welche verwerfen.
-unprinted-shutting-down = Diese Kasse schließt gerade.
 unsent-queue-empty = An dieser Kasse wartet kein Ausdruck.
 unsent-in-progress = Die Ausdrucke sind schon unterwegs zu einer anderen Kasse, oder diese hier schließt gerade.
 unsent-no-lane = Diese Filiale hat keine andere Kasse mit dieser Nummer.
@@ -590,6 +589,21 @@ unsent-redirected = { $count ->
     [one] 1 Beleg wird
    *[other] { $count } Belege werden
     } an { $lane } gedruckt.
+
+## Membership faults and other states of the register
+
+register-shutting-down = Diese Kasse wird gerade beendet.
+register-lagging = Diese Kasse hat eine schlechte Verbindung zu den anderen: Bestände, Summen und Preise können einige Sekunden veraltet sein. Sie können weiter verkaufen. Wenn das anhält, prüfen Sie das Netzwerkkabel oder das WLAN.
+membership-rejoin = diese Kasse beenden, an einer Kasse der Filiale mit `lanemesh invite` einen Code erzeugen und hier `lanemesh join DIR --again --code CODE` ausführen
+membership-left = Diese Kasse gehört nicht mehr zur Filiale: { $why }. Sie kann weiter verkaufen, und ihre Verkäufe bleiben erhalten. Um sie zu übertragen: { $rejoin }.
+membership-superseded = Die Filiale wurde auf einer anderen Kasse wiederhergestellt, während diese fehlte (Epoche { $epoch }). Diese Kasse kann weiter verkaufen, und ihre Verkäufe bleiben erhalten. Um sie zu übertragen: { $rejoin }.
+membership-two-recoveries = Die Filiale wurde auf zwei Kassen unabhängig voneinander wiederhergestellt (Epoche { $epoch }). Entscheiden Sie, welche gelten soll. An der anderen: { $rejoin }. Es gehen keine Verkäufe verloren.
+membership-cloned = Dieses Gerät läuft mit einer Kopie der Festplatte einer anderen Kasse, die ebenfalls läuft. Diese Kasse wurde angehalten, damit kein Verkauf doppelt zählt. Ihre Verkäufe bleiben hier erhalten. Um sie als eigene Kasse einzurichten: { $rejoin }.
+membership-forked = Ein anderes Gerät lief mit einer Kopie der Festplatte als diese Kasse, und die Filiale hat dessen Verkäufe übernommen. Diese Kasse wurde angehalten, damit kein Guthaben doppelt eingelöst wird. Ihre Verkäufe bleiben hier erhalten. Um sie als eigene Kasse einzurichten: { $rejoin }.
+departure-retired = die Filialleitung hat sie entfernt
+departure-replaced = dieses Gerät ist der Filiale als neue Kasse beigetreten
+departure-never-started = sie wurde aufgenommen, aber nicht rechtzeitig gestartet
+departure-missing = die Filiale wurde auf einer anderen Kasse wiederhergestellt, während diese fehlte
 
 ## Printer faults. The remedy comes after the last colon
 

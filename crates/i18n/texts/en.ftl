@@ -571,7 +571,6 @@ unprinted-no-head-office = Receipt { $receipt } is from another store, and head 
 unprinted-not-applicable = That document is not available for this receipt. A gift receipt needs sold items, a card slip needs a card payment, and a store credit needs a refund to store credit. Training receipts have none of these.
 unprinted-no-printer = This register has no printer: start it with --printer, or print the receipt at another register.
 unprinted-queue-full = Too many print jobs are waiting: fix the printer first, or cancel some.
-unprinted-shutting-down = This register is shutting down.
 unsent-queue-empty = No print jobs are waiting at this register.
 unsent-in-progress = The print jobs are already being sent to another register, or this register is shutting down.
 unsent-no-lane = This store has no other register with that number.
@@ -590,6 +589,21 @@ unsent-redirected = { $count ->
     [one] 1 document
    *[other] { $count } documents
     } will print at { $lane }.
+
+## Membership faults and other states of the register
+
+register-shutting-down = This register is shutting down.
+register-lagging = This register has a poor connection to the others: stock, totals and prices may be a few seconds out of date. You can keep selling. If this continues, check its network cable or Wi-Fi.
+membership-rejoin = close this register, run `lanemesh invite` on a register in the store to get a code, and run `lanemesh join DIR --again --code CODE` here
+membership-left = This register no longer belongs to the store: { $why }. It can still sell, and its sales are kept. To sync them: { $rejoin }.
+membership-superseded = The store was recovered on another register while this one was missing (epoch { $epoch }). This register can still sell, and its sales are kept. To sync them: { $rejoin }.
+membership-two-recoveries = The store was recovered on two registers independently (epoch { $epoch }). Decide which one to keep. On the other one: { $rejoin }. No sales are lost.
+membership-cloned = This machine is running with a copy of another register's disk, and that register is running. This register has stopped so that no sale is counted twice. Its sales are kept here. To set it up as a separate register: { $rejoin }.
+membership-forked = Another machine ran as this register with a copy of its disk, and the store has accepted that machine's sales. This register has stopped so that no balance is spent twice. Its sales are kept here. To set it up as a separate register: { $rejoin }.
+departure-retired = a manager removed it
+departure-replaced = this machine rejoined the store as a new register
+departure-never-started = it was admitted but did not start in time
+departure-missing = the store was recovered on another register while this one was missing
 
 ## Printer faults. The remedy comes after the last colon
 

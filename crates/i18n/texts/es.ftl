@@ -571,7 +571,6 @@ unprinted-no-head-office = El ticket { $receipt } es de otra tienda, y ahora no 
 unprinted-not-applicable = Ese ticket no tiene ese documento: un ticket regalo es de lo vendido, un comprobante de tarjeta de lo pagado con ella, una nota de abono de lo devuelto así, y nada de ello en formación.
 unprinted-no-printer = Esta caja no tiene impresora: iníciela con --printer, o imprima el ticket en otra.
 unprinted-queue-full = Ya hay demasiadas impresiones en espera: arregle primero la impresora, o cancele algunas.
-unprinted-shutting-down = Esta caja se está cerrando.
 unsent-queue-empty = No hay ninguna impresión en espera en esta caja.
 unsent-in-progress = Las impresiones ya van de camino a otra caja, o esta se está cerrando.
 unsent-no-lane = Esta tienda no tiene esa otra caja.
@@ -590,6 +589,21 @@ unsent-redirected = { $count ->
     [one] 1 documento se imprimirá
    *[other] { $count } documentos se imprimirán
     } en { $lane }.
+
+## Membership faults and other states of the register
+
+register-shutting-down = Esta caja se está cerrando.
+register-lagging = Esta caja tiene mala conexión con las demás: las existencias, los totales y los precios pueden llevar unos segundos de retraso. Puede seguir vendiendo. Si continúa, revise su cable de red o el wifi.
+membership-rejoin = cierre esta caja, ejecute `lanemesh invite` en una caja de la tienda para obtener un código y ejecute aquí `lanemesh join DIR --again --code CODE`
+membership-left = Esta caja ya no pertenece a la tienda: { $why }. Puede seguir vendiendo y sus ventas se conservan. Para sincronizarlas: { $rejoin }.
+membership-superseded = La tienda se recuperó en otra caja mientras faltaba esta (época { $epoch }). Esta caja puede seguir vendiendo y sus ventas se conservan. Para sincronizarlas: { $rejoin }.
+membership-two-recoveries = La tienda se recuperó en dos cajas por separado (época { $epoch }). Decida cuál conservar. En la otra: { $rejoin }. No se pierde ninguna venta.
+membership-cloned = Esta máquina usa una copia del disco de otra caja que está en marcha. Esta caja se ha detenido para que ninguna venta se cuente dos veces. Sus ventas se conservan aquí. Para configurarla como una caja aparte: { $rejoin }.
+membership-forked = Otra máquina funcionó como esta caja con una copia de su disco, y la tienda ha aceptado sus ventas. Esta caja se ha detenido para que ningún saldo se gaste dos veces. Sus ventas se conservan aquí. Para configurarla como una caja aparte: { $rejoin }.
+departure-retired = un encargado la retiró
+departure-replaced = esta máquina se unió de nuevo a la tienda como una caja nueva
+departure-never-started = fue admitida pero no se inició a tiempo
+departure-missing = la tienda se recuperó en otra caja mientras faltaba esta
 
 ## Printer faults. The remedy comes after the last colon
 

@@ -571,7 +571,6 @@ unprinted-no-head-office = Le ticket { $receipt } est d'un autre magasin, et le 
 unprinted-not-applicable = Ce ticket n'a pas ce document : un ticket cadeau va avec ce qui a été vendu, un ticket carte avec un paiement par carte, un avoir avec ce qui a été remboursé ainsi, et rien de cela en formation.
 unprinted-no-printer = Cette caisse n'a pas d'imprimante : lancez-la avec --printer, ou imprimez le ticket à une autre.
 unprinted-queue-full = Trop d'impressions attendent déjà : réparez d'abord l'imprimante, ou annulez-en.
-unprinted-shutting-down = Cette caisse se ferme.
 unsent-queue-empty = Aucune impression n'attend à cette caisse.
 unsent-in-progress = Les impressions sont déjà en route vers une autre caisse, ou celle-ci se ferme.
 unsent-no-lane = Ce magasin n'a pas d'autre caisse de ce numéro.
@@ -590,6 +589,21 @@ unsent-redirected = { $count ->
     [one] 1 document sera imprimé
    *[other] { $count } documents seront imprimés
     } à { $lane }.
+
+## Membership faults and other states of the register
+
+register-shutting-down = Cette caisse est en cours d'arrêt.
+register-lagging = Cette caisse est mal connectée aux autres : les stocks, les totaux et les prix peuvent avoir quelques secondes de retard. Vous pouvez continuer à vendre. Si cela persiste, vérifiez son câble réseau ou le Wi-Fi.
+membership-rejoin = fermez cette caisse, lancez `lanemesh invite` sur une caisse du magasin pour obtenir un code, puis lancez ici `lanemesh join DIR --again --code CODE`
+membership-left = Cette caisse ne fait plus partie du magasin : { $why }. Elle peut encore vendre, et ses ventes sont conservées. Pour les synchroniser : { $rejoin }.
+membership-superseded = Le magasin a été reconstitué sur une autre caisse en l'absence de celle-ci (époque { $epoch }). Cette caisse peut encore vendre, et ses ventes sont conservées. Pour les synchroniser : { $rejoin }.
+membership-two-recoveries = Le magasin a été reconstitué séparément sur deux caisses (époque { $epoch }). Choisissez celle à conserver. Sur l'autre : { $rejoin }. Aucune vente n'est perdue.
+membership-cloned = Cette machine utilise une copie du disque d'une autre caisse, qui est en service. Cette caisse s'est arrêtée pour qu'aucune vente ne soit comptée deux fois. Ses ventes sont conservées ici. Pour en faire une caisse distincte : { $rejoin }.
+membership-forked = Une autre machine a fonctionné à la place de cette caisse avec une copie de son disque, et le magasin a accepté ses ventes. Cette caisse s'est arrêtée pour qu'aucun solde ne soit dépensé deux fois. Ses ventes sont conservées ici. Pour en faire une caisse distincte : { $rejoin }.
+departure-retired = un responsable l'a retirée
+departure-replaced = cette machine a rejoint le magasin comme nouvelle caisse
+departure-never-started = elle a été admise mais n'a pas démarré à temps
+departure-missing = le magasin a été reconstitué sur une autre caisse en l'absence de celle-ci
 
 ## Printer faults. The remedy comes after the last colon
 

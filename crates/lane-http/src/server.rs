@@ -41,9 +41,9 @@ use catalog::{
 };
 use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
-use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent};
+use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
 use ledger::{DayTotal, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
-use model::{BusinessDay, Pin, Refusal};
+use model::{BusinessDay, Pin};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -91,17 +91,21 @@ impl IntoResponse for ApiError {
     }
 }
 
+impl From<LookupError> for ApiError {
+    fn from(error: LookupError) -> ApiError {
+        match error {
+            LookupError::NotFound(problem) => ApiError(StatusCode::NOT_FOUND, problem),
+            LookupError::Failed(problem) => failure(problem),
+        }
+    }
+}
+
 fn unavailable(error: impl ToString) -> ApiError {
     let message = error.to_string();
     ApiError(
         StatusCode::SERVICE_UNAVAILABLE,
         LaneProblem::Unavailable { message },
     )
-}
-
-/// Builds a localized error response for a refusal.
-fn refused(local: &ServerState, status: StatusCode, refusal: Refusal) -> ApiError {
-    ApiError(status, LaneProblem::refused(refusal, local.language()))
 }
 
 fn not_found(local: &ServerState, missing: Text) -> ApiError {
@@ -451,7 +455,7 @@ struct TotalRow {
 
 /// Totals by tender reveal how much should be in a drawer, so they require permission to read reports.
 async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, ApiError> {
-    let may_see_tenders = day::require_permission(&local, Permission::ReportX).is_ok();
+    let may_see_tenders = local.lane.require_permission(Permission::ReportX).is_ok();
     let (totals, lanes) = local
         .lane
         .read(|tables| {

@@ -259,7 +259,7 @@ impl Lane {
 
     /// Journals which employee viewed which customers, and fails unless someone is signed in. Call this
     /// before displaying customer data.
-    pub async fn audit_customer_access(
+    pub(crate) async fn audit_customer_access(
         &self,
         mut customers: Vec<CustomerId>,
     ) -> Result<(), LaneProblem> {

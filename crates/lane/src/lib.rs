@@ -17,6 +17,7 @@ mod queries;
 mod register;
 mod replication;
 mod replies;
+mod reports;
 mod start;
 mod status;
 mod store_time;
@@ -27,7 +28,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
-use catalog::Customer;
+use catalog::{Customer, Language, Reference};
 use consensus::{Consensus, ConsensusError, RaftStatus};
 use futures::future::BoxFuture;
 use ledger::{AuditAction, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
@@ -49,7 +50,7 @@ pub use peripherals::cards::{CardTerminal, DeliveryState};
 pub use peripherals::mail::{Email, MailError, Mailer};
 pub use peripherals::print::{
     PrintFailure, PrintHandle, PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError,
-    RedirectedJobs, receipt_document, report_names, z_report_document,
+    RedirectedJobs, receipt_document,
 };
 pub use peripherals::signing::{SignRequest, Signer};
 pub use queries::LaneQueries;
@@ -57,6 +58,8 @@ pub use register::authority::AuthorityError;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
 pub use register::{LaneEvent, PinCheck, RegisterError};
+pub use replies::LookupError;
+pub use reports::XReport;
 pub use start::LaneDeps;
 
 use cluster::address_book::AddressBook;
@@ -135,6 +138,16 @@ struct Core {
     incarnations: Arc<IncarnationRegistry>,
     consensus: Consensus,
     proposer: Proposer,
+}
+
+impl Core {
+    /// Returns the store's language, or the default if the state cannot be read.
+    fn language(&self) -> Language {
+        let language = self
+            .state
+            .read(|tables| StoreView::new(tables).settings().language);
+        language.unwrap_or_default()
+    }
 }
 
 struct Shared {
@@ -221,11 +234,8 @@ impl Lane {
     }
 
     /// Looks up the balance of a gift card. Unknown numbers count toward the guess limit.
-    pub async fn gift_card_balance(
-        &self,
-        number: &str,
-    ) -> Result<Option<money::Money>, LaneProblem> {
-        let number = &number.trim().to_ascii_uppercase();
+    pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LookupError> {
+        let number = &entered.trim().to_ascii_uppercase();
         let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
         guesses
             .check(now)
@@ -244,9 +254,12 @@ impl Lane {
         }
         if is_empty(balance) && chain.is_held_by_other_store(&card) {
             let what = card.name().localize(self.language());
-            return Err(self.refusal(Refusal::BalanceAtOtherStore { what }));
+            return Err(self.refusal(Refusal::BalanceAtOtherStore { what }).into());
         }
-        Ok(balance)
+        balance.ok_or_else(|| {
+            let number = entered.to_owned();
+            LookupError::NotFound(self.refusal(Refusal::UnknownGiftCard { number }))
+        })
     }
 
     /// Subscribes to the view that the window displays.

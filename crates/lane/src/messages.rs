@@ -23,7 +23,7 @@ impl PrintRequestError {
             PrintRequestError::NoSuchDocument => unprinted::NOT_APPLICABLE,
             PrintRequestError::NoPrinter => unprinted::NO_PRINTER,
             PrintRequestError::QueueFull => unprinted::QUEUE_FULL,
-            PrintRequestError::Closing => unprinted::SHUTTING_DOWN,
+            PrintRequestError::Closing => i18n::register::SHUTTING_DOWN,
             PrintRequestError::Unreadable(error) => return error.to_string(),
         };
         text.localize(language).to_owned()

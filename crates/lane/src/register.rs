@@ -302,7 +302,7 @@ impl RegisterTask {
     fn fence_reason(&self) -> Option<String> {
         let fault = self.parts.fault.borrow();
         let fencing = fault.as_ref().filter(|t| t.stops_selling());
-        fencing.map(MembershipFault::message)
+        fencing.map(|fault| fault.localize(self.parts.core.language()))
     }
 
     async fn write(&mut self, facts: Vec<Fact>) -> Result<Seq, StorageError> {

@@ -1,6 +1,8 @@
-//! Answers the window's queries, as opposed to the register's commands.
+//! Answers queries, as opposed to the register's commands. The window and the HTTP API call the same methods,
+//! so permission checks and audit entries belong here and not in either front end.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use api::{
     CustomerMatch, CustomerProfile, ItemMatch, LaneProblem, OpenSaleLocation, PurchaseSummary,
@@ -8,16 +10,16 @@ use api::{
 };
 use catalog::{
     BookVersion, CustomerId, Department, Item, ItemCode, ItemId, Permission, Record, Reference,
-    Role, SellingOptions,
+    Role, SellingOptions, Settings,
 };
-use devices::{ReceiptAttachment, ReportHeader, ReportKind, render_text};
+use devices::{ReceiptAttachment, render_text};
 use i18n::missing;
 use ledger::{Outcome, StoreView};
-use model::{Cashier, Command, Refusal, account_key, points_key};
+use model::{Cashier, Refusal, account_key, points_key};
 use money::{Money, Unit};
 
 use crate::register::search::{PAGE, describe};
-use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError, report_names};
+use crate::{INVITATION_MINUTES, Lane, LaneError, PrintRequestError};
 
 /// The default tax for items that are created at a lane.
 const STANDARD_TAX: &str = "standard";
@@ -28,80 +30,99 @@ const TILE_PAGES_MAX: usize = 20;
 /// The maximum number of tiles per department.
 const TILES_MAX: usize = 48;
 
+/// The reason a lookup failed.
+#[derive(Debug)]
+pub enum LookupError {
+    /// The requested record does not exist.
+    NotFound(LaneProblem),
+    Failed(LaneProblem),
+}
+
+impl From<LaneProblem> for LookupError {
+    fn from(problem: LaneProblem) -> LookupError {
+        LookupError::Failed(problem)
+    }
+}
+
+impl From<LookupError> for LaneProblem {
+    fn from(error: LookupError) -> LaneProblem {
+        let (LookupError::NotFound(problem) | LookupError::Failed(problem)) = error;
+        problem
+    }
+}
+
 impl Lane {
     /// Answers a query. Permissions for reports, approvals and printing are checked the same way as for every
     /// other interface.
     pub async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
-        match query {
-            Query::Items { text } => reply(self.search(&text).await, QueryReply::Items),
-            Query::Tiles => reply(self.tiles().await, QueryReply::Tiles),
-            Query::Customers { text } => {
-                self.find_customers(&text).await.map(QueryReply::Customers)
+        Ok(match query {
+            Query::Items { text } => {
+                QueryReply::Items(self.search(&text).await.map_err(unavailable)?)
             }
-            Query::Customer { customer } => self.known_customer(&customer).await,
-            Query::Purchases { customer } => self.purchases(&customer).await,
+            Query::Tiles => QueryReply::Tiles(self.tiles().await.map_err(unavailable)?),
+            Query::Customers { text } => QueryReply::Customers(self.find_customers(&text).await?),
+            Query::Customer { customer } => {
+                QueryReply::Customer(Box::new(self.customer_profile(&customer).await?))
+            }
+            Query::Purchases { customer } => {
+                QueryReply::Purchases(self.purchases(&customer, None, None).await?)
+            }
             Query::Receipt { receipt } => {
-                let found = self.receipt_from_any_store(&receipt).await;
-                let (sold, _) = found.map_err(|error| self.print_problem(&error))?;
-                Ok(QueryReply::Receipt(Box::new(
-                    ReceiptLookup::from(&sold).for_presented_code(&receipt),
-                )))
+                let found = self.look_up_receipt(&receipt).await;
+                QueryReply::Receipt(Box::new(found.map_err(|error| self.print_problem(&error))?))
             }
-            Query::SuspendedSales => self.suspended_sales(),
-            Query::OpenSales => reply(self.open_sales(), QueryReply::SuspendedSales),
-            Query::GiftCard { number } => match self.gift_card_balance(&number).await? {
-                Some(balance) => Ok(QueryReply::GiftCard { number, balance }),
-                None => Err(self.refusal(Refusal::UnknownGiftCard { number })),
-            },
-            Query::Price { code } => match self.price_check(&code).map_err(unavailable)? {
-                Ok(check) => Ok(QueryReply::Price(Box::new(check))),
-                Err(refusal) => Err(self.refusal(refusal)),
-            },
-            Query::ExplainPrice => match self.explain_promotions().map_err(unavailable)? {
-                Some(verdicts) => Ok(QueryReply::ExplainPrice(verdicts)),
-                None => Err(self.refusal(Refusal::NoSale)),
-            },
-            Query::ReportX => self.report_x(),
-            Query::Exceptions => self.exceptions(),
+            Query::SuspendedSales => {
+                QueryReply::SuspendedSales(self.resumable_sales().map_err(unavailable)?)
+            }
+            Query::OpenSales => QueryReply::SuspendedSales(self.open_sales().map_err(unavailable)?),
+            Query::GiftCard { number } => {
+                let balance = self.gift_card_balance(&number).await?;
+                QueryReply::GiftCard { number, balance }
+            }
+            Query::Price { code } => QueryReply::Price(Box::new(self.price_check(&code)?)),
+            Query::ExplainPrice => QueryReply::ExplainPrice(self.explain_promotions()?),
+            Query::ReportX => QueryReply::Report(render_text(&self.report_x()?.preview())),
+            Query::Exceptions => self.exceptions()?,
             Query::Settle {
                 number,
                 decision,
                 accept_published,
             } => {
-                self.settle_as_manager(number, &decision, accept_published)
-                    .await
+                let manager = self.require_role(Role::Manager)?.employee.0;
+                self.settle_exception(manager, number, &decision, accept_published)
+                    .await?;
+                QueryReply::Settled
             }
-            Query::Print { receipt, variant } => self.print_document(&receipt, variant).await,
-            Query::Email { receipt, to } => self
-                .email_receipt(&receipt, &to)
-                .await
-                .map(QueryReply::Emailing),
+            Query::Print { receipt, variant } => self.print_document(&receipt, variant).await?,
+            Query::Email { receipt, to } => {
+                QueryReply::Emailing(self.email_receipt(&receipt, &to).await?)
+            }
             Query::RedirectPrintJobs => match self.redirect_print_jobs(None).await {
-                Ok(sent) => Ok(QueryReply::Redirected(sent.localize(self.language()))),
-                Err(error) => Err(unavailable(error.localize(self.language()))),
+                Ok(sent) => QueryReply::Redirected(sent.localize(self.language())),
+                Err(error) => return Err(unavailable(error.localize(self.language()))),
             },
             Query::AskApproval { command, reason } => {
-                self.request_remote_approval(&command, &reason)
+                QueryReply::ApprovalRequested(Box::new(self.request_approval(&command, &reason)?))
             }
-            Query::Approve { id, employee, pin } => self
-                .approve(&id, employee, pin)
-                .await
-                .map(|_| QueryReply::Approved),
+            Query::Approve { id, employee, pin } => {
+                self.approve(&id, employee, pin).await?;
+                QueryReply::Approved
+            }
             Query::AddItem {
                 code,
                 description,
                 price,
                 tax,
-            } => self.add_item(&code, description, &price, tax).await,
-            Query::Invite => self.invitation().await,
+            } => self.add_item(&code, description, &price, tax).await?,
+            Query::Invite => self.invitation().await?,
             Query::SetUp { .. }
             | Query::Join { .. }
             | Query::ItemFiles
             | Query::ImportItems { .. } => {
-                Err(unavailable("Only a register's own window can ask that."))
+                return Err(unavailable("Only a register's own window can ask that."));
             }
-            Query::Unlock { employee, pin } => self.unlock(employee, &pin).await,
-        }
+            Query::Unlock { employee, pin } => self.unlock(employee, &pin).await?,
+        })
     }
 
     async fn unlock(
@@ -138,15 +159,31 @@ impl Lane {
         queued.map(|_| QueryReply::Printing)
     }
 
-    fn suspended_sales(&self) -> Result<QueryReply, LaneProblem> {
-        let page = self.query(|queries| queries.store.suspended_after(None, ROWS_MAX));
-        let page = page.map_err(unavailable)?.into_iter();
-        let found = page.map(|(slip, cart)| SuspendedSaleSummary::of(slip, &cart));
-        let mut stranded = self.open_sales().map_err(unavailable)?;
-        stranded.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
-        Ok(QueryReply::SuspendedSales(
-            stranded.into_iter().chain(found).collect(),
-        ))
+    /// Looks up a receipt from any lane or store by its number or barcode.
+    pub async fn look_up_receipt(&self, code: &str) -> Result<ReceiptLookup, PrintRequestError> {
+        let (sold, _) = self.receipt_from_any_store(code).await?;
+        Ok(ReceiptLookup::from(&sold).for_presented_code(code))
+    }
+
+    /// Returns a page of the suspended sales, quotes and orders, ordered by ticket.
+    pub fn suspended_sales(
+        &self,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
+        let page = self.query(|queries| queries.store.suspended_after(after, limit))?;
+        let rows = page
+            .into_iter()
+            .map(|(ticket, cart)| SuspendedSaleSummary::of(ticket, &cart));
+        Ok(rows.collect())
+    }
+
+    /// Returns the open sales of unreachable lanes, followed by the suspended sales.
+    fn resumable_sales(&self) -> Result<Vec<SuspendedSaleSummary>, LaneError> {
+        let mut sales = self.open_sales()?;
+        sales.retain(|sale| sale.open_at.as_ref().is_some_and(|at| !at.is_reachable));
+        sales.extend(self.suspended_sales(None, ROWS_MAX)?);
+        Ok(sales)
     }
 
     /// Returns the other lanes' open sales, with those of unreachable lanes first.
@@ -178,13 +215,20 @@ impl Lane {
         })
     }
 
-    async fn purchases(&self, customer: &CustomerId) -> Result<QueryReply, LaneProblem> {
+    /// Returns a page of a customer's purchases, newest first, on behalf of the signed-in employee. The default
+    /// and maximum `limit` is 100.
+    pub async fn purchases(
+        &self,
+        customer: &CustomerId,
+        after: Option<&str>,
+        limit: Option<usize>,
+    ) -> Result<Vec<PurchaseSummary>, LookupError> {
         self.audit_customer_access(vec![customer.clone()]).await?;
-        let page = self.query(|queries| queries.store.receipts_of(customer, None, ROWS_MAX));
+        let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
+        let page = self.query(|queries| queries.store.receipts_of(customer, after, limit));
         let page = page.map_err(unavailable)?;
-        let page = page.ok_or_else(|| self.missing(missing::CUSTOMER))?;
-        let found = page.into_iter().map(PurchaseSummary::from);
-        Ok(QueryReply::Purchases(found.collect()))
+        let page = page.ok_or_else(|| LookupError::NotFound(self.missing(missing::CUSTOMER)))?;
+        Ok(page.into_iter().map(PurchaseSummary::from).collect())
     }
 
     fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
@@ -207,18 +251,6 @@ impl Lane {
             .collect()
         });
         Ok(QueryReply::Exceptions(found.map_err(unavailable)?))
-    }
-
-    async fn settle_as_manager(
-        &self,
-        number: u64,
-        decision: &str,
-        accept_published: bool,
-    ) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee.0;
-        self.settle_exception(manager, number, decision, accept_published)
-            .await?;
-        Ok(QueryReply::Settled)
     }
 
     async fn invitation(&self) -> Result<QueryReply, LaneProblem> {
@@ -249,6 +281,14 @@ impl Lane {
             }
             Some(cashier) => Ok(cashier),
         }
+    }
+
+    /// Checks that the signed-in cashier has the permission, and returns the settings that grant it.
+    pub fn require_permission(&self, permission: Permission) -> Result<Arc<Settings>, LaneProblem> {
+        let settings = self.read(|tables| Ok(StoreView::new(tables).settings()));
+        let settings = settings.map_err(unavailable)?;
+        self.require_role(settings.role_for(permission))?;
+        Ok(settings)
     }
 
     /// Adds an unknown item to the catalog so that it can be sold. This requires permission to override
@@ -310,20 +350,6 @@ impl Lane {
         }
     }
 
-    fn request_remote_approval(
-        &self,
-        command: &Command,
-        reason: &str,
-    ) -> Result<QueryReply, LaneProblem> {
-        match self
-            .request_approval(command, reason)
-            .map_err(unavailable)?
-        {
-            Ok(asked) => Ok(QueryReply::ApprovalRequested(Box::new(asked))),
-            Err(refusal) => Err(self.refusal(refusal)),
-        }
-    }
-
     pub(crate) fn language(&self) -> catalog::Language {
         self.shared.view.borrow().language
     }
@@ -340,12 +366,14 @@ impl Lane {
         unavailable(error.localize(self.language()))
     }
 
-    async fn known_customer(&self, number: &CustomerId) -> Result<QueryReply, LaneProblem> {
+    /// Looks up a customer on behalf of the signed-in employee.
+    pub async fn customer_profile(
+        &self,
+        number: &CustomerId,
+    ) -> Result<CustomerProfile, LookupError> {
         self.audit_customer_access(vec![number.clone()]).await?;
-        match self.customer(number).map_err(unavailable)? {
-            Some(known) => Ok(QueryReply::Customer(Box::new(known))),
-            None => Err(self.missing(missing::CUSTOMER)),
-        }
+        let known = self.customer(number).map_err(unavailable)?;
+        known.ok_or_else(|| LookupError::NotFound(self.missing(missing::CUSTOMER)))
     }
 
     /// Searches for customers on behalf of the signed-in employee.
@@ -364,7 +392,10 @@ impl Lane {
     }
 
     /// Looks up a customer by number, along with a summary of their purchases.
-    pub fn customer(&self, number: &CustomerId) -> Result<Option<CustomerProfile>, LaneError> {
+    pub(crate) fn customer(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Option<CustomerProfile>, LaneError> {
         let currency = self.shared.view.borrow().currency;
         self.query(|queries| {
             let store = &queries.store;
@@ -382,37 +413,6 @@ impl Lane {
                 owed: Money::from_minor(owed.unwrap_or(0), currency),
             }))
         })
-    }
-
-    fn report_x(&self) -> Result<QueryReply, LaneProblem> {
-        let register = self.working_register();
-        let tally = &register.period;
-        let read = self.read(|tables| {
-            let store = StoreView::new(tables);
-            Ok((store.settings(), report_names(tally, &store)?))
-        });
-        let (settings, names) = read.map_err(unavailable)?;
-        self.require_role(settings.role_for(Permission::ReportX))?;
-        let view = self.shared.view.borrow().clone();
-        let head = ReportHeader {
-            store_name: view.store_name.clone(),
-            kind: if register.is_training {
-                ReportKind::TrainingX
-            } else {
-                ReportKind::X
-            },
-            lane_name: view.lane_name.clone(),
-            at: view.now,
-            language: view.language,
-            // The report is only shown on screen, so it does not count as printed.
-            reprint: false,
-            names,
-        };
-        Ok(QueryReply::Report(render_text(&devices::report(
-            &head,
-            tally,
-            view.currency,
-        ))))
     }
 
     /// Picks a few items without a barcode from each department, favoring variety.
@@ -455,13 +455,6 @@ impl Lane {
         }
         Ok(all)
     }
-}
-
-fn reply<T>(
-    read: Result<T, LaneError>,
-    kind: fn(T) -> QueryReply,
-) -> Result<QueryReply, LaneProblem> {
-    read.map(kind).map_err(unavailable)
 }
 
 fn has_no_barcode(item: &Item) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{HqStatus, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus};
-use catalog::{Reference, Settings};
+use catalog::{Language, Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::{ApprovalRequest, LocalTime};
@@ -26,10 +26,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const THROTTLE: Duration = Duration::from_millis(100);
 
 const MINUTE_MS: u64 = 60_000;
-/// The warning shown when a lane receives heartbeats but is not receiving committed entries.
-const LAG_WARNING: &str = "This register has a poor connection to the others: stock, totals and prices may be a few \
- seconds out of date. You can keep selling. If this continues, check its network cable or \
- Wi-Fi.";
 
 pub struct StatusDeps {
     pub identity: Arc<Identity>,
@@ -342,16 +338,16 @@ impl ViewBuilder {
             lanes,
             hq,
             printer,
-            warnings: self.warnings(),
+            warnings: self.warnings(applied.settings.language),
         }
     }
 
-    fn warnings(&mut self) -> Vec<String> {
+    fn warnings(&mut self, language: Language) -> Vec<String> {
         let fault = self.parts.fault.borrow_and_update().clone();
-        let fault = fault.map(|fault| fault.message());
+        let fault = fault.map(|fault| fault.localize(language));
         let others = self.parts.warnings.borrow_and_update().clone();
         let behind = self.parts.raft.borrow().is_behind;
-        let behind = behind.then(|| LAG_WARNING.to_owned());
+        let behind = behind.then(|| i18n::register::LAGGING.localize(language).to_owned());
         behind.into_iter().chain(fault).chain(others).collect()
     }
 

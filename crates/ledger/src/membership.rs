@@ -71,14 +71,12 @@ pub enum DepartureReason {
 
 impl DepartureReason {
     /// Returns an explanation to show at the lane that has left.
-    pub fn description(&self) -> &'static str {
+    pub fn description(&self) -> i18n::Text {
         match self {
-            DepartureReason::Retired => "a manager removed this lane from the store",
-            DepartureReason::Replaced { .. } => "this machine rejoined the store as a new lane",
-            DepartureReason::NeverStarted => "this lane was admitted but did not start in time",
-            DepartureReason::Missing { .. } => {
-                "the store was recovered on another lane while this one was missing"
-            }
+            DepartureReason::Retired => i18n::departure::RETIRED,
+            DepartureReason::Replaced { .. } => i18n::departure::REPLACED,
+            DepartureReason::NeverStarted => i18n::departure::NEVER_STARTED,
+            DepartureReason::Missing { .. } => i18n::departure::MISSING,
         }
     }
 }

@@ -8,6 +8,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use strum::VariantArray;
+
 /// An error reading or writing a table. It is never caused by the command being applied.
 #[derive(Debug, thiserror::Error)]
 #[error("the store's state cannot be {action}: {reason}")]
@@ -18,7 +20,7 @@ pub struct TableError {
 
 /// The tables of the replicated state. The discriminants are part of the snapshot format and must never be
 /// reused.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
 #[repr(u8)]
 pub enum Table {
     /// Single values, such as the store record, counters and the state hash.
@@ -98,47 +100,7 @@ pub enum Table {
 }
 
 impl Table {
-    pub const ALL: [Table; 39] = [
-        Table::Meta,
-        Table::Entry,
-        Table::Lane,
-        Table::Item,
-        Table::Code,
-        Table::Department,
-        Table::Tax,
-        Table::Employee,
-        Table::Customer,
-        Table::Promotions,
-        Table::Settings,
-        Table::Stock,
-        Table::Total,
-        Table::Exception,
-        Table::Invitation,
-        Table::HashAt,
-        Table::Recall,
-        Table::Suspended,
-        Table::Tally,
-        Table::LaneDay,
-        Table::Receipt,
-        Table::Credit,
-        Table::Coupon,
-        Table::History,
-        Table::Bought,
-        Table::Redemptions,
-        Table::CustomerMetadata,
-        Table::Unreceipted,
-        Table::Lot,
-        Table::Purchase,
-        Table::OfflineCard,
-        Table::StoreDay,
-        Table::Escrow,
-        Table::OpenSale,
-        Table::Handover,
-        Table::Finished,
-        Table::Serial,
-        Table::StockImported,
-        Table::Transfer,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns whether lanes read this table from the committed state rather than the tentative one. This
     /// applies to prices and other data that take effect only once they are committed.

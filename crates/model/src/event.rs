@@ -167,8 +167,9 @@ impl LineDetail {
 }
 
 /// A payment or refund.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum Tender {
     Cash {
         amount: Money,
@@ -263,19 +264,7 @@ impl Tender {
 
     /// Returns the id of this tender's kind, as used in totals and reports.
     pub fn kind(&self) -> &'static str {
-        match self {
-            Tender::Cash { .. } => "cash",
-            Tender::Rounding { .. } => "rounding",
-            Tender::ForeignCash { .. } => "foreign-cash",
-            Tender::Voucher { .. } => "voucher",
-            Tender::Check { .. } => "check",
-            Tender::StoreCredit { .. } => "store-credit",
-            Tender::Account { .. } => "account",
-            Tender::GiftCard { .. } => "gift-card",
-            Tender::Points { .. } => "points",
-            Tender::Ebt { .. } => "ebt",
-            Tender::Card { .. } => "card",
-        }
+        self.into()
     }
 }
 

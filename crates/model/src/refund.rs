@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{Receipt, SoldReceipt, Tender};
 
 /// The refund methods, in order of precedence.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum RefundMethod {
     Ebt,
     Card,
@@ -38,15 +39,7 @@ impl RefundMethod {
 
     /// Returns the tender kind used for this refund method. See [`Tender::kind`].
     pub fn kind(self) -> &'static str {
-        match self {
-            RefundMethod::Card => "card",
-            RefundMethod::Ebt => "ebt",
-            RefundMethod::Account => "account",
-            RefundMethod::GiftCard => "gift-card",
-            RefundMethod::StoreCredit => "store-credit",
-            RefundMethod::Points => "points",
-            RefundMethod::Cash => "cash",
-        }
+        self.into()
     }
 
     /// Whether this method is tied to a specific person or card, so that one refund can cover only one

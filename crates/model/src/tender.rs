@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 pub const EBT: &str = "ebt";
 
 /// A payment method other than cash in the store's currency.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, strum::IntoStaticStr)]
 #[serde(tag = "kind", rename_all = "kebab-case", deny_unknown_fields)]
+#[strum(serialize_all = "kebab-case")]
 pub enum PaymentMethod {
     /// Foreign cash that the store accepts.
     ForeignCash {
@@ -45,17 +46,7 @@ pub enum PaymentMethod {
 impl PaymentMethod {
     /// The kind of the resulting tender, see [`Tender::kind`].
     pub fn kind(&self) -> &'static str {
-        match self {
-            PaymentMethod::ForeignCash { .. } => "foreign-cash",
-            PaymentMethod::Voucher { .. } => "voucher",
-            PaymentMethod::Check { .. } => "check",
-            PaymentMethod::StoreCredit { .. } => "store-credit",
-            PaymentMethod::GiftCard { .. } => "gift-card",
-            PaymentMethod::Points => "points",
-            PaymentMethod::Ebt => EBT,
-            PaymentMethod::Account => "account",
-            PaymentMethod::Card { .. } => "card",
-        }
+        self.into()
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use strum::VariantArray;
 
 /// The maximum frame size in bytes. A larger frame closes its stream.
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
@@ -29,7 +30,7 @@ impl fmt::Debug for PeerId {
 }
 
 /// The kind of traffic that a stream carries. Two lanes use a separate stream for each class.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
 pub enum StreamClass {
     /// Heartbeats, votes, and small requests and responses.
     Control,
@@ -44,13 +45,7 @@ pub enum StreamClass {
 }
 
 impl StreamClass {
-    pub const ALL: [StreamClass; 5] = [
-        StreamClass::Control,
-        StreamClass::Append,
-        StreamClass::Replication,
-        StreamClass::Snapshot,
-        StreamClass::Join,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 }
 
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]

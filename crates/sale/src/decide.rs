@@ -28,8 +28,16 @@ pub fn decide(
     command: &Command,
     ctx: &Context<'_>,
 ) -> Result<Vec<Event>, DecideError> {
-    let decision = authenticate_and_decide(register, command, ctx);
-    finish_decision(reject_card_data(command, decision), ctx)
+    finish_decision(decide_without_fetching(register, command, ctx), ctx)
+}
+
+/// Decides a command with the data at hand. Use it when there are no [`Context::lookups`].
+pub fn decide_without_fetching(
+    register: &Register,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Result<Vec<Event>, Refusal> {
+    reject_card_data(command, authenticate_and_decide(register, command, ctx))
 }
 
 fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context<'_>) -> Decision {

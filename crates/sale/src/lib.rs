@@ -21,7 +21,7 @@ mod store_queries;
 
 pub use cart::takeover::{reverse_stray_charge, surrender};
 pub use context::Context;
-pub use decide::{decide, refusal_events, wrong_pin_events};
+pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
 pub use needs::{DecideError, Lookups, Need, finish_decision};
 pub use office::signing::signing_events;
 pub use payment::card::handle_card_response;

@@ -56,17 +56,6 @@ pub enum DecideError {
     Needs(Vec<Need>),
 }
 
-impl DecideError {
-    /// Unwraps the refusal from a decision made without [`Context::lookups`]. Such a decision never has
-    /// needs.
-    pub fn refusal(self) -> Refusal {
-        match self {
-            DecideError::Refused(refusal) => refusal,
-            DecideError::Needs(needs) => unreachable!("{needs:?} cannot be fetched here"),
-        }
-    }
-}
-
 impl From<Refusal> for DecideError {
     fn from(refusal: Refusal) -> DecideError {
         DecideError::Refused(refusal)

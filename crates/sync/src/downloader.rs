@@ -89,7 +89,6 @@ enum Event {
         response: Result<(), CommittedError>,
     },
     PauseElapsed,
-    Ended,
 }
 
 impl Downloader {
@@ -113,15 +112,13 @@ impl Downloader {
     pub async fn run(mut self) {
         let leading = *self.is_leader.borrow_and_update();
         self.apply(Event::Leading(leading));
-        loop {
-            match self.select().await {
-                Event::Ended => return,
-                event => self.apply(event),
-            }
+        while let Some(event) = self.select().await {
+            self.apply(event);
         }
     }
 
-    async fn select(&mut self) -> Event {
+    /// Waits for the next event. Returns `None` once a sender has been dropped.
+    async fn select(&mut self) -> Option<Event> {
         let Downloader {
             is_leader,
             upload_status,
@@ -136,15 +133,11 @@ impl Downloader {
         };
         tokio::select! {
             biased;
-            changed = is_leader.changed() => match changed {
-                Ok(()) => Event::Leading(*is_leader.borrow_and_update()),
-                Err(_) => Event::Ended,
-            },
-            event = work => event,
-            changed = upload_status.changed() => match changed {
-                Ok(()) => Event::UploadStatusChanged,
-                Err(_) => Event::Ended,
-            },
+            changed = is_leader.changed() => {
+                changed.ok().map(|()| Event::Leading(*is_leader.borrow_and_update()))
+            }
+            event = work => Some(event),
+            changed = upload_status.changed() => changed.ok().map(|()| Event::UploadStatusChanged),
         }
     }
 
@@ -171,7 +164,6 @@ impl Downloader {
                 self.work = None;
                 self.request_next();
             }
-            Event::Ended => unreachable!("`run` returns on this event"),
         }
         assert!(
             self.leading == self.work.is_some(),

@@ -127,7 +127,6 @@ enum Event {
     },
     CursorMoved(Result<(), CommittedError>),
     PauseElapsed,
-    Ended,
 }
 
 impl Uploader {
@@ -153,15 +152,13 @@ impl Uploader {
     pub async fn run(mut self) {
         let leading = *self.is_leader.borrow_and_update();
         self.apply(Event::Leading(leading));
-        loop {
-            match self.select().await {
-                Event::Ended => return,
-                event => self.apply(event),
-            }
+        while let Some(event) = self.select().await {
+            self.apply(event);
         }
     }
 
-    async fn select(&mut self) -> Event {
+    /// Waits for the next event. Returns `None` once a sender has been dropped.
+    async fn select(&mut self) -> Option<Event> {
         let Uploader {
             is_leader,
             applied,
@@ -176,15 +173,11 @@ impl Uploader {
         };
         tokio::select! {
             biased;
-            changed = is_leader.changed() => match changed {
-                Ok(()) => Event::Leading(*is_leader.borrow_and_update()),
-                Err(_) => Event::Ended,
-            },
-            event = work => event,
-            changed = applied.changed() => match changed {
-                Ok(()) => Event::Applied,
-                Err(_) => Event::Ended,
-            },
+            changed = is_leader.changed() => {
+                changed.ok().map(|()| Event::Leading(*is_leader.borrow_and_update()))
+            }
+            event = work => Some(event),
+            changed = applied.changed() => changed.ok().map(|()| Event::Applied),
         }
     }
 
@@ -222,7 +215,6 @@ impl Uploader {
                 self.work = None;
                 self.upload();
             }
-            Event::Ended => unreachable!("`run` returns on this event"),
         }
         assert!(
             self.leading || self.work.is_none(),

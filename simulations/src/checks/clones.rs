@@ -27,7 +27,9 @@ impl CloneStatus {
         let process = copy.process()?;
         let view = process.lane.view().borrow().clone();
         let is_fenced = match &view.status.mode {
-            api::Mode::Stopped { reason } => *reason == MembershipFault::Cloned.message(),
+            api::Mode::Stopped { reason } => {
+                *reason == MembershipFault::Cloned.localize(view.language)
+            }
             _ => false,
         };
         Some(CloneStatus {

@@ -19,7 +19,7 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a returning lane may take to learn that the store recovered without it.
 const WARNING_TIMEOUT: Duration = Duration::from_secs(30);
 /// Text that the returning lane's warning must contain.
-const WARNING_TEXT: &str = "recovered on another lane";
+const WARNING_TEXT: &str = "recovered on another register";
 /// How long a returning machine keeps running after it shows the warning, in milliseconds.
 const OPERATOR_DELAY_MS: Range = (0, 4_000);
 /// The probability that a lane is spared when the quorum is lost even without killing it.

@@ -4,13 +4,17 @@ use std::fmt;
 
 use serde::de::{Error, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
+use strum::VariantArray;
 
 use super::{Range, Scenario, SpanRange, StartTime};
 
 /// A kind of fault or operator action. The `swarm` scenario derives its RNG from these names, so renaming a
 /// kind that it uses changes its runs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, VariantArray, strum::Display,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
 pub enum FaultKind {
     /// The network is partitioned into two groups of lanes.
     Split,
@@ -97,55 +101,11 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    pub const ALL: [FaultKind; 40] = [
-        FaultKind::Split,
-        FaultKind::IsolateAll,
-        FaultKind::OneWay,
-        FaultKind::Isolate,
-        FaultKind::Crash,
-        FaultKind::CrashMidway,
-        FaultKind::PowerCut,
-        FaultKind::PowerCutTorn,
-        FaultKind::PowerCutAll,
-        FaultKind::Freeze,
-        FaultKind::SlowDisk,
-        FaultKind::DiskErrors,
-        FaultKind::DiskFull,
-        FaultKind::BitRot,
-        FaultKind::SlowStart,
-        FaultKind::Suspend,
-        FaultKind::SlowLink,
-        FaultKind::ThrottledLink,
-        FaultKind::JitteryLink,
-        FaultKind::LossyLink,
-        FaultKind::Restart,
-        FaultKind::RollingRestart,
-        FaultKind::WanDown,
-        FaultKind::HqCrash,
-        FaultKind::HqSlow,
-        FaultKind::ClockJump,
-        FaultKind::ClockDrift,
-        FaultKind::WrongDay,
-        FaultKind::Join,
-        FaultKind::NewPrices,
-        FaultKind::HqPublishes,
-        FaultKind::ClonedDisk,
-        FaultKind::CloneJoins,
-        FaultKind::CloneOffline,
-        FaultKind::SpareMachine,
-        FaultKind::WipedDisk,
-        FaultKind::DeadVoter,
-        FaultKind::CrashDuringReconfig,
-        FaultKind::NightShutdown,
-        FaultKind::MajorityLost,
-    ];
+    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the name used in scenario files.
     pub fn name(self) -> String {
-        match serde_json::to_value(self) {
-            Ok(serde_json::Value::String(word)) => word,
-            _ => format!("{self:?}"),
-        }
+        self.to_string()
     }
 
     /// Returns whether this fault adds a lane with a new number.

@@ -25,8 +25,8 @@ use model::{
 use money::{Currency, Money, Rate, Unit};
 use promotions::{CompiledBook, PromotionFile};
 use sale::{
-    Context, DecideError, NoOtherLanes, OpenApprovalRequest, Reservations, decide, evolve,
-    handle_card_response, price, price_check,
+    Context, DecideError, NoOtherLanes, OpenApprovalRequest, Reservations, decide_without_fetching,
+    evolve, handle_card_response, price, price_check,
 };
 
 /// A Friday morning.
@@ -452,7 +452,7 @@ impl FakeLaneState {
     }
 
     fn decide(&self, command: &Command) -> Result<Vec<model::Event>, model::Refusal> {
-        decide(&self.register, command, &self.context()).map_err(DecideError::refusal)
+        decide_without_fetching(&self.register, command, &self.context())
     }
 
     fn apply(&mut self, events: &[Event]) {
@@ -649,7 +649,10 @@ impl FakeLaneState {
                     .filter(|open| open.request.id == id);
                 let open = open.ok_or_else(|| refused(Refusal::ApprovalWithdrawn))?;
                 let done = open.approve(&self.register, &employee, &pin, &self.context());
-                let events = done.map_err(|why| refused(why.refusal()))?;
+                let events = done.map_err(|error| match error {
+                    DecideError::Refused(refusal) => refused(refusal),
+                    DecideError::Needs(needs) => panic!("the fake lane cannot fetch {needs:?}"),
+                })?;
                 self.apply(&events);
                 self.pending_approval = None;
                 Ok(QueryReply::Approved)

@@ -173,7 +173,7 @@ fn every_command_and_query_is_reachable() {
         .collect();
     let api_only: BTreeMap<&str, &str> = API_ONLY.iter().copied().collect();
     let mut missing = Vec::new();
-    for name in Command::NAMES.iter().chain(&Query::NAMES) {
+    for name in Command::NAMES.iter().chain(Query::NAMES) {
         if api_only.contains_key(name) || *name == SENT_AS_SCAN {
             continue;
         }
@@ -206,11 +206,7 @@ fn every_command_and_query_is_reachable() {
 
 #[test]
 fn the_command_table_lists_exactly_the_lane_commands_and_queries() {
-    let known: Vec<&str> = Command::NAMES
-        .iter()
-        .chain(&Query::NAMES)
-        .copied()
-        .collect();
+    let known: Vec<&str> = Command::NAMES.iter().chain(Query::NAMES).copied().collect();
     for row in COMMANDS {
         for name in row.sends {
             assert!(

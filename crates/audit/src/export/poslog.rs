@@ -10,10 +10,10 @@ use std::io::Write;
 use catalog::{CustomerId, EmployeeId};
 use ledger::Seq;
 use model::{
-    CashMovement, DrawerEvent, Event, FiscalEvent, Line, LineTotal, LocalTime, Receipt, SaleEvent,
-    SessionEvent, TaxTotal, Tender, Totals,
+    CashMovement, DrawerEvent, Event, Line, LineTotal, LocalTime, Receipt, SaleEvent, SessionEvent,
+    TaxTotal, Tender, Totals,
 };
-use money::{Money, Unit};
+use money::{Currency, Money, Unit};
 use quick_xml::Writer;
 use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event as Xml};
 
@@ -32,6 +32,14 @@ pub struct Workstation<'a> {
     pub store_name: &'a str,
     pub lane: u32,
     pub seq: Seq,
+}
+
+/// The place, time and employee of a transaction that is not a sale.
+#[derive(Clone, Copy)]
+struct ControlHeader<'a> {
+    place: &'a Workstation<'a>,
+    at: LocalTime,
+    by: Option<&'a EmployeeId>,
 }
 
 /// A streaming POSLog writer.
@@ -67,99 +75,110 @@ impl<W: Write> PosLog<W> {
         place: &Workstation<'_>,
         register_event: &RegisterEvent<'_>,
     ) -> std::io::Result<bool> {
-        let event = register_event.event;
         let Some((at, by)) = register_event.time_and_employee() else {
             return Ok(false);
         };
-        match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.receipt(place, receipt)?;
-                return Ok(true);
-            }
-            // The standard has no element for receipt signatures.
-            Event::Fiscal(FiscalEvent::Signing { .. }) => return Ok(false),
-            Event::Sale(SaleEvent::Suspended { .. })
-            | Event::Sale(SaleEvent::CartVoided { .. }) => {
-                let unpaid = register_event.unpaid();
-                let written = unpaid.map(|unpaid| self.unpaid(place, &unpaid, at, by));
-                return written.transpose().map(|written| written.is_some());
-            }
-            _ => {}
-        }
-        self.open("Transaction", &[])?;
-        self.header(place, None)?;
-        if let Some(by) = by {
-            self.text("OperatorID", &[], &by.to_string())?;
-        }
-        if let Event::Drawer(DrawerEvent::CashMoved { amount, .. })
-        | Event::Drawer(DrawerEvent::TenderDropped { amount, .. })
-        | Event::Drawer(DrawerEvent::DrawerOpened { float: amount, .. })
-        | Event::Drawer(DrawerEvent::DrawerCounted {
-            counted: amount, ..
-        }) = event
-        {
-            self.text("CurrencyCode", &[], amount.currency().code())?;
-        }
-        self.text("BeginDateTime", &[], &at.iso())?;
-        self.control(register_event, at)?;
-        self.close("Transaction")?;
-        Ok(true)
-    }
-
-    /// Writes the body of a transaction that is not a sale.
-    fn control(
-        &mut self,
-        register_event: &RegisterEvent<'_>,
-        at: LocalTime,
-    ) -> std::io::Result<()> {
+        let head = ControlHeader { place, at, by };
         match register_event.event {
-            Event::Session(SessionEvent::SignedIn { .. }) => self.session("OperatorSignOn", at)?,
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.receipt(place, receipt)?,
+            Event::Sale(SaleEvent::Suspended { .. } | SaleEvent::CartVoided { .. }) => {
+                let Some(unpaid) = register_event.unpaid() else {
+                    return Ok(false);
+                };
+                self.unpaid(place, &unpaid, at, by)?;
+            }
+            Event::Session(SessionEvent::SignedIn { .. }) => {
+                self.control(head, None, |log| log.session("OperatorSignOn", at))?;
+            }
             Event::Session(SessionEvent::SignedOut { .. }) => {
-                self.session("OperatorSignOff", at)?
+                self.control(head, None, |log| log.session("OperatorSignOff", at))?;
             }
             Event::Drawer(DrawerEvent::NoSale { reason, .. }) => {
-                self.open("ControlTransaction", &[])?;
-                self.text("ReasonCode", &[], reason)?;
-                self.text("NoSale", &[], &at.iso())?;
-                self.close("ControlTransaction")?;
+                self.control(head, None, |log| log.no_sale(reason, at))?;
             }
             Event::Drawer(DrawerEvent::CashMoved {
                 movement,
                 amount,
                 reason,
                 ..
-            }) => self.cash(*movement, *amount, reason)?,
-            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                self.in_tender_control(|log| {
-                    log.open("TenderLoan", &[("TenderType", "Cash")])?;
-                    log.open("Totals", &[])?;
-                    log.amount("Amount", *float)?;
-                    log.close("Totals")?;
-                    log.close("TenderLoan")
-                })?
-            }
-            Event::Drawer(DrawerEvent::TenderDropped {
-                kind: of, amount, ..
             }) => {
-                let kind = tender_type(tender_of_pile(of));
-                self.in_tender_control(|log| {
-                    log.open("TenderPickup", &[("TenderType", kind)])?;
-                    log.open("Totals", &[("TenderType", kind)])?;
-                    log.amount("Amount", *amount)?;
-                    log.close("Totals")?;
-                    log.close("TenderPickup")
+                self.tender_control(head, *amount, |log| log.cash(*movement, *amount, reason))?;
+            }
+            Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
+                self.tender_control(head, *float, |log| log.loan(*float))?;
+            }
+            Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
+                let kind = tender_type(tender_of_pile(kind));
+                self.tender_control(head, *amount, |log| log.pickup(kind, *amount))?;
+            }
+            Event::Drawer(DrawerEvent::DrawerCounted { counted, .. }) => {
+                self.tender_control(head, *counted, |log| {
+                    log.open("TillSettle", &[])?;
+                    for count in register_event.tender_counts() {
+                        log.count(&count)?;
+                    }
+                    log.close("TillSettle")
                 })?;
             }
-            Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.in_tender_control(|log| {
-                log.open("TillSettle", &[])?;
-                for counted in register_event.tender_counts() {
-                    log.count(&counted)?;
-                }
-                log.close("TillSettle")
-            })?,
-            _ => unreachable!("`event` writes all other events"),
+            // The standard has no element for other events, such as receipt signatures.
+            _ => return Ok(false),
         }
-        Ok(())
+        Ok(true)
+    }
+
+    /// Writes a transaction that is not a sale.
+    fn control(
+        &mut self,
+        head: ControlHeader<'_>,
+        currency: Option<Currency>,
+        body: impl FnOnce(&mut Self) -> std::io::Result<()>,
+    ) -> std::io::Result<()> {
+        self.open("Transaction", &[])?;
+        self.header(head.place, None)?;
+        if let Some(by) = head.by {
+            self.text("OperatorID", &[], &by.to_string())?;
+        }
+        if let Some(currency) = currency {
+            self.text("CurrencyCode", &[], currency.code())?;
+        }
+        self.text("BeginDateTime", &[], &head.at.iso())?;
+        body(self)?;
+        self.close("Transaction")
+    }
+
+    /// Writes a drawer operation in the currency of `amount`.
+    fn tender_control(
+        &mut self,
+        head: ControlHeader<'_>,
+        amount: Money,
+        body: impl FnOnce(&mut Self) -> std::io::Result<()>,
+    ) -> std::io::Result<()> {
+        self.control(head, Some(amount.currency()), |log| {
+            log.open("TenderControlTransaction", &[])?;
+            body(log)?;
+            log.close("TenderControlTransaction")
+        })
+    }
+
+    fn no_sale(&mut self, reason: &str, at: LocalTime) -> std::io::Result<()> {
+        self.open("ControlTransaction", &[])?;
+        self.text("ReasonCode", &[], reason)?;
+        self.text("NoSale", &[], &at.iso())?;
+        self.close("ControlTransaction")
+    }
+
+    fn loan(&mut self, float: Money) -> std::io::Result<()> {
+        self.open("TenderLoan", &[("TenderType", "Cash")])?;
+        self.open("Totals", &[])?;
+        self.amount("Amount", float)?;
+        self.close("Totals")?;
+        self.close("TenderLoan")
+    }
+
+    fn pickup(&mut self, kind: &str, amount: Money) -> std::io::Result<()> {
+        self.open("TenderPickup", &[("TenderType", kind)])?;
+        self.tender_amount("Totals", kind, amount)?;
+        self.close("TenderPickup")
     }
 
     fn session(&mut self, name: &str, at: LocalTime) -> std::io::Result<()> {
@@ -174,35 +193,24 @@ impl<W: Write> PosLog<W> {
         self.close("ControlTransaction")
     }
 
-    fn in_tender_control(
-        &mut self,
-        write: impl FnOnce(&mut Self) -> std::io::Result<()>,
-    ) -> std::io::Result<()> {
-        self.open("TenderControlTransaction", &[])?;
-        write(self)?;
-        self.close("TenderControlTransaction")
-    }
-
     fn cash(&mut self, movement: CashMovement, amount: Money, reason: &str) -> std::io::Result<()> {
-        self.in_tender_control(|log| {
-            let name = match movement {
-                CashMovement::Drop => "TenderPickup",
-                CashMovement::PayIn => "PaidIn",
-                CashMovement::PayOut => "PaidOut",
-            };
-            log.open(name, &[("TenderType", "Cash")])?;
-            if movement == CashMovement::Drop {
-                log.open("Totals", &[("TenderType", "Cash")])?;
-            }
-            log.amount("Amount", amount)?;
-            if !reason.is_empty() {
-                log.text("Reason", &[], reason)?;
-            }
-            if movement == CashMovement::Drop {
-                log.close("Totals")?;
-            }
-            log.close(name)
-        })
+        let name = match movement {
+            CashMovement::Drop => "TenderPickup",
+            CashMovement::PayIn => "PaidIn",
+            CashMovement::PayOut => "PaidOut",
+        };
+        self.open(name, &[("TenderType", "Cash")])?;
+        if movement == CashMovement::Drop {
+            self.open("Totals", &[("TenderType", "Cash")])?;
+        }
+        self.amount("Amount", amount)?;
+        if !reason.is_empty() {
+            self.text("Reason", &[], reason)?;
+        }
+        if movement == CashMovement::Drop {
+            self.close("Totals")?;
+        }
+        self.close(name)
     }
 
     /// Writes the drawer count for one tender, either by denomination or as a total.

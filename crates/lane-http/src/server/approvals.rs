@@ -3,13 +3,12 @@
 use api::CommandOutput;
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
 use catalog::EmployeeId;
 use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, refused, to_response, unavailable};
+use super::{ApiError, Route, Shared, failure, to_response};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -62,9 +61,7 @@ async fn request_approval(
     Json(body): Json<RequestApprovalBody>,
 ) -> Result<Json<ApprovalRequest>, ApiError> {
     let asked = local.lane.request_approval(&body.command, &body.reason);
-    let asked = asked.map_err(unavailable)?;
-    let asked = asked.map_err(|refusal| refused(&local, StatusCode::CONFLICT, refusal))?;
-    Ok(Json(asked))
+    asked.map(Json).map_err(failure)
 }
 
 async fn approve(

@@ -4,14 +4,10 @@ use api::{CustomerMatch, CustomerProfile, PurchaseSummary};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use catalog::CustomerId;
-use i18n::missing;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, failure, not_found, unavailable};
-
-/// The maximum number of receipts in one response.
-const RECEIPTS_MAX: usize = 100;
+use super::{ApiError, Route, Shared, failure};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -57,15 +53,7 @@ async fn customer(
     State(local): Shared,
     Path(number): Path<CustomerId>,
 ) -> Result<Json<CustomerProfile>, ApiError> {
-    local
-        .lane
-        .audit_customer_access(vec![number.clone()])
-        .await
-        .map_err(failure)?;
-    match local.lane.customer(&number).map_err(unavailable)? {
-        Some(known) => Ok(Json(known)),
-        None => Err(not_found(&local, missing::CUSTOMER)),
-    }
+    Ok(Json(local.lane.customer_profile(&number).await?))
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -81,19 +69,8 @@ async fn receipts(
     Path(number): Path<CustomerId>,
     Query(query): Query<ReceiptsQuery>,
 ) -> Result<Json<Vec<PurchaseSummary>>, ApiError> {
-    local
+    let page = local
         .lane
-        .audit_customer_access(vec![number.clone()])
-        .await
-        .map_err(failure)?;
-    let limit = query.limit.unwrap_or(RECEIPTS_MAX).clamp(1, RECEIPTS_MAX);
-    let page = local.lane.query(|queries| {
-        queries
-            .store
-            .receipts_of(&number, query.after.as_deref(), limit)
-    });
-    let page = page.map_err(unavailable)?;
-    let page = page.ok_or_else(|| not_found(&local, missing::CUSTOMER))?;
-    let page = page.into_iter().map(PurchaseSummary::from);
-    Ok(Json(page.collect()))
+        .purchases(&number, query.after.as_deref(), query.limit);
+    Ok(Json(page.await?))
 }

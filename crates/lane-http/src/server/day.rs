@@ -2,20 +2,16 @@
 
 use std::sync::Arc;
 
-use api::LaneView;
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
-use catalog::{EmployeeId, Permission, Reference, Settings};
-use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
+use catalog::{EmployeeId, Permission, Settings};
+use devices::{Document, DocumentTitle};
 use i18n::missing;
-use lane::{report_names, z_report_document};
-use ledger::StoreView;
-use model::{DrawerEvent, Event, LocalTime, Refusal, Register, Sales, Tally};
+use model::{DrawerEvent, Event, LocalTime, Sales, Tally};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Route, ServerState, Shared, not_found, refused, store_day, unavailable};
+use super::{ApiError, Route, ServerState, Shared, failure, not_found, store_day, unavailable};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -79,64 +75,23 @@ struct ReportZ {
     at: LocalTime,
 }
 
-/// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
-pub(super) fn names_of(local: &ServerState, report: &Tally) -> ReportNames {
-    let read = local
-        .lane
-        .read(|tables| report_names(report, &StoreView::new(tables)));
-    read.unwrap_or_default()
-}
-
 async fn report_x(
     State(local): Shared,
     Query(query): Query<FormatQuery>,
 ) -> Result<Rendered<ReportX>, ApiError> {
-    require_permission(&local, Permission::ReportX)?;
-    let view = local.lane.view().borrow().clone();
-    let register = local.lane.working_register();
-    let report = || Report::of(register.period.clone());
-    render(
-        &local,
-        &query,
-        &DocumentTitle::ReportX.localize(view.language),
-        || {
-            if register.is_training {
-                ReportX::Training {
-                    training: true,
-                    report: report(),
-                }
-            } else {
-                ReportX::Totals(report())
+    let x = local.lane.report_x().map_err(failure)?;
+    let json = || {
+        let report = Report::of(x.totals.clone());
+        if x.is_training {
+            ReportX::Training {
+                training: true,
+                report,
             }
-        },
-        || render_x(&local, &view, &register),
-    )
-}
-
-/// Returns the X report as a document, with its title.
-pub(super) fn report_x_document(local: &ServerState) -> Result<(String, Document), ApiError> {
-    require_permission(local, Permission::ReportX)?;
-    let view = local.lane.view().borrow().clone();
-    let document = render_x(local, &view, &local.lane.working_register());
-    Ok((DocumentTitle::ReportX.localize(view.language), document))
-}
-
-fn render_x(local: &ServerState, view: &LaneView, register: &Register) -> Document {
-    let tally = &register.period;
-    let head = ReportHeader {
-        store_name: view.store_name.clone(),
-        kind: if register.is_training {
-            ReportKind::TrainingX
         } else {
-            ReportKind::X
-        },
-        lane_name: view.lane_name.clone(),
-        at: view.now,
-        language: view.language,
-        reprint: !register.is_training && local.lane.record_x_print(register.reports_z, tally),
-        names: names_of(local, tally),
+            ReportX::Totals(report)
+        }
     };
-    devices::report(&head, tally, view.currency)
+    render(&local, &query, &x.title(), json, || x.printout())
 }
 
 async fn report_z(
@@ -177,21 +132,23 @@ struct StoredZReport {
     report: Box<Tally>,
     by: EmployeeId,
     at: LocalTime,
-    settings: Settings,
+    settings: Arc<Settings>,
 }
 
 impl StoredZReport {
     fn document(&self, local: &ServerState, number: u64) -> Document {
-        let lane_name = &local.lane.identity().lane_name;
         let reprint = local.lane.record_z_print(number);
-        let names = names_of(local, &self.report);
-        let (report, settings) = (&self.report, &self.settings);
-        z_report_document(number, report, self.at, lane_name, settings, reprint, names)
+        local
+            .lane
+            .z_report_document(number, &self.report, self.at, &self.settings, reprint)
     }
 }
 
 fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiError> {
-    let settings = require_permission(local, Permission::ReportZ)?;
+    let settings = local
+        .lane
+        .require_permission(Permission::ReportZ)
+        .map_err(failure)?;
     let found = local.lane.report_z(number);
     match found.map_err(unavailable)? {
         Some(Event::Drawer(DrawerEvent::ReportedZ { report, by, at, .. })) => Ok(StoredZReport {
@@ -202,23 +159,4 @@ fn load_z_report(local: &ServerState, number: u64) -> Result<StoredZReport, ApiE
         }),
         _ => Err(not_found(local, missing::REPORT_Z)),
     }
-}
-
-/// Checks that the signed-in employee has the permission, and returns the store's settings. Reports are
-/// restricted because they reveal how much should be in the drawer.
-pub(super) fn require_permission(
-    local: &ServerState,
-    action: Permission,
-) -> Result<Settings, ApiError> {
-    let settings = local
-        .lane
-        .read(|tables| Ok(StoreView::new(tables).settings()))
-        .map_err(unavailable)?;
-    let needs = settings.role_for(action);
-    let refusal = match &local.lane.working_register().cashier {
-        None => Refusal::NotSignedIn,
-        Some(cashier) if cashier.role < needs => Refusal::NotAllowed { needs },
-        Some(_) => return Ok(Arc::unwrap_or_clone(settings)),
-    };
-    Err(refused(local, StatusCode::CONFLICT, refusal))
 }

@@ -2,13 +2,12 @@
 
 use axum::Json;
 use axum::extract::{Path, State};
-use axum::http::StatusCode;
-use model::{PriceCheck, PromotionVerdict, Refusal};
+use model::{PriceCheck, PromotionVerdict};
 use money::Money;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{ApiError, Route, Shared, refused, unavailable};
+use super::{ApiError, Route, Shared, failure};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -37,19 +36,14 @@ async fn price(
     State(local): Shared,
     Path(code): Path<String>,
 ) -> Result<Json<PriceCheck>, ApiError> {
-    match local.lane.price_check(&code).map_err(unavailable)? {
-        Ok(check) => Ok(Json(check)),
-        Err(refusal) => Err(refused(&local, StatusCode::CONFLICT, refusal)),
-    }
+    local.lane.price_check(&code).map(Json).map_err(failure)
 }
 
 async fn why(State(local): Shared) -> Result<Json<Vec<ExplainedVerdict>>, ApiError> {
-    match local.lane.explain_promotions().map_err(unavailable)? {
-        Some(verdicts) => Ok(Json(
-            verdicts.into_iter().map(ExplainedVerdict::of).collect(),
-        )),
-        None => Err(refused(&local, StatusCode::CONFLICT, Refusal::NoSale)),
-    }
+    let verdicts = local.lane.explain_promotions().map_err(failure)?;
+    Ok(Json(
+        verdicts.into_iter().map(ExplainedVerdict::of).collect(),
+    ))
 }
 
 /// A promotion verdict with a human-readable explanation.
@@ -74,18 +68,8 @@ async fn gift_card(
     State(local): Shared,
     Path(number): Path<String>,
 ) -> Result<Json<GiftCard>, ApiError> {
-    match local
-        .lane
-        .gift_card_balance(&number)
-        .await
-        .map_err(super::failure)?
-    {
-        Some(balance) => Ok(Json(GiftCard { number, balance })),
-        None => {
-            let refusal = Refusal::UnknownGiftCard { number };
-            Err(refused(&local, StatusCode::NOT_FOUND, refusal))
-        }
-    }
+    let balance = local.lane.gift_card_balance(&number).await?;
+    Ok(Json(GiftCard { number, balance }))
 }
 
 /// A gift card and its balance.

@@ -138,7 +138,10 @@ async fn print(
             );
         }
         Printable::Ticket(slip) => tickets::ticket_document(&local, &slip)?,
-        Printable::ReportX => day::report_x_document(&local)?,
+        Printable::ReportX => {
+            let report = lane.report_x().map_err(super::failure)?;
+            (report.title(), report.printout())
+        }
         Printable::ReportZ(number) => day::report_z_document(&local, number)?,
     };
     let (title, document) = titled;

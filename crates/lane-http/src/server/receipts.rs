@@ -8,7 +8,7 @@ use lane::receipt_document;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::render::{FormatQuery, Rendered, render, render_document};
+use super::render::{FormatQuery, Rendered, render_document};
 use super::{ApiError, Route, Shared, not_found, printer};
 
 pub(super) fn routes() -> Vec<Route> {
@@ -46,16 +46,14 @@ async fn receipt(
             format => render_document(&local, format.unwrap_or("text"), &title, || document),
         };
     }
-    let found = match format {
-        None | Some("json") => local.lane.receipt_from_any_store(&id).await,
-        Some(_) => local.lane.receipt(&id).await,
+    let failed = |error| printer::print_error(&local, &error);
+    let Some(format) = format.filter(|format| *format != "json") else {
+        let found = local.lane.look_up_receipt(&id).await;
+        return found.map(Rendered::Json).map_err(failed);
     };
-    let (sold, settings) = found.map_err(|error| printer::print_error(&local, &error))?;
-    render(
-        &local,
-        &query,
-        &DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language),
-        || ReceiptLookup::from(&sold),
-        || receipt_document(&sold.receipt, settings, PrintKind::Reprint),
-    )
+    let (sold, settings) = local.lane.receipt(&id).await.map_err(failed)?;
+    let title = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.language);
+    render_document(&local, format, &title, || {
+        receipt_document(&sold.receipt, settings, PrintKind::Reprint)
+    })
 }

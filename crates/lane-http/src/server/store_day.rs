@@ -13,9 +13,9 @@ use sale::StoreQueries as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::day::{Report, names_of, require_permission};
+use super::day::Report;
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, ServerState, Shared, not_found, unavailable};
+use super::{ApiError, ServerState, Shared, failure, not_found, unavailable};
 
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct DayQuery {
@@ -138,7 +138,7 @@ impl StoreDay {
         }
     }
 
-    fn document(&self, local: &ServerState, day: &BusinessDay, settings: Settings) -> Document {
+    fn document(&self, local: &ServerState, day: &BusinessDay, settings: &Settings) -> Document {
         let sum = Arc::new(self.sum());
         let lanes = self.lanes.iter().filter(|lane| {
             lane.report.is_some() || lane.status.is_some_and(|s| s != LaneDayStatus::Closed)
@@ -158,7 +158,7 @@ impl StoreDay {
             language: settings.language,
             reprint: local.lane.record_day_print(day, closed.is_some(), &sum),
             unreplicated_receipts: self.unreplicated_receipts,
-            names: &names_of(local, &sum),
+            names: &local.lane.report_names(&sum),
         };
         devices::store_report(&head, &lanes.collect::<Vec<_>>(), &sum, settings.currency)
     }
@@ -183,7 +183,10 @@ pub(super) async fn report_day(
     Query(query): Query<DayQuery>,
     Query(format): Query<FormatQuery>,
 ) -> Result<Rendered<DayReport>, ApiError> {
-    let settings = require_permission(&local, Permission::ReportX)?;
+    let settings = local
+        .lane
+        .require_permission(Permission::ReportX)
+        .map_err(failure)?;
     let day = match query.day {
         Some(day) if day.is_date() => day,
         Some(_) => return Err(not_found(&local, missing::DAY)),
@@ -192,7 +195,10 @@ pub(super) async fn report_day(
     let found = StoreDay::read(&local, &day)?;
     let title = match found.closed {
         Some(_) => {
-            require_permission(&local, Permission::ReportZ)?;
+            local
+                .lane
+                .require_permission(Permission::ReportZ)
+                .map_err(failure)?;
             DocumentTitle::StoreReportZ(&day)
         }
         None => DocumentTitle::StoreReportX(&day),
@@ -202,7 +208,7 @@ pub(super) async fn report_day(
         &format,
         &title.localize(settings.language),
         || found.report(&day),
-        || found.document(&local, &day, settings.clone()),
+        || found.document(&local, &day, &settings),
     )
 }
 

@@ -61,12 +61,8 @@ async fn tickets(
     Query(query): Query<TicketsQuery>,
 ) -> Result<Json<Vec<SuspendedSaleSummary>>, ApiError> {
     let limit = query.limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
-    let page = local
-        .lane
-        .query(|queries| queries.store.suspended_after(query.after.as_deref(), limit));
-    let page = page.map_err(unavailable)?.into_iter();
-    let rows = page.map(|(ticket, cart)| SuspendedSaleSummary::of(ticket, &cart));
-    Ok(Json(rows.collect()))
+    let page = local.lane.suspended_sales(query.after.as_deref(), limit);
+    page.map(Json).map_err(unavailable)
 }
 
 async fn ticket(

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use i18n::{Language, membership};
 use ledger::{Epoch, Head, LaneId};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::{mpsc, watch};
@@ -44,7 +45,7 @@ const ALONE_AFTER: Duration = Duration::from_secs(2);
 /// A membership problem that prevents this lane from operating normally.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MembershipFault {
-    /// The lane has left the store, for the given reason.
+    /// The lane has left the store, for a reason that a peer gave in the store's language.
     Left(String),
     /// The store was recovered without this lane.
     Superseded(Epoch),
@@ -58,37 +59,18 @@ pub enum MembershipFault {
 
 impl MembershipFault {
     /// Returns a message for the lane's operator.
-    pub fn message(&self) -> String {
-        let join_again = "close this lane, run `lanemesh invite` on a lane of the store to get a code, and \
-         run `lanemesh join DIR --again --code CODE` here";
+    pub fn localize(&self, language: Language) -> String {
+        let rejoin = membership::REJOIN.localize(language);
         match self {
-            MembershipFault::Left(why) => format!(
-                "This lane does not belong to the store any more: {why}. It can still sell, \
-                 and its sales are kept. To sync them: {join_again}."
-            ),
-            MembershipFault::Superseded(epoch) => format!(
-                "The store was recovered on another lane while this one was missing (epoch \
-                 {}). This lane can still sell, and its sales are kept. To sync them: \
-                 {join_again}.",
-                epoch.number
-            ),
-            MembershipFault::TwoRecoveries(epoch) => format!(
-                "The store was recovered on two lanes independently (epoch {}). Decide \
-                 which one to keep. On the other one: {join_again}. No sales are lost.",
-                epoch.number
-            ),
-            MembershipFault::Cloned => format!(
-                "This machine is running with a copy of another register's disk, and that \
-                 register is running. This register has stopped so that no sale is counted \
-                 twice. Its sales are kept here. To set it up as a separate register: \
-                 {join_again}."
-            ),
-            MembershipFault::Forked => format!(
-                "Another machine ran as this register with a copy of its disk, and the \
-                 store has accepted that machine's sales. This register has stopped so that \
-                 no balance is spent twice. Its sales are kept here. To set it up as a \
-                 separate register: {join_again}."
-            ),
+            MembershipFault::Left(why) => membership::Left { why, rejoin }.localize(language),
+            MembershipFault::Superseded(Epoch { number: epoch, .. }) => {
+                membership::Superseded { epoch, rejoin }.localize(language)
+            }
+            MembershipFault::TwoRecoveries(Epoch { number: epoch, .. }) => {
+                membership::TwoRecoveries { epoch, rejoin }.localize(language)
+            }
+            MembershipFault::Cloned => membership::Cloned { rejoin }.localize(language),
+            MembershipFault::Forked => membership::Forked { rejoin }.localize(language),
         }
     }
 
@@ -367,7 +349,7 @@ pub fn report(shown: &watch::Sender<Option<MembershipFault>>, fault: MembershipF
         {
             return false;
         }
-        tracing::error!("{}", fault.message());
+        tracing::error!("{}", fault.localize(Language::English));
         *shown = Some(fault);
         true
     });

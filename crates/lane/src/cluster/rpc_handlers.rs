@@ -100,7 +100,7 @@ fn refused(reason: impl ToString) -> LaneResponse {
     }
 }
 
-fn verdict(hello: &Hello, record: Option<&LaneRecord>) -> Verdict {
+fn verdict(core: &Core, hello: &Hello, record: Option<&LaneRecord>) -> Verdict {
     match record {
         // The lane that admitted it has its record, and this lane will have it soon.
         None => Verdict::Member,
@@ -109,7 +109,11 @@ fn verdict(hello: &Hello, record: Option<&LaneRecord>) -> Verdict {
             departure: Some(left),
             ..
         }) => Verdict::Left {
-            reason: left.reason.description().to_owned(),
+            reason: left
+                .reason
+                .description()
+                .localize(core.language())
+                .to_owned(),
         },
         Some(_) => Verdict::Member,
     }
@@ -148,7 +152,7 @@ impl RequestHandler for RpcHandlers {
             {
                 Verdict::Forked
             } else {
-                verdict(hello, record)
+                verdict(&self.core, hello, record)
             },
             nonce: result.ticket,
             applied: *self.core.consensus.applied().borrow(),

@@ -108,7 +108,7 @@ impl Lane {
 
     /// Records that an X report is being printed and returns whether it is a reprint, meaning that the totals
     /// have not changed since the last one.
-    pub fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
+    pub(crate) fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
         self.shared
             .peripherals
             .reprint_log

@@ -24,7 +24,8 @@ use wire::LaneRequest;
 
 use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
-use crate::{Core, Lane, LaneError};
+use crate::replies::unavailable;
+use crate::{Core, Lane};
 
 /// How long a request stays open before the cashier must ask again.
 const REQUEST_TTL: Duration = Duration::from_secs(120);
@@ -228,23 +229,24 @@ impl Lane {
         &self,
         command: &Command,
         reason: &str,
-    ) -> Result<Result<ApprovalRequest, Refusal>, LaneError> {
+    ) -> Result<ApprovalRequest, LaneProblem> {
         let mut id = [0; 8];
         self.shared.providers.random.fill(&mut id);
         let id = format!("{:016x}", u64::from_be_bytes(id));
         let asked = self.with_context(|register, context| {
             OpenApprovalRequest::new(register, id, command, reason, context)
-        })?;
+        });
+        let open = asked
+            .map_err(unavailable)?
+            .map_err(|refusal| self.refusal(refusal))?;
+        let request = open.request.clone();
         let approvals = &self.shared.approvals;
-        Ok(asked.map(|open| {
-            let asked = open.request.clone();
-            approvals.own.send_replace(Some(LocalRequest {
-                open: Arc::new(open),
-                until: approvals.core.clock.monotonic() + REQUEST_TTL,
-            }));
-            approvals.publish();
-            asked
-        }))
+        approvals.own.send_replace(Some(LocalRequest {
+            open: Arc::new(open),
+            until: approvals.core.clock.monotonic() + REQUEST_TTL,
+        }));
+        approvals.publish();
+        Ok(request)
     }
 
     /// Approves the request with the given id, from this lane or another. Returns once the requesting lane

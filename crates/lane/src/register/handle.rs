@@ -109,7 +109,7 @@ impl RegisterHandle {
     /// limits the number of fetch rounds.
     pub async fn submit(&self, input: Input) -> CommandResult {
         let closing = || LaneProblem::Unavailable {
-            message: "This lane is closing.".to_owned(),
+            message: self.closing_message(),
         };
         let mut request = RegisterRequest {
             input,
@@ -172,7 +172,12 @@ impl RegisterHandle {
             reason = stopped => reason.map(Err),
             written = self.write(facts) => written.map(|done| done.map_err(|error| error.to_string())),
         };
-        written.unwrap_or_else(|| Err("This lane is closing.".to_owned()))
+        written.unwrap_or_else(|| Err(self.closing_message()))
+    }
+
+    fn closing_message(&self) -> String {
+        let language = self.sources.core.language();
+        i18n::register::SHUTTING_DOWN.localize(language).to_owned()
     }
 
     pub(crate) async fn write(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {

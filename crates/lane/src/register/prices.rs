@@ -2,6 +2,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use api::LaneProblem;
 use catalog::Reference;
 use ledger::StoreView;
 use model::{PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
@@ -10,6 +11,7 @@ use sale::{Context, Reservations, explain_promotions, price_check};
 
 use crate::register::books::BookCache;
 use crate::register::reservations::is_offline;
+use crate::replies::unavailable;
 use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
 
@@ -19,8 +21,10 @@ pub struct PriceQueries(Mutex<(BookCache, StoreTime)>);
 
 impl Lane {
     /// Returns the current unit price of the item with this code, or the reason it cannot be sold.
-    pub fn price_check(&self, code: &str) -> Result<Result<PriceCheck, Refusal>, LaneError> {
+    pub fn price_check(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
         self.with_context(|register, context| price_check(register.active(), code, context))
+            .map_err(unavailable)?
+            .map_err(|refusal| self.refusal(refusal))
     }
 
     /// Runs a read-only computation on the register's current state and the tentative store state.
@@ -71,13 +75,12 @@ impl Lane {
         })
     }
 
-    /// Explains why each promotion that matches the open sale's lines was or was not applied. Returns `None`
-    /// if no sale is open.
-    pub fn explain_promotions(&self) -> Result<Option<Vec<PromotionVerdict>>, LaneError> {
+    /// Explains why each promotion that matches the open sale's lines was or was not applied.
+    pub fn explain_promotions(&self) -> Result<Vec<PromotionVerdict>, LaneProblem> {
         let shared = &self.shared;
         let state = shared.register.state.borrow().clone();
         let Some(cart) = &state.register.active().cart else {
-            return Ok(None);
+            return Err(self.refusal(Refusal::NoSale));
         };
         let caches = shared.prices.0.lock();
         let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
@@ -87,13 +90,9 @@ impl Lane {
             let settings = store.settings();
             let now = time.at(shared.providers.clock.wall_ms(), &settings.time_zone);
             store.check()?;
-            Ok(Some(explain_promotions(
-                cart,
-                &book,
-                now,
-                settings.currency,
-            )))
+            Ok(explain_promotions(cart, &book, now, settings.currency))
         })
+        .map_err(unavailable)
     }
 
     /// Returns a gift card's balance as far as this lane knows, or `None` if the card was never loaded.

@@ -18,7 +18,7 @@ use model::{
 use money::{Currency, Money, Rate};
 use promotions::workload::{self, Product, SplitMix};
 use promotions::{CompiledBook, PromotionFile};
-use sale::{Context, DecideError, Reservations, decide, evolve, handle_card_response};
+use sale::{Context, Reservations, decide_without_fetching, evolve, handle_card_response};
 use testkit::syntax::terminal_response;
 
 use crate::fixtures::{Journal, STORE, TestStore, at, employee, item, usd};
@@ -218,8 +218,9 @@ impl Lane {
     /// Executes a command, approves any card request, and applies the resulting events to the ledger.
     fn submit(&mut self, store: &mut Store, command: &Command) -> Result<(), Refusal> {
         self.now.unix_ms += 1000;
-        let decided = self.with(store, |context| decide(&self.register, command, context));
-        let events = decided.map_err(DecideError::refusal)?;
+        let events = self.with(store, |context| {
+            decide_without_fetching(&self.register, command, context)
+        })?;
         self.record(store, events);
         if self.register.cards.in_flight.is_some() {
             let (number, answer) = terminal_response(&self.register, "approves");

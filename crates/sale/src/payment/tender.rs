@@ -472,21 +472,75 @@ pub(crate) fn pay_with(
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
-    if let PaymentMethod::Card { tip } = with {
-        return card::pay(register, operator, tip.as_deref(), amount, ctx);
-    }
-    let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
-    let left = paying.remaining();
-    if left.is_negative() {
-        return refund(register, operator, paying, with, amount, ctx);
-    }
-    if let PaymentMethod::ForeignCash { currency } = with {
-        drawer::check_assigned(register, operator, &paying.settings)?;
-        let tender = foreign_cash_tender(&paying, currency, amount)?;
+    type Built = Result<Tender, Refusal>;
+    let pay = |build: &dyn Fn(&mut PaymentState<'_>) -> Built| {
+        let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
+        if paying.remaining().is_negative() {
+            return refund(register, operator, paying, with, amount, ctx);
+        }
+        let tender = build(&mut paying)?;
         paying.check_tender_rules(with.kind(), tender.amount())?;
-        return paying.apply_tenders(register, operator, vec![tender], ctx);
+        paying.apply_tenders(register, operator, vec![tender], ctx)
+    };
+    // For methods whose amount is in the store's currency.
+    let spend = |build: &dyn Fn(&mut PaymentState<'_>, TenderAmounts) -> Built| {
+        pay(&|paying| {
+            let amounts = tender_amounts(paying, with, amount)?;
+            build(paying, amounts)
+        })
+    };
+    match with {
+        PaymentMethod::Card { tip } => card::pay(register, operator, tip.as_deref(), amount, ctx),
+        PaymentMethod::ForeignCash { currency } => pay(&|paying| {
+            drawer::check_assigned(register, operator, &paying.settings)?;
+            foreign_cash_tender(paying, currency, amount)
+        }),
+        PaymentMethod::Voucher { number } => spend(&|paying, due| {
+            vouchers::spend_voucher(&paying.cart, number, due.amount, due.max, ctx)
+        }),
+        PaymentMethod::Check { number } => spend(&|_, due| {
+            operator.require(Permission::AcceptCheck, ctx)?;
+            Ok(Tender::Check {
+                number: parse_number(number)?,
+                amount: due.amount,
+            })
+        }),
+        PaymentMethod::StoreCredit { number } => spend(&|paying, due| {
+            vouchers::spend_credit(&paying.cart, number, due.requested, due.left, ctx)
+        }),
+        PaymentMethod::GiftCard { number } => spend(&|paying, due| {
+            gift_cards::spend(&paying.cart, number, due.requested, due.left, ctx)
+        }),
+        PaymentMethod::Ebt => spend(&|paying, due| paying.ebt_tender(due.requested)),
+        PaymentMethod::Points => {
+            spend(&|paying, due| points::spend(&paying.cart, due.requested, due.left, ctx))
+        }
+        PaymentMethod::Account => {
+            spend(&|paying, due| accounts::charge(&paying.cart, due.amount, ctx))
+        }
     }
-    let requested = amount.map(|text| parse_amount(text, left)).transpose()?;
+}
+
+/// The validated amounts of a payment.
+struct TenderAmounts {
+    /// The amount that the cashier entered.
+    requested: Option<Money>,
+    /// The part of the balance due that this method may pay.
+    left: Money,
+    /// The requested amount, or else `left`.
+    amount: Money,
+    /// The most that may be tendered with this method.
+    max: Money,
+}
+
+fn tender_amounts(
+    paying: &PaymentState<'_>,
+    with: &PaymentMethod,
+    entered: Option<&str>,
+) -> Result<TenderAmounts, Refusal> {
+    let requested = entered
+        .map(|text| parse_amount(text, paying.remaining()))
+        .transpose()?;
     let left = paying.payable(with.kind())?;
     let amount = requested.unwrap_or(left);
     if amount.is_zero() {
@@ -496,32 +550,12 @@ pub(crate) fn pay_with(
     if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
         return Err(Refusal::OverTender { left: max });
     }
-    let tender = match with {
-        PaymentMethod::ForeignCash { .. } | PaymentMethod::Card { .. } => {
-            unreachable!("handled above")
-        }
-        PaymentMethod::Voucher { number } => {
-            vouchers::spend_voucher(&paying.cart, number, amount, max, ctx)?
-        }
-        PaymentMethod::Check { number } => {
-            operator.require(Permission::AcceptCheck, ctx)?;
-            Tender::Check {
-                number: parse_number(number)?,
-                amount,
-            }
-        }
-        PaymentMethod::StoreCredit { number } => {
-            vouchers::spend_credit(&paying.cart, number, requested, left, ctx)?
-        }
-        PaymentMethod::GiftCard { number } => {
-            gift_cards::spend(&paying.cart, number, requested, left, ctx)?
-        }
-        PaymentMethod::Ebt => paying.ebt_tender(requested)?,
-        PaymentMethod::Points => points::spend(&paying.cart, requested, left, ctx)?,
-        PaymentMethod::Account => accounts::charge(&paying.cart, amount, ctx)?,
-    };
-    paying.check_tender_rules(with.kind(), tender.amount())?;
-    paying.apply_tenders(register, operator, vec![tender], ctx)
+    Ok(TenderAmounts {
+        requested,
+        left,
+        amount,
+        max,
+    })
 }
 
 pub(crate) fn min_amount(a: Money, b: Money) -> Money {

@@ -24,7 +24,7 @@ use model::{
 use money::{Currency, Money, Rate, Unit};
 use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
-use sale::{Context, DecideError, NoOtherLanes, Reservations, decide, evolve, price};
+use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, price};
 use serde_json::json;
 
 use super::promotions::{Dataset, compiled, store};
@@ -209,8 +209,7 @@ impl<'a> BenchRegister<'a> {
             keyed_hash: &|_| 0,
             pin_matches: &|_, _| true,
         };
-        let events: Vec<Event> = decide(&self.register, command, &context)
-            .map_err(DecideError::refusal)
+        let events: Vec<Event> = decide_without_fetching(&self.register, command, &context)
             .map_err(|refusal| anyhow!("{} was refused: {refusal}", command.name()))?;
         events
             .iter()

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::{CommandRequest, LaneProblem, Query, QueryReply, RequestId, Update};
 use catalog::Reference;
-use lane::{Lane, report_names, z_report_document};
+use lane::Lane;
 use ledger::StoreView;
 use model::{CardEvent, DrawerEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
@@ -234,20 +234,10 @@ fn update_for_event(lane: &Lane, event: &Event) -> Option<Update> {
         Event::Drawer(DrawerEvent::ReportedZ {
             number, report, at, ..
         }) => {
-            let read = lane.read(|tables| {
-                let store = StoreView::new(tables);
-                Ok((store.settings(), report_names(report, &store)?))
-            });
-            let (settings, names) = read.ok()?;
-            let document = z_report_document(
-                *number,
-                report,
-                *at,
-                &lane.identity().lane_name,
-                &settings,
-                false,
-                names,
-            );
+            let settings = lane
+                .read(|tables| Ok(StoreView::new(tables).settings()))
+                .ok()?;
+            let document = lane.z_report_document(*number, report, *at, &settings, false);
             Some(Update::ReportZ(devices::render_text(&document)))
         }
         Event::Sale(SaleEvent::Surrendered { .. })

@@ -1,0 +1,89 @@
+//! This lane's X and Z reports.
+
+use std::sync::Arc;
+
+use api::LaneProblem;
+use catalog::{Permission, Settings};
+use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
+use ledger::StoreView;
+use model::{LocalTime, Tally};
+
+use crate::Lane;
+use crate::peripherals::print::{report_names, z_report_document};
+
+/// The totals since the lane's last Z report.
+pub struct XReport<'a> {
+    lane: &'a Lane,
+    /// The number of Z reports before this period.
+    reports_z: u64,
+    pub totals: Arc<Tally>,
+    pub is_training: bool,
+}
+
+impl XReport<'_> {
+    pub fn title(&self) -> String {
+        DocumentTitle::ReportX.localize(self.lane.language())
+    }
+
+    /// Lays out the report for the screen, which does not count as printing it.
+    pub fn preview(&self) -> Document {
+        self.lay_out(false)
+    }
+
+    /// Lays out the report for printing. It is marked as a reprint if the totals have not changed since the
+    /// last time.
+    pub fn printout(&self) -> Document {
+        self.lay_out(!self.is_training && self.lane.record_x_print(self.reports_z, &self.totals))
+    }
+
+    fn lay_out(&self, reprint: bool) -> Document {
+        let view = self.lane.shared.view.borrow().clone();
+        let head = ReportHeader {
+            store_name: view.store_name.clone(),
+            kind: if self.is_training {
+                ReportKind::TrainingX
+            } else {
+                ReportKind::X
+            },
+            lane_name: view.lane_name.clone(),
+            at: view.now,
+            language: view.language,
+            reprint,
+            names: self.lane.report_names(&self.totals),
+        };
+        devices::report(&head, &self.totals, view.currency)
+    }
+}
+
+impl Lane {
+    /// Returns the X report. It requires permission, because it reveals how much should be in the drawer.
+    pub fn report_x(&self) -> Result<XReport<'_>, LaneProblem> {
+        self.require_permission(Permission::ReportX)?;
+        let register = self.working_register();
+        Ok(XReport {
+            lane: self,
+            reports_z: register.reports_z,
+            totals: register.period,
+            is_training: register.is_training,
+        })
+    }
+
+    /// Lays out one of this lane's Z reports.
+    pub fn z_report_document(
+        &self,
+        number: u64,
+        report: &Tally,
+        at: LocalTime,
+        settings: &Settings,
+        reprint: bool,
+    ) -> Document {
+        let (lane_name, names) = (&self.identity().lane_name, self.report_names(report));
+        z_report_document(number, report, at, lane_name, settings, reprint, names)
+    }
+
+    /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
+    pub fn report_names(&self, report: &Tally) -> ReportNames {
+        let names = self.read(|tables| report_names(report, &StoreView::new(tables)));
+        names.unwrap_or_default()
+    }
+}
