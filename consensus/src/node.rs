@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, InitializeError, RaftError};
 use openraft::type_config::TypeConfigExt;
@@ -146,7 +147,18 @@ fn spawn_status_task(
 impl Consensus {
     /// Starts the node from the state on disk. A node that has never been in a group waits until it creates
     /// one or a leader adds it.
-    pub async fn start(
+    pub fn start(
+        config: ConsensusConfig,
+        disk: SharedDisk,
+        clock: SharedClock,
+        state: StateDb,
+        applier: Box<dyn Applier>,
+        transport: Arc<dyn Transport>,
+    ) -> BoxFuture<'static, Result<Consensus, ConsensusError>> {
+        Box::pin(Self::open(config, disk, clock, state, applier, transport))
+    }
+
+    async fn open(
         config: ConsensusConfig,
         disk: SharedDisk,
         clock: SharedClock,
@@ -217,15 +229,17 @@ impl Consensus {
     }
 
     /// Creates a group whose only voter is this node.
-    pub async fn create(&self, me: Member) -> Result<(), ConsensusError> {
-        let members = BTreeMap::from([(self.inner.me, me)]);
-        match self.inner.raft.initialize(members).await {
-            Ok(()) => Ok(()),
-            Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {
-                Err(ConsensusError::AlreadyCreated)
+    pub fn create(&self, me: Member) -> BoxFuture<'_, Result<(), ConsensusError>> {
+        Box::pin(async move {
+            let members = BTreeMap::from([(self.inner.me, me)]);
+            match self.inner.raft.initialize(members).await {
+                Ok(()) => Ok(()),
+                Err(RaftError::APIError(InitializeError::NotAllowed(_))) => {
+                    Err(ConsensusError::AlreadyCreated)
+                }
+                Err(error) => Err(stopped(error)),
             }
-            Err(error) => Err(stopped(error)),
-        }
+        })
     }
 
     /// Returns the first corruption found in the log since startup.
@@ -239,38 +253,46 @@ impl Consensus {
     }
 
     /// Adds a lane as a learner. It can become a voter only after it has caught up. This is idempotent.
-    pub async fn add_lane(&self, node: NodeId, member: Member) -> Result<(), ConsensusError> {
-        if self.status().borrow().members.get(&node) == Some(&member) {
-            return Ok(());
-        }
-        self.change([ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))])
-            .await
+    pub fn add_lane(
+        &self,
+        node: NodeId,
+        member: Member,
+    ) -> BoxFuture<'_, Result<(), ConsensusError>> {
+        Box::pin(async move {
+            if self.status().borrow().members.get(&node) == Some(&member) {
+                return Ok(());
+            }
+            self.change([ChangeMembers::AddNodes(BTreeMap::from([(node, member)]))])
+                .await
+        })
     }
 
     /// Permanently removes a lane, whose node id is never reused. This is idempotent. If the lane is the only
     /// voter, the most up-to-date learner replaces it first. A leader that removes itself is finished once
     /// another node is the leader.
-    pub async fn remove_lane(&self, node: NodeId) -> Result<(), ConsensusError> {
-        let status = self.status().borrow().clone();
-        if !status.members.contains_key(&node) {
-            return Ok(());
-        }
-        let nodes = BTreeSet::from([node]);
-        if status.voters == nodes {
-            let successor = self.inner.wait_for_successor(&status.learners).await;
-            let successor = BTreeSet::from([successor.ok_or(ConsensusError::LastVoter)?]);
-            let changes = [
-                ChangeMembers::ReplaceAllVoters(successor),
-                ChangeMembers::RemoveNodes(nodes),
-            ];
-            return self.change(changes).await;
-        }
-        if !status.voters.contains(&node) {
-            return self.change([ChangeMembers::RemoveNodes(nodes)]).await;
-        }
-        let demoted = ChangeMembers::RemoveVoters(nodes.clone());
-        let removed = ChangeMembers::RemoveNodes(nodes);
-        self.change([demoted, removed]).await
+    pub fn remove_lane(&self, node: NodeId) -> BoxFuture<'_, Result<(), ConsensusError>> {
+        Box::pin(async move {
+            let status = self.status().borrow().clone();
+            if !status.members.contains_key(&node) {
+                return Ok(());
+            }
+            let nodes = BTreeSet::from([node]);
+            if status.voters == nodes {
+                let successor = self.inner.wait_for_successor(&status.learners).await;
+                let successor = BTreeSet::from([successor.ok_or(ConsensusError::LastVoter)?]);
+                let changes = [
+                    ChangeMembers::ReplaceAllVoters(successor),
+                    ChangeMembers::RemoveNodes(nodes),
+                ];
+                return self.change(changes).await;
+            }
+            if !status.voters.contains(&node) {
+                return self.change([ChangeMembers::RemoveNodes(nodes)]).await;
+            }
+            let demoted = ChangeMembers::RemoveVoters(nodes.clone());
+            let removed = ChangeMembers::RemoveNodes(nodes);
+            self.change([demoted, removed]).await
+        })
     }
 
     /// Applies the changes in order while holding off the autopilot, which would otherwise promote a lane
@@ -321,38 +343,42 @@ impl Consensus {
 
     /// Proposes `payload` and returns the applier's result once the entry is committed and applied on this
     /// node. Concurrent proposals are committed in batches.
-    pub async fn propose(&self, payload: Vec<u8>) -> Result<Vec<u8>, ProposeError> {
-        let Inner {
-            raft,
-            clock,
-            timing,
-            ..
-        } = self.inner.as_ref();
-        let write = Box::pin(raft.client_write(Payload(Bytes::from(payload))));
-        let written = timeout(clock.as_ref(), timing.propose_timeout, write).await;
-        match written {
-            Some(Ok(response)) => Ok(response.data.0),
-            Some(Err(RaftError::APIError(
-                ClientWriteError::ForwardToLeader(forward)
-                | ClientWriteError::LogEntryDiscarded(forward),
-            ))) => Err(ProposeError::NotLeader {
-                leader: forward.leader_node,
-            }),
-            Some(Err(error)) => Err(ProposeError::Stopped {
-                reason: error.to_string(),
-            }),
-            None => Err(ProposeError::NoQuorum),
-        }
+    pub fn propose(&self, payload: Vec<u8>) -> BoxFuture<'_, Result<Vec<u8>, ProposeError>> {
+        Box::pin(async move {
+            let Inner {
+                raft,
+                clock,
+                timing,
+                ..
+            } = self.inner.as_ref();
+            let write = Box::pin(raft.client_write(Payload(Bytes::from(payload))));
+            let written = timeout(clock.as_ref(), timing.propose_timeout, write).await;
+            match written {
+                Some(Ok(response)) => Ok(response.data.0),
+                Some(Err(RaftError::APIError(
+                    ClientWriteError::ForwardToLeader(forward)
+                    | ClientWriteError::LogEntryDiscarded(forward),
+                ))) => Err(ProposeError::NotLeader {
+                    leader: forward.leader_node,
+                }),
+                Some(Err(error)) => Err(ProposeError::Stopped {
+                    reason: error.to_string(),
+                }),
+                None => Err(ProposeError::NoQuorum),
+            }
+        })
     }
 
     /// Handles a request from another node's [`Transport::call`]. Requests from the same stream must be
     /// handled sequentially.
-    pub async fn handle(&self, _class: StreamClass, request: Bytes) -> Bytes {
-        let answer = match decode::<Request>(&request) {
-            Ok(request) => self.dispatch(request).await,
-            Err(error) => RaftResponse::Refused(error.to_string()),
-        };
-        Bytes::from(encode(&answer))
+    pub fn handle(&self, _class: StreamClass, request: Bytes) -> BoxFuture<'_, Bytes> {
+        Box::pin(async move {
+            let answer = match decode::<Request>(&request) {
+                Ok(request) => self.dispatch(request).await,
+                Err(error) => RaftResponse::Refused(error.to_string()),
+            };
+            Bytes::from(encode(&answer))
+        })
     }
 
     async fn dispatch(&self, request: Request) -> RaftResponse {
@@ -416,42 +442,46 @@ impl Consensus {
     /// If this node is the leader, transfers leadership to another voter. Returns `true` if this node is not
     /// the leader afterwards. Any voter change in progress is finished first, because in the middle of one
     /// every commit may depend on this node.
-    pub async fn hand_over_leadership(&self) -> bool {
-        let Inner {
-            raft,
-            clock,
-            timing,
-            ..
-        } = self.inner.as_ref();
-        let limit = 2 * timing.election_max;
-        let mut status = self.status();
-        if !status.borrow().is_leader {
-            return true;
-        }
-        let change_limit = timing.propose_timeout;
-        let no_change = timeout(clock.as_ref(), change_limit, self.inner.changing.lock()).await;
-        let settled = status.wait_for(|status| !status.is_changing || !status.is_leader);
-        drop(timeout(clock.as_ref(), change_limit, settled).await);
-        let voters = status.borrow().voters.clone();
-        let Some(successor) = self.inner.wait_for_successor(&voters).await else {
-            return !status.borrow().is_leader;
-        };
-        if raft.trigger().transfer_leader(successor).await.is_err() {
-            return false;
-        }
-        let handed_over = status.wait_for(|status| !status.is_leader);
-        let handed_over = timeout(clock.as_ref(), limit, handed_over).await;
-        drop(no_change);
-        matches!(handed_over, Some(Ok(_)))
+    pub fn hand_over_leadership(&self) -> BoxFuture<'_, bool> {
+        Box::pin(async move {
+            let Inner {
+                raft,
+                clock,
+                timing,
+                ..
+            } = self.inner.as_ref();
+            let limit = 2 * timing.election_max;
+            let mut status = self.status();
+            if !status.borrow().is_leader {
+                return true;
+            }
+            let change_limit = timing.propose_timeout;
+            let no_change = timeout(clock.as_ref(), change_limit, self.inner.changing.lock()).await;
+            let settled = status.wait_for(|status| !status.is_changing || !status.is_leader);
+            drop(timeout(clock.as_ref(), change_limit, settled).await);
+            let voters = status.borrow().voters.clone();
+            let Some(successor) = self.inner.wait_for_successor(&voters).await else {
+                return !status.borrow().is_leader;
+            };
+            if raft.trigger().transfer_leader(successor).await.is_err() {
+                return false;
+            }
+            let handed_over = status.wait_for(|status| !status.is_leader);
+            let handed_over = timeout(clock.as_ref(), limit, handed_over).await;
+            drop(no_change);
+            matches!(handed_over, Some(Ok(_)))
+        })
     }
 
     /// Stops the node. Its state on disk is kept for the next start.
-    pub async fn shutdown(&self) {
-        self.inner.stop.send_replace(());
-        self.inner.free_space.give_up();
-        if let Err(error) = self.inner.raft.shutdown().await {
-            tracing::warn!("consensus did not shut down cleanly: {error}");
-        }
+    pub fn shutdown(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            self.inner.stop.send_replace(());
+            self.inner.free_space.give_up();
+            if let Err(error) = self.inner.raft.shutdown().await {
+                tracing::warn!("consensus did not shut down cleanly: {error}");
+            }
+        })
     }
 }
 

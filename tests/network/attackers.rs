@@ -377,7 +377,7 @@ async fn assert_refused_or_ignored(mut stream: Stream, bytes: &[u8]) {
         return;
     }
     let length = u32::from_be_bytes(*length) as usize;
-    match wire::decode::<Frame>(&frame[..length.min(frame.len())]) {
+    match Frame::decode(&frame[..length.min(frame.len())]) {
         Ok(Frame::Response {
             response: LaneResponse::Refused { .. },
             ..

@@ -56,12 +56,12 @@ fn member_requests() -> Vec<LaneRequest> {
 }
 
 async fn ask(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneResponse {
-    let frame = wire::encode(&Frame::Request { id, request }).expect("a request");
+    let frame = Frame::encode(&Frame::Request { id, request }).expect("a request");
     let sent = stream.sink.send(Bytes::from(frame)).await;
     sent.expect("the stream is open");
     let frame = within("a response", stream.source.recv()).await;
     let frame = frame.expect("the stream is open").expect("a response");
-    match wire::decode(&frame) {
+    match Frame::decode(&frame) {
         Ok(Frame::Response { id: of, response }) if of == id => response,
         other => panic!("{other:?}"),
     }

@@ -27,6 +27,7 @@ use anyhow::{Context, bail};
 use baskets::{BasketFile, read_baskets};
 use catalog::Role;
 use clap::Args;
+use futures::future::LocalBoxFuture;
 use serde_json::Value;
 use tokio::sync::watch as channel;
 use tokio::time::Instant;
@@ -109,7 +110,15 @@ pub struct Summary {
 
 /// Runs the demo until the time is up, all baskets are rung up, or `stop` is signaled. If `json` is set,
 /// standard output is left to the caller.
-pub async fn run(args: &DemoArgs, json: bool, stop: StopRequests) -> anyhow::Result<Summary> {
+pub fn run(
+    args: &DemoArgs,
+    json: bool,
+    stop: StopRequests,
+) -> LocalBoxFuture<'_, anyhow::Result<Summary>> {
+    Box::pin(open_and_run(args, json, stop))
+}
+
+async fn open_and_run(args: &DemoArgs, json: bool, stop: StopRequests) -> anyhow::Result<Summary> {
     let console = DemoConsole::new(json);
     let loaded = args.baskets.as_deref().map(load_baskets).transpose()?;
     if let Some(catalog) = &args.catalog {

@@ -6,6 +6,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use futures::future::BoxFuture;
 use ledger::StoreId;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Client, RequestBuilder, Response, StatusCode, Url};
@@ -107,14 +108,16 @@ impl HttpHqLink {
 
     /// Fetches the first publication for a store after number `after`, without recording any progress for
     /// that store.
-    pub async fn history(
+    pub fn history(
         &self,
         store: StoreId,
         after: u64,
-    ) -> Result<Option<HqPublication>, HqLinkError> {
-        let url = self.url(&format!("v1/stores/{store}/history?after={after}"))?;
-        let next: HqNextPublication = self.send(self.client.get(url)).await?;
-        Ok(next.publication)
+    ) -> BoxFuture<'_, Result<Option<HqPublication>, HqLinkError>> {
+        Box::pin(async move {
+            let url = self.url(&format!("v1/stores/{store}/history?after={after}"))?;
+            let next: HqNextPublication = self.send(self.client.get(url)).await?;
+            Ok(next.publication)
+        })
     }
 
     /// Reads and decodes a response of at most `bytes_max` bytes.

@@ -18,6 +18,7 @@ use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Json, Response};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
+use futures::future::BoxFuture;
 use hq::{ENTRIES_PAGE_MAX, HqError, HqStore, OpenedStore, SqliteStore, TotalsFilter};
 use ledger::{LaneId, StoreId};
 use model::BusinessDay;
@@ -121,7 +122,11 @@ impl RunningHq {
 }
 
 /// Starts head office in a data directory. It runs until it is shut down or dropped.
-pub async fn serve(config: HqConfig) -> Result<RunningHq, ServeError> {
+pub fn serve(config: HqConfig) -> BoxFuture<'static, Result<RunningHq, ServeError>> {
+    Box::pin(start_server(config))
+}
+
+async fn start_server(config: HqConfig) -> Result<RunningHq, ServeError> {
     let disk: SharedDisk = Arc::new(FileDisk::new(config.dir)?);
     let token = token::load_or_create(disk.as_ref())?;
     let listener = listen(config.listen).await?;

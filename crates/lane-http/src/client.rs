@@ -9,6 +9,7 @@ use api::{
 };
 use catalog::EmployeeId;
 use futures::StreamExt;
+use futures::future::BoxFuture;
 use lane::{Authorization, RedirectedJobs};
 use ledger::LaneId;
 use model::{ApprovalRequest, Command, Pin, PriceCheck};
@@ -38,6 +39,10 @@ pub enum ClientError {
     #[error("the lane's answer was not understood: {0}")]
     BadResponse(String),
 }
+
+/// A request that is sent when it is awaited. It is boxed because an `async fn`, along with its deserializers,
+/// would be compiled again in every crate that calls it.
+type Pending<'a, T> = BoxFuture<'a, Result<T, ClientError>>;
 
 /// A client for one lane's API.
 #[derive(Clone)]
@@ -102,236 +107,241 @@ impl LaneClient {
     }
 
     /// Posts JSON to a path and returns the response.
-    pub async fn post(
+    pub fn post(
         &self,
         path: &str,
         body: &serde_json::Value,
-    ) -> Result<serde_json::Value, ClientError> {
-        read(send(self.request(Method::POST, path).json(body)).await?).await
+    ) -> Pending<'static, serde_json::Value> {
+        fetch(self.request(Method::POST, path).json(body))
     }
 
-    async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ClientError> {
-        read(send(self.request(Method::GET, path)).await?).await
+    fn get<T: DeserializeOwned + 'static>(&self, path: &str) -> Pending<'static, T> {
+        fetch(self.request(Method::GET, path))
     }
 
-    pub async fn view(&self) -> Result<LaneView, ClientError> {
-        self.get("/v1/view").await
+    pub fn view(&self) -> Pending<'static, LaneView> {
+        self.get("/v1/view")
     }
 
-    pub async fn status(&self) -> Result<LaneStatus, ClientError> {
-        self.get("/v1/status").await
+    pub fn status(&self) -> Pending<'static, LaneStatus> {
+        self.get("/v1/status")
     }
 
     /// Fetches a path and returns the JSON response.
-    pub async fn json(&self, path: &str) -> Result<serde_json::Value, ClientError> {
-        self.get(path).await
+    pub fn json(&self, path: &str) -> Pending<'static, serde_json::Value> {
+        self.get(path)
     }
 
     /// Fetches a path and returns the response as text, such as a rendered document.
-    pub async fn text(&self, path: &str) -> Result<String, ClientError> {
-        let response = send(self.request(Method::GET, path)).await?;
-        if !response.status().is_success() {
-            return Err(failed(response).await);
-        }
-        let text = response.text().await;
-        text.map_err(|error| ClientError::Unreachable(error.to_string()))
+    pub fn text(&self, path: &str) -> Pending<'static, String> {
+        let request = self.request(Method::GET, path);
+        Box::pin(async move {
+            let response = send(request).await?;
+            if !response.status().is_success() {
+                return Err(failed(response).await);
+            }
+            let text = response.text().await;
+            text.map_err(|error| ClientError::Unreachable(error.to_string()))
+        })
     }
 
     /// Returns the unit price of the item with this code, or the reason it cannot be sold.
-    pub async fn price(&self, code: &str) -> Result<Result<PriceCheck, LaneProblem>, ClientError> {
+    pub fn price(&self, code: &str) -> Pending<'static, Result<PriceCheck, LaneProblem>> {
         let code: String = code.bytes().map(|byte| format!("%{byte:02X}")).collect();
-        let response = send(self.request(Method::GET, &format!("/v1/prices/{code}"))).await?;
-        match response.status() {
-            StatusCode::OK => Ok(Ok(body(response).await?)),
-            StatusCode::CONFLICT => Ok(Err(body(response).await?)),
-            _ => Err(failed(response).await),
-        }
+        let request = self.request(Method::GET, &format!("/v1/prices/{code}"));
+        Box::pin(async move {
+            let response = send(request).await?;
+            match response.status() {
+                StatusCode::OK => Ok(Ok(body(response).await?)),
+                StatusCode::CONFLICT => Ok(Err(body(response).await?)),
+                _ => Err(failed(response).await),
+            }
+        })
     }
 
-    pub async fn totals(&self) -> Result<serde_json::Value, ClientError> {
-        self.get("/v1/totals").await
+    pub fn totals(&self) -> Pending<'static, serde_json::Value> {
+        self.get("/v1/totals")
     }
 
     /// Executes a command. The outer error is a connection error, after which the command may or may not have
     /// been executed. In that case, resend it with the same id.
-    pub async fn command(
+    pub fn command(
         &self,
         request: &CommandRequest,
-    ) -> Result<Result<CommandOutput, LaneProblem>, ClientError> {
-        self.post_refusable("/v1/commands", request).await
+    ) -> Pending<'static, Result<CommandOutput, LaneProblem>> {
+        self.post_refusable("/v1/commands", request)
     }
 
     /// Requests approval of a command at this lane and every reachable one.
-    pub async fn request_approval(
+    pub fn request_approval(
         &self,
         command: &Command,
         reason: &str,
-    ) -> Result<Result<ApprovalRequest, LaneProblem>, ClientError> {
+    ) -> Pending<'static, Result<ApprovalRequest, LaneProblem>> {
         let payload = serde_json::json!({ "command": command, "reason": reason });
-        self.post_refusable("/v1/approvals", &payload).await
+        self.post_refusable("/v1/approvals", &payload)
     }
 
     /// Approves the request with the given id, from this lane or another.
-    pub async fn approve(
+    pub fn approve(
         &self,
         id: &str,
         employee: &EmployeeId,
         pin: &Pin,
-    ) -> Result<Result<CommandOutput, LaneProblem>, ClientError> {
+    ) -> Pending<'static, Result<CommandOutput, LaneProblem>> {
         let payload = serde_json::json!({ "employee": employee, "pin": pin });
         self.post_refusable(&format!("/v1/approvals/{id}"), &payload)
-            .await
     }
 
     /// Posts a request that the lane may refuse.
-    async fn post_refusable<T: DeserializeOwned>(
+    fn post_refusable<T: DeserializeOwned + Send + 'static>(
         &self,
         path: &str,
         payload: &impl Serialize,
-    ) -> Result<Result<T, LaneProblem>, ClientError> {
-        let response = send(self.request(Method::POST, path).json(payload)).await?;
-        match response.status() {
-            StatusCode::OK => Ok(Ok(body(response).await?)),
-            StatusCode::CONFLICT | StatusCode::SERVICE_UNAVAILABLE => {
-                Ok(Err(body(response).await?))
+    ) -> Pending<'static, Result<T, LaneProblem>> {
+        let request = self.request(Method::POST, path).json(payload);
+        Box::pin(async move {
+            let response = send(request).await?;
+            match response.status() {
+                StatusCode::OK => Ok(Ok(body(response).await?)),
+                StatusCode::CONFLICT | StatusCode::SERVICE_UNAVAILABLE => {
+                    Ok(Err(body(response).await?))
+                }
+                _ => Err(failed(response).await),
             }
-            _ => Err(failed(response).await),
-        }
+        })
     }
 
     /// Waits up to ten seconds for the lane's journal to be committed through `seq`, and returns the last
     /// committed sequence number.
-    pub async fn wait_committed(&self, seq: u64) -> Result<u64, ClientError> {
-        let response: serde_json::Value = self.get(&format!("/v1/committed?seq={seq}")).await?;
-        let applied = response["applied_seq"].as_u64();
-        applied.ok_or_else(|| ClientError::BadResponse(response.to_string()))
+    pub fn wait_committed(&self, seq: u64) -> Pending<'static, u64> {
+        fetch_number(
+            self.request(Method::GET, &format!("/v1/committed?seq={seq}")),
+            "applied_seq",
+        )
     }
 
     /// Opens an invitation.
-    pub async fn invite(&self) -> Result<Invitation, ClientError> {
-        read(send(self.request(Method::POST, "/v1/invitations")).await?).await
+    pub fn invite(&self) -> Pending<'static, Invitation> {
+        fetch(self.request(Method::POST, "/v1/invitations"))
     }
 
     /// Removes a lane from the store.
-    pub async fn retire(&self, lane: LaneId, manager: &str, pin: &str) -> Result<(), ClientError> {
+    pub fn retire(&self, lane: LaneId, manager: &str, pin: &str) -> Pending<'static, ()> {
         let path = format!("/v1/lanes/{lane}/retire");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        self.post_no_content(&path, &body).await
+        self.post_no_content(&path, &body)
     }
 
     /// Changes an employee's PIN.
-    pub async fn change_pin(
+    pub fn change_pin(
         &self,
         employee: &EmployeeId,
         pin: &Pin,
         new_pin: &Pin,
-    ) -> Result<(), ClientError> {
+    ) -> Pending<'static, ()> {
         let path = format!("/v1/employees/{employee}/pin");
         let body = serde_json::json!({ "pin": pin, "new_pin": new_pin });
-        self.post_no_content(&path, &body).await
+        self.post_no_content(&path, &body)
     }
 
     /// Records that an employee has left, as confirmed by a manager.
-    pub async fn deactivate_employee(
+    pub fn deactivate_employee(
         &self,
         employee: &EmployeeId,
         manager: &EmployeeId,
         pin: &Pin,
-    ) -> Result<(), ClientError> {
+    ) -> Pending<'static, ()> {
         let path = format!("/v1/employees/{employee}/leave");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        self.post_no_content(&path, &body).await
+        self.post_no_content(&path, &body)
     }
 
     /// Posts a request whose response has no content.
-    async fn post_no_content(
-        &self,
-        path: &str,
-        body: &serde_json::Value,
-    ) -> Result<(), ClientError> {
-        let response = send(self.request(Method::POST, path).json(body)).await?;
-        if response.status().is_success() {
-            Ok(())
-        } else {
-            Err(failed(response).await)
-        }
+    fn post_no_content(&self, path: &str, body: &serde_json::Value) -> Pending<'static, ()> {
+        let request = self.request(Method::POST, path).json(body);
+        Box::pin(async move {
+            let response = send(request).await?;
+            if response.status().is_success() {
+                Ok(())
+            } else {
+                Err(failed(response).await)
+            }
+        })
     }
 
     /// Queues a document for printing and returns the job number. See the OpenAPI description for the request
     /// format.
-    pub async fn print(&self, document: &serde_json::Value) -> Result<u64, ClientError> {
+    pub fn print(&self, document: &serde_json::Value) -> Pending<'static, u64> {
         let request = self.request(Method::POST, "/v1/printer/jobs");
-        let response: serde_json::Value = read(send(request.json(document)).await?).await?;
-        let number = response["number"].as_u64();
-        number.ok_or_else(|| ClientError::BadResponse(response.to_string()))
+        fetch_number(request.json(document), "number")
     }
 
     /// Redirects the queued print jobs to another lane and returns which lane accepted them.
-    pub async fn redirect_print_jobs(
-        &self,
-        lane: Option<u32>,
-    ) -> Result<RedirectedJobs, ClientError> {
+    pub fn redirect_print_jobs(&self, lane: Option<u32>) -> Pending<'static, RedirectedJobs> {
         let request = self.request(Method::POST, "/v1/printer/jobs/redirect");
         let body = serde_json::json!({ "lane": lane });
-        read(send(request.json(&body)).await?).await
+        fetch(request.json(&body))
     }
 
     /// Cancels a queued print job.
-    pub async fn cancel_print_job(&self, number: u64) -> Result<(), ClientError> {
+    pub fn cancel_print_job(&self, number: u64) -> Pending<'static, ()> {
         let path = format!("/v1/printer/jobs/{number}/cancel");
-        let _: serde_json::Value = read(send(self.request(Method::POST, &path)).await?).await?;
-        Ok(())
+        let response = fetch::<serde_json::Value>(self.request(Method::POST, &path));
+        Box::pin(async move { response.await.map(drop) })
     }
 
     /// Imports a file and returns the report. `progress` is called with the number of records imported so
     /// far.
-    pub async fn import(
+    pub fn import<'a>(
         &self,
         kind: Option<&str>,
         bytes: Vec<u8>,
-        progress: &mut (dyn FnMut(u64) + Send),
-    ) -> Result<serde_json::Value, ClientError> {
+        progress: &'a mut (dyn FnMut(u64) + Send),
+    ) -> Pending<'a, serde_json::Value> {
         self.import_with(
             &Vec::from_iter(kind.map(|kind| ("kind", kind))),
             bytes,
             progress,
         )
-        .await
     }
 
     /// Like [`LaneClient::import`], but accepts any of the options `kind`, `map` and `dry_run`.
-    pub async fn import_with(
+    pub fn import_with<'a>(
         &self,
         options: &[(&str, &str)],
         bytes: Vec<u8>,
-        progress: &mut (dyn FnMut(u64) + Send),
-    ) -> Result<serde_json::Value, ClientError> {
+        progress: &'a mut (dyn FnMut(u64) + Send),
+    ) -> Pending<'a, serde_json::Value> {
         let url =
             reqwest::Url::parse_with_params("http://lane", options).expect("a literal address");
         let path = format!("/v1/import?{}", url.query().unwrap_or_default());
-        let response = send(self.request(Method::POST, &path).body(bytes)).await?;
-        if !response.status().is_success() {
-            return Err(failed(response).await);
-        }
-        let mut stream = response.bytes_stream();
-        let mut rest = Vec::new();
-        while let Some(chunk) = stream.next().await {
-            rest.extend(chunk.map_err(|e| ClientError::Unreachable(e.to_string()))?);
-            while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
-                let line: Vec<u8> = rest.drain(..=end).collect();
-                let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)
-                    .map_err(|error| ClientError::BadResponse(error.to_string()))?;
-                match line {
-                    ImportLine::Progress(done) => progress(done),
-                    ImportLine::Report(report) => return Ok(report),
-                    ImportLine::Error(message) => return Err(ClientError::Import(message)),
+        let request = self.request(Method::POST, &path).body(bytes);
+        Box::pin(async move {
+            let response = send(request).await?;
+            if !response.status().is_success() {
+                return Err(failed(response).await);
+            }
+            let mut stream = response.bytes_stream();
+            let mut rest = Vec::new();
+            while let Some(chunk) = stream.next().await {
+                rest.extend(chunk.map_err(|e| ClientError::Unreachable(e.to_string()))?);
+                while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
+                    let line: Vec<u8> = rest.drain(..=end).collect();
+                    let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)
+                        .map_err(|error| ClientError::BadResponse(error.to_string()))?;
+                    match line {
+                        ImportLine::Progress(done) => progress(done),
+                        ImportLine::Report(report) => return Ok(report),
+                        ImportLine::Error(message) => return Err(ClientError::Import(message)),
+                    }
                 }
             }
-        }
-        Err(ClientError::Unreachable(
-            "the connection ended before the import did; importing the same file again is safe"
-                .to_owned(),
-        ))
+            Err(ClientError::Unreachable(
+                "the connection ended before the import did; importing the same file again is safe"
+                    .to_owned(),
+            ))
+        })
     }
 }
 
@@ -365,12 +375,24 @@ async fn send(request: RequestBuilder) -> Result<Response, ClientError> {
         .map_err(|error| ClientError::Unreachable(error.to_string()))
 }
 
-async fn read<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
-    if response.status().is_success() {
-        body(response).await
-    } else {
-        Err(failed(response).await)
-    }
+fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<'static, T> {
+    Box::pin(async move {
+        let response = send(request).await?;
+        if response.status().is_success() {
+            body(response).await
+        } else {
+            Err(failed(response).await)
+        }
+    })
+}
+
+/// Sends a request and returns one numeric field of the response.
+fn fetch_number(request: RequestBuilder, field: &'static str) -> Pending<'static, u64> {
+    Box::pin(async move {
+        let response: serde_json::Value = fetch(request).await?;
+        let number = response[field].as_u64();
+        number.ok_or_else(|| ClientError::BadResponse(response.to_string()))
+    })
 }
 
 async fn body<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {

@@ -13,6 +13,7 @@ use catalog::{
     Settings,
 };
 use flate2::read::MultiGzDecoder;
+use futures::future::BoxFuture;
 use futures::stream::{FuturesOrdered, StreamExt};
 use lane::validation;
 use lane::{Lane, LaneError, ProposeFailure};
@@ -120,7 +121,15 @@ pub enum ImportError {
 }
 
 /// Imports a file. `progress` is called with the number of records imported so far.
-pub async fn import(
+pub fn import<'a>(
+    lane: &'a Lane,
+    source: ImportSource,
+    progress: &'a mut (dyn FnMut(u64) + Send),
+) -> BoxFuture<'a, Result<ImportReport, ImportError>> {
+    Box::pin(parse_and_commit(lane, source, progress))
+}
+
+async fn parse_and_commit(
     lane: &Lane,
     source: ImportSource,
     progress: &mut (dyn FnMut(u64) + Send),

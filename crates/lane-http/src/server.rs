@@ -39,6 +39,7 @@ use axum::{Json, Router};
 use catalog::{
     CodeRules, ImportKind, Item, ItemCode, Language, Permission, Reference, ScannedCode,
 };
+use futures::future::BoxFuture;
 use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
@@ -270,7 +271,11 @@ fn store_routes() -> Vec<Route> {
 }
 
 /// Serves the API until the task is aborted.
-pub async fn serve(listener: TcpListener, lane: Lane, token: String) -> std::io::Result<()> {
+pub fn serve(
+    listener: TcpListener,
+    lane: Lane,
+    token: String,
+) -> BoxFuture<'static, std::io::Result<()>> {
     let local = Arc::new(ServerState { lane, token });
     let routes = routes()
         .into_iter()
@@ -287,7 +292,7 @@ pub async fn serve(listener: TcpListener, lane: Lane, token: String) -> std::io:
             tracing::debug!(%error, "failed to set TCP_NODELAY; responses may be delayed");
         }
     });
-    axum::serve(listener, routes).await
+    Box::pin(axum::serve(listener, routes).into_future())
 }
 
 /// The response to a request without a valid token.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::timeout;
 
@@ -17,19 +18,21 @@ const DRAIN_POLL_INTERVAL: Duration = Duration::from_millis(20);
 impl Lane {
     /// Shuts down cleanly: finishes pending commands, replicates as much as possible and transfers
     /// leadership.
-    pub async fn close(&self) {
-        let shared = &self.shared;
-        shared.closing.send_replace(true);
-        if shared.fault.borrow().is_none() {
-            self.drain().await;
-            shared.core.address_book.save();
-            if !failpoints::is("leadership-not-handed-over") {
-                shared.core.consensus.hand_over_leadership().await;
+    pub fn close(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let shared = &self.shared;
+            shared.closing.send_replace(true);
+            if shared.fault.borrow().is_none() {
+                self.drain().await;
+                shared.core.address_book.save();
+                if !failpoints::is("leadership-not-handed-over") {
+                    shared.core.consensus.hand_over_leadership().await;
+                }
             }
-        }
-        shared.tasks.abort_all();
-        shared.mirror.close();
-        shared.core.consensus.shutdown().await;
+            shared.tasks.abort_all();
+            shared.mirror.close();
+            shared.core.consensus.shutdown().await;
+        })
     }
 
     /// Waits briefly until the store has applied this lane's last entries and head office has received

@@ -366,29 +366,34 @@ impl Lane {
     }
 
     /// Like [`Lane::propose`], but does not wait for the view. Use it for a series of changes.
-    pub async fn commit(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
-        let journaled = match self.validate_and_audit(command).await {
-            Ok(journaled) => journaled,
-            Err(reason) => return Ok(Outcome::Refused { reason }),
-        };
-        let outcome = self
-            .shared
-            .core
-            .proposer
-            .propose(command, MANAGER_TIMEOUT)
-            .await;
-        let failure = match &outcome {
-            Ok(Outcome::Refused { reason }) => Some(reason.clone()),
-            Ok(_) => None,
-            Err(failure) => Some(failure.to_string()),
-        };
-        if let Some(((by, seq), reason)) = journaled.zip(failure) {
-            let action = AuditAction::Unconfirmed { seq, reason };
-            if let Err(error) = self.shared.register.audit(&by, action).await {
-                tracing::warn!(error, "failed to journal that a change was not confirmed");
+    pub fn commit<'a>(
+        &'a self,
+        command: &'a Proposal,
+    ) -> BoxFuture<'a, Result<Outcome, ProposeFailure>> {
+        Box::pin(async move {
+            let journaled = match self.validate_and_audit(command).await {
+                Ok(journaled) => journaled,
+                Err(reason) => return Ok(Outcome::Refused { reason }),
+            };
+            let outcome = self
+                .shared
+                .core
+                .proposer
+                .propose(command, MANAGER_TIMEOUT)
+                .await;
+            let failure = match &outcome {
+                Ok(Outcome::Refused { reason }) => Some(reason.clone()),
+                Ok(_) => None,
+                Err(failure) => Some(failure.to_string()),
+            };
+            if let Some(((by, seq), reason)) = journaled.zip(failure) {
+                let action = AuditAction::Unconfirmed { seq, reason };
+                if let Err(error) = self.shared.register.audit(&by, action).await {
+                    tracing::warn!(error, "failed to journal that a change was not confirmed");
+                }
             }
-        }
-        outcome
+            outcome
+        })
     }
 
     /// Opens an invitation for one lane.

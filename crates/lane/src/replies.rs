@@ -13,6 +13,7 @@ use catalog::{
     Role, SellingOptions, Settings,
 };
 use devices::{ReceiptAttachment, render_text};
+use futures::future::BoxFuture;
 use i18n::missing;
 use ledger::{Outcome, StoreView};
 use model::{Cashier, Refusal, account_key, points_key};
@@ -54,7 +55,11 @@ impl From<LookupError> for LaneProblem {
 impl Lane {
     /// Answers a query. Permissions for reports, approvals and printing are checked the same way as for every
     /// other interface.
-    pub async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
+    pub fn handle_query(&self, query: Query) -> BoxFuture<'_, Result<QueryReply, LaneProblem>> {
+        Box::pin(self.dispatch_query(query))
+    }
+
+    async fn dispatch_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
         Ok(match query {
             Query::Items { text } => {
                 QueryReply::Items(self.search(&text).await.map_err(unavailable)?)

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use api::LaneView;
 use consensus::LogLimits;
+use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, QuarantinedFile, StateDb, StateReader};
@@ -109,7 +110,11 @@ impl DataDir {
 
 impl Lane {
     /// Starts a lane from the data directory that the disk provider points to.
-    pub async fn start(mut parts: LaneDeps) -> Result<Lane, LaneError> {
+    pub fn start(parts: LaneDeps) -> BoxFuture<'static, Result<Lane, LaneError>> {
+        Box::pin(Self::open_and_spawn(parts))
+    }
+
+    async fn open_and_spawn(mut parts: LaneDeps) -> Result<Lane, LaneError> {
         let mut dir = DataDir::open(&parts)?;
         let damage = dir.damage.take();
         parts.providers.clock = dir.time.clone();

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::StreamExt;
+use futures::future::BoxFuture;
 use libp2p::swarm::{self, SwarmEvent};
 use libp2p::{Multiaddr, PeerId as Key, Swarm, ping};
 use providers::{FrameStream, Incoming, Network, NetworkError, PeerId, StreamClass};
@@ -67,7 +68,14 @@ impl Mesh {
     ///
     /// Returns `PortInUse` if another process has the port, or `Listen` if an address does not belong to this
     /// machine or needs privileges that this process lacks.
-    pub async fn start(key: LaneKey, config: MeshConfig) -> Result<Arc<Mesh>, MeshError> {
+    pub fn start(
+        key: LaneKey,
+        config: MeshConfig,
+    ) -> BoxFuture<'static, Result<Arc<Mesh>, MeshError>> {
+        Box::pin(Self::bind_and_spawn(key, config))
+    }
+
+    async fn bind_and_spawn(key: LaneKey, config: MeshConfig) -> Result<Arc<Mesh>, MeshError> {
         let transports = config.transports;
         let (swarm, config) = bind_swarm(&key, &config).await?;
 

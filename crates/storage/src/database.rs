@@ -638,16 +638,31 @@ pub fn transact<T, E: From<StorageError>>(
     connection: &Connection,
     write: impl FnOnce(&Connection) -> Result<T, E>,
 ) -> Result<T, E> {
+    let (mut write, mut outcome) = (Some(write), None);
+    transact_dyn(database, connection, &mut || {
+        outcome = write.take().map(|write| write(connection));
+        matches!(outcome, Some(Ok(_)))
+    })?;
+    outcome.expect("the closure is called exactly once")
+}
+
+/// The body of [`transact`], which is not generic so that it is compiled only once. `write` returns whether to
+/// commit.
+fn transact_dyn(
+    database: &Database,
+    connection: &Connection,
+    write: &mut dyn FnMut() -> bool,
+) -> Result<(), StorageError> {
     run_cached(connection, "BEGIN IMMEDIATE").map_err(|error| database.error("write", &error))?;
-    let outcome = write(connection).and_then(|value| {
-        if connection.is_autocommit() {
-            return Err(database.rolled_back().into());
-        }
-        run_cached(connection, "COMMIT").map_err(|error| database.commit_failed(&error))?;
-        Ok(value)
-    });
-    // SQLite rolls back automatically after some errors, such as a full disk.
-    if outcome.is_err() && !connection.is_autocommit() {
+    let outcome = if !write() {
+        Ok(())
+    } else if connection.is_autocommit() {
+        Err(database.rolled_back())
+    } else {
+        run_cached(connection, "COMMIT").map_err(|error| database.commit_failed(&error))
+    };
+    // The transaction is still open after a failure, unless SQLite rolled it back, as it does on a full disk.
+    if !connection.is_autocommit() {
         run_cached(connection, "ROLLBACK").map_err(|error| database.error("undo", &error))?;
     }
     outcome

@@ -616,6 +616,13 @@ impl StateReader {
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
+        let (mut read, mut outcome) = (Some(read), None);
+        self.with_dyn(&mut |view| outcome = read.take().map(|read| read(view)))?;
+        outcome.expect("the closure is called exactly once")
+    }
+
+    /// The body of [`StateReader::with`], which is not generic so that it is compiled only once.
+    fn with_dyn(&self, read: &mut dyn FnMut(&View<'_>)) -> Result<(), StorageError> {
         let database = &self.0.database;
         let idle = lock(&self.0.idle).pop();
         let connection = match idle {
@@ -625,7 +632,7 @@ impl StateReader {
         let failed = |error: rusqlite::Error| database.error("read", &error);
         run_cached(&connection, "BEGIN").map_err(failed)?;
         let view = View::new(database, &connection);
-        let outcome = read(&view);
+        read(&view);
         // A result based on a failed read is invalid, and SQLite may have ended the transaction. Discard the
         // connection.
         if let Some(error) = view.failed.into_inner() {
@@ -636,6 +643,6 @@ impl StateReader {
         if idle.len() < IDLE_READERS_MAX {
             idle.push(connection);
         }
-        outcome
+        Ok(())
     }
 }

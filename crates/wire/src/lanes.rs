@@ -7,7 +7,7 @@ use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
-use crate::decode;
+use crate::{WireError, decode, encode};
 
 /// The head of each journal that a lane holds.
 pub type Heads = BTreeMap<LaneId, Head>;
@@ -17,6 +17,17 @@ pub type Heads = BTreeMap<LaneId, Head>;
 pub enum Frame {
     Request { id: u64, request: LaneRequest },
     Response { id: u64, response: LaneResponse },
+}
+
+// These are not generic, so that the codecs of all lane messages are compiled only in this crate.
+impl Frame {
+    pub fn encode(&self) -> Result<Vec<u8>, WireError> {
+        encode(self)
+    }
+
+    pub fn decode(bytes: &[u8]) -> Result<Frame, WireError> {
+        decode(bytes)
+    }
 }
 
 /// Returns the id of a request frame, even if this release does not know the kind of request. This allows

@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use ledger::CLUSTER_VERSION;
 use model::LaneId;
 use providers::{Discovery, DiskError, PeerId, Providers, SharedDisk, StreamClass, timeout};
@@ -89,7 +90,11 @@ pub enum JoinError {
 
 /// Finds a lane of the store that issued the code, and joins that store. The identity file is written last,
 /// so the data directory does not count as a lane until the join is complete.
-pub async fn join(parts: JoinDeps) -> Result<Joined, JoinError> {
+pub fn join(parts: JoinDeps) -> BoxFuture<'static, Result<Joined, JoinError>> {
+    Box::pin(find_and_join(parts))
+}
+
+async fn find_and_join(parts: JoinDeps) -> Result<Joined, JoinError> {
     let clock = parts.providers.clock.clone();
     let rpc = RpcClient::new(parts.providers.network.clone(), clock.clone());
     let lane = joining_lane_id(&parts.providers)?;

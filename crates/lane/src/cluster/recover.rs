@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use consensus::ConsensusError;
+use futures::future::BoxFuture;
 use futures::future::join_all;
 use ledger::{Epoch, Head, Hlc, LaneId, LaneRecord, StoreView, TableError};
 use model::{LocalTime, WrongPins};
@@ -92,7 +93,14 @@ pub struct RecoverySurvey {
 }
 
 /// Inspects the data directory of a stopped lane and searches for the other lanes for up to `limit`.
-pub async fn survey(
+pub fn survey(
+    providers: &Providers,
+    limit: Duration,
+) -> BoxFuture<'_, Result<RecoverySurvey, RecoverError>> {
+    Box::pin(inspect_and_probe(providers, limit))
+}
+
+async fn inspect_and_probe(
     providers: &Providers,
     limit: Duration,
 ) -> Result<RecoverySurvey, RecoverError> {

@@ -383,7 +383,7 @@ impl Link {
     ) -> Result<(), NetworkError> {
         self.next_id += 1;
         let id = self.next_id;
-        let frame = match wire::encode(&Frame::Request {
+        let frame = match Frame::encode(&Frame::Request {
             id,
             request: call.request,
         }) {
@@ -424,7 +424,7 @@ async fn read_responses(
 ) {
     let error = loop {
         match source.recv().await {
-            Ok(Some(frame)) => match wire::decode::<Frame>(&frame) {
+            Ok(Some(frame)) => match Frame::decode(&frame) {
                 Ok(Frame::Response { id, response }) => {
                     if let Some(caller) = lock(&in_flight).remove(&id) {
                         let _ = caller.send(Ok(response));

@@ -79,7 +79,7 @@ async fn read_requests<A: RequestHandler>(
                 return;
             }
         };
-        let (id, request) = match wire::decode::<Frame>(&frame) {
+        let (id, request) = match Frame::decode(&frame) {
             Ok(Frame::Request { id, request }) => (id, request),
             Ok(Frame::Response { .. }) => {
                 tracing::warn!(%peer, ?class, "received a response instead of a request");
@@ -122,9 +122,9 @@ async fn read_requests<A: RequestHandler>(
 
 /// Queues a response for sending. A response that is too large is replaced with a refusal.
 async fn send(responses: &mpsc::Sender<Bytes>, id: u64, response: LaneResponse) {
-    let frame = wire::encode(&Frame::Response { id, response }).or_else(|error| {
+    let frame = Frame::encode(&Frame::Response { id, response }).or_else(|error| {
         let reason = error.to_string();
-        wire::encode(&Frame::Response {
+        Frame::encode(&Frame::Response {
             id,
             response: LaneResponse::Refused { reason },
         })

@@ -1,11 +1,15 @@
-//! Tests that the engine's discounts are correct and optimal.
+//! Tests of the promotion file format, and that the engine's discounts are correct and optimal.
 
+mod bounded;
 mod brute_force;
 mod case_list;
 mod cases;
 mod common;
+mod evaluate;
 mod explanations;
+mod file;
 mod findings;
+mod fuzzed;
 mod golden;
 mod groups;
 mod guide;
@@ -13,6 +17,8 @@ mod invariants;
 mod limited;
 mod manufacturer_coupons;
 mod mistakes;
+mod properties;
 mod refunds;
+mod sample;
 mod schema;
 mod volume;

@@ -1,8 +1,8 @@
 //! Runs the fuzz targets on random bytes. A short run is part of the normal tests. For a longer one, use
-//! `FUZZ_SECONDS=3600 cargo test --release -p promotions --test fuzzed`. Each run prints its seed; set
+//! `FUZZ_SECONDS=3600 cargo test --release -p promotions --test engine fuzzed`. Each run prints its seed; set
 //! `FUZZ_SEED` to reproduce it.
 
-#[path = "fuzz/bodies.rs"]
+#[path = "../fuzz/bodies.rs"]
 mod bodies;
 
 use std::time::{Duration, Instant};
@@ -48,7 +48,7 @@ fn bytes(rng: &mut SplitMix) -> Vec<u8> {
 /// Generates a mutated promotion file by changing a few characters and by removing, duplicating or swapping
 /// lines.
 fn mutated_file(rng: &mut SplitMix) -> Vec<u8> {
-    let mut lines: Vec<&str> = include_str!("fuzz/book.toml").lines().collect();
+    let mut lines: Vec<&str> = include_str!("../fuzz/book.toml").lines().collect();
     for _ in 0..rng.next_below(4) {
         let (from, to) = (rng.next_below(lines.len()), rng.next_below(lines.len()));
         match rng.next_below(3) {

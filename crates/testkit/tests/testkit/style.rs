@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The maximum length of a function in lines, from its signature to its closing brace.
+/// The maximum length of a function in lines, from its signature to its closing brace. A function whose
+/// whole body is one `match` is exempt, because splitting a dispatch would lose the exhaustiveness check.
 const LINES_MAX: usize = 70;
 
 type Found = BTreeMap<String, usize>;
@@ -27,13 +28,34 @@ fn functions_fit_on_a_screen() {
             } else {
                 lines[at..].iter().take_while(|line| !is_end(line)).count() + 1
             };
-            if size > LINES_MAX {
+            if size > LINES_MAX && !is_dispatch(&lines[at..at + size - 1]) {
                 let longest = found.entry(format!("{file}::{name}")).or_default();
                 *longest = size.max(*longest);
             }
         }
     }
     assert!(found.is_empty(), "split these functions: {found:?}");
+}
+
+/// Returns whether a function's body is a single `match`. `lines` excludes the function's closing brace.
+fn is_dispatch(lines: &[&str]) -> bool {
+    let mut body = lines.iter().skip_while(|line| !line.ends_with('{')).skip(1);
+    let Some((indent, _)) = body.next().and_then(|line| line.split_once("match ")) else {
+        return false;
+    };
+    let end = format!("{indent}}}");
+    indent.trim().is_empty()
+        && body.find(|line| line.starts_with(&end)) == Some(&end.as_str())
+        && body.next().is_none()
+}
+
+#[test]
+fn only_a_lone_match_is_a_dispatch() {
+    let check = |body: &str| is_dispatch(&Vec::from_iter(format!("fn f() {{\n{body}").lines()));
+    assert!(check("  match x {\n    A => {\n    }\n  }"));
+    assert!(!check("  a();\n  match x {\n  }"));
+    assert!(!check("  let y = match x {\n  };"));
+    assert!(!check("  match x {\n  }\n  if y {\n  }"));
 }
 
 /// Returns the name of the function that starts on this line, if any.

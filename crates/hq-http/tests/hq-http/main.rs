@@ -1,5 +1,6 @@
 //! End-to-end tests of head office with a real server, database and sockets.
 
+mod link;
 mod office;
 mod publications;
 mod receipts;

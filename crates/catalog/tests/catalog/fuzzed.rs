@@ -1,7 +1,7 @@
 //! Runs the fuzz target bodies on nearly valid input. For open-ended fuzzing, run `cargo +nightly fuzz run
 //! scan` (or `import`) in this crate's directory.
 
-#[path = "fuzz/bodies.rs"]
+#[path = "../fuzz/bodies.rs"]
 mod bodies;
 
 use proptest::prelude::*;

@@ -2,7 +2,7 @@
 
 use ui::message::{Message, VoidTarget};
 
-use crate::harness::TestCheckout;
+use super::harness::TestCheckout;
 
 /// Each case is a script that a supervisor enters and text that the resulting state must contain.
 #[rustfmt::skip]

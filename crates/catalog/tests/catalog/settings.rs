@@ -6,7 +6,7 @@ use boon::{Compiler, Schemas};
 use catalog::{Permission, Role, Settings};
 use serde_json::Value;
 
-const REFERENCE: &str = include_str!("../SETTINGS.md");
+const REFERENCE: &str = include_str!("../../SETTINGS.md");
 
 fn block() -> &'static str {
     let (_, rest) = REFERENCE.split_once("```toml\n").unwrap();

@@ -7,7 +7,7 @@ use api::Query;
 use model::Command;
 use ui::commands::COMMANDS;
 
-use crate::harness::TestCheckout;
+use super::harness::TestCheckout;
 
 /// The commands and queries that are available only through the API, each with the reason.
 const API_ONLY: &[(&str, &str)] = &[];

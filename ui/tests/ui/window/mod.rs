@@ -19,11 +19,10 @@ use ui::texts::TEXTS;
 use ui::theme;
 
 mod faults;
-#[path = "../../examples/pictures/scenes.rs"]
+#[path = "../../../examples/pictures/scenes.rs"]
 mod scenes;
-#[path = "../../examples/support/mod.rs"]
-mod support;
 
+use crate::support;
 use scenes::SCENES;
 
 /// Typical register screen sizes, in pixels.

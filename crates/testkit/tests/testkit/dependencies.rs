@@ -8,11 +8,12 @@ use std::process::Command;
 use serde_json::Value;
 
 /// The pure crates. Each may depend only on those listed before it.
-const PURE: [&str; 7] = [
+const PURE: [&str; 8] = [
     "money",
     "i18n",
     "catalog",
     "promotions",
+    "model",
     "sale",
     "ledger",
     "wire",
@@ -37,8 +38,9 @@ const IMPURE: [&str; 12] = [
     "rand",
 ];
 
-/// Third-party crates, each with the only workspace crates that may depend on it.
-const RESTRICTED: [(&str, &[&str]); 8] = [
+/// Heavy crates, each with the only workspace crates that may depend on it.
+const RESTRICTED: [(&str, &[&str]); 9] = [
+    ("workspace-hack", &["node", "simulations"]),
     ("openraft", &["consensus"]),
     ("libp2p", &["mesh"]),
     ("mdns-sd", &["mesh"]),
@@ -49,7 +51,7 @@ const RESTRICTED: [(&str, &[&str]); 8] = [
         "reqwest",
         &["node", "lane-http", "hq-http", "demo", "audit", "adyen"],
     ),
-    ("getrandom", &["node", "hq-http"]),
+    ("getrandom", &["node", "hq-http", "workspace-hack"]),
 ];
 
 /// Crates that the simulator must not depend on, because it runs lanes on a simulated network and disks.
@@ -61,9 +63,9 @@ const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
 /// The workspace crates that each adapter may depend on.
 const MAY_USE: [(&str, &[&str]); 11] = [
     ("providers", &[]),
-    ("api", &["money", "catalog", "sale"]),
-    ("devices", &["money", "i18n", "catalog", "sale"]),
-    ("storage", &["sale", "ledger", "wire", "providers"]),
+    ("api", &["money", "catalog", "model"]),
+    ("devices", &["money", "i18n", "catalog", "model"]),
+    ("storage", &["model", "ledger", "wire", "providers"]),
     ("mesh", &["providers"]),
     ("sync", &["ledger", "wire", "providers"]),
     (
@@ -71,7 +73,7 @@ const MAY_USE: [(&str, &[&str]); 11] = [
         &[
             "money",
             "catalog",
-            "sale",
+            "model",
             "ledger",
             "wire",
             "providers",
@@ -81,7 +83,7 @@ const MAY_USE: [(&str, &[&str]); 11] = [
     (
         "hq-http",
         &[
-            "sale",
+            "model",
             "ledger",
             "wire",
             "providers",
@@ -94,10 +96,10 @@ const MAY_USE: [(&str, &[&str]); 11] = [
     (
         "ui",
         &[
-            "api", "money", "i18n", "catalog", "sale", "devices", "raster",
+            "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
-    ("testkit", &["money", "catalog", "sale"]),
+    ("testkit", &["money", "catalog", "model"]),
 ];
 
 struct Workspace {
@@ -157,27 +159,28 @@ impl Workspace {
 /// Returns a crate's transitive dependencies when it is built on its own. `cargo metadata` cannot be used
 /// here, because it unifies features across the workspace.
 fn transitive_dependencies(name: &str) -> BTreeSet<String> {
+    let packages = cargo_tree(&["-p", name], "normal");
+    let names = packages.iter().map(|package| package_name(package));
+    names.map(str::to_owned).collect()
+}
+
+/// Returns each package that a build of `selection` reaches through `edges`, as `name version|features`.
+fn cargo_tree(selection: &[&str], edges: &str) -> BTreeSet<String> {
     let output = Command::new(env!("CARGO"))
-        .args([
-            "tree",
-            "--offline",
-            "--locked",
-            "-e",
-            "normal",
-            "--prefix",
-            "none",
-            "-p",
-            name,
-        ])
+        .args(["tree", "--offline", "--locked", "--prefix", "none"])
+        .args(["-f", "{p}|{f}", "-e", edges])
+        .args(selection)
         .current_dir(root())
         .output()
         .expect("cargo runs");
-    assert!(output.status.success(), "cargo tree -p {name}");
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let names = text
-        .lines()
-        .filter_map(|line| line.split_whitespace().next());
-    names.map(str::to_owned).collect()
+    assert!(output.status.success(), "cargo tree {selection:?}");
+    let text = String::from_utf8_lossy(&output.stdout).replace(" (*)", "");
+    let packages = text.lines().filter(|line| line.contains('|'));
+    packages.map(str::to_owned).collect()
+}
+
+fn package_name(package: &str) -> &str {
+    package.split(' ').next().unwrap_or_default()
 }
 
 /// Returns the host's target triple. Only dependencies for this target are sure to have been downloaded.
@@ -248,6 +251,30 @@ fn only_the_binary_depends_on_leaf_crates() {
                 !workspace.direct[name].contains(leaf),
                 "{name} may not depend on {leaf}"
             );
+        }
+    }
+}
+
+/// Checks that `cargo run`, `cargo run -p simulations` and `cargo test --workspace` can share one build of
+/// every third-party crate.
+#[test]
+fn binaries_resolve_the_same_features() {
+    let members = Workspace::read().crates;
+    // Cargo resolves features separately for build scripts and macros, so a crate can appear twice. The first
+    // pass leaves those out, so that they cannot hide a difference in the code that is linked.
+    for edges in ["normal,no-proc-macro", "normal,build"] {
+        let workspace = cargo_tree(&["--workspace"], &format!("{edges},dev"));
+        for binary in ["node", "simulations"] {
+            let alone = cargo_tree(&["-p", binary], edges);
+            for package in alone.difference(&workspace) {
+                let name = package_name(package);
+                let expected = workspace.iter().filter(|other| package_name(other) == name);
+                assert!(
+                    members.contains(name),
+                    "{binary} builds {package}, but the workspace builds {:?}: update workspace-hack",
+                    Vec::from_iter(expected)
+                );
+            }
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Checks that every scenario produces the same trace, byte for byte, from the same seed.
+//! Checks that a scenario produces the same trace, byte for byte, from the same seed.
 
 use std::thread;
 
@@ -6,11 +6,18 @@ use simulations::scenario::{self, Scenario};
 use simulations::trace::{Trace, TraceDetail, first_difference};
 use simulations::{Options, simulate};
 
+/// Scenarios with network faults, storage faults and head office. `simulations sweep --twice` checks them all.
+const SCENARIOS: [&str; 3] = ["mixed", "bad-disks", "two-stores"];
+
 /// The length of the selling period, in virtual seconds.
 const SELLING_S: u64 = 8;
 
-fn shorten(scenario: &mut Scenario) {
+fn shortened(name: &str) -> Scenario {
+    let mut scenario = scenario::named(name)
+        .expect("the scenario is built in")
+        .remove(0);
     scenario.shorten(SELLING_S * 1_000);
+    scenario
 }
 
 fn trace(scenario: &Scenario, seed: u64, trace_detail: TraceDetail) -> Trace {
@@ -43,28 +50,17 @@ fn check(scenario: &Scenario, seed: u64) {
 
 #[test]
 fn the_same_seed_produces_the_same_trace() {
-    let mut scenarios = scenario::named("all").expect("the scenarios are valid");
-    scenarios.iter_mut().for_each(shorten);
-    let scenarios = &scenarios;
-    // Use a different seed for each scenario.
-    let seeds = scenarios.len() as u64;
-    // Run two threads at once to expose any state shared between threads.
+    // Run the scenarios at the same time to expose any state shared between threads.
     thread::scope(|scope| {
-        for half in 0..2 {
-            scope.spawn(move || {
-                for seed in (0..seeds).filter(|seed| seed % 2 == half) {
-                    check(&scenarios[seed as usize], seed);
-                }
-            });
+        for (seed, name) in (0..).zip(SCENARIOS) {
+            scope.spawn(move || check(&shortened(name), seed));
         }
     });
 }
 
 #[test]
 fn different_seeds_produce_different_traces() {
-    let scenarios = scenario::named("calm").expect("the scenario is built in");
-    let mut scenario = scenarios[0].clone();
-    shorten(&mut scenario);
+    let scenario = shortened("calm");
     let one = trace(&scenario, 1, TraceDetail::HashOnly);
     assert_ne!(one.hash, trace(&scenario, 2, TraceDetail::HashOnly).hash);
 }

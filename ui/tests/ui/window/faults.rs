@@ -191,7 +191,7 @@ fn f18_the_screen_uses_a_single_language() {
 #[test]
 fn f19_the_fonts_cover_every_text() {
     let window = TestWindow::signed_in();
-    let items = include_str!("../../../crates/demo/sample/items.csv");
+    let items = include_str!("../../../../crates/demo/sample/items.csv");
     let texts = Language::ALL
         .map(|language| TEXTS.source(language))
         .concat()

@@ -7,7 +7,7 @@ use ui::message::{Message, Sound};
 use ui::state::{ItemPrompt, Model, NoticeKind, OUTBOX_MAX};
 use ui::update::update;
 
-use crate::harness::{TestCheckout, sold_codes};
+use super::harness::{TestCheckout, sold_codes};
 use crate::support;
 
 #[test]

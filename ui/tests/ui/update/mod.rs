@@ -4,8 +4,6 @@
 mod harness;
 mod lane;
 mod reachability;
-#[path = "../../examples/support/mod.rs"]
-mod support;
 mod type_ahead;
 
 use expect_test::{Expect, expect};

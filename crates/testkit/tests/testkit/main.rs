@@ -1,0 +1,5 @@
+//! Tests of the sample store and of the rules that apply to the whole workspace.
+
+mod dependencies;
+mod sample;
+mod style;

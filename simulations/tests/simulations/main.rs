@@ -1,0 +1,4 @@
+//! A model check of the escrow protocol, and tests that the simulator is deterministic.
+
+mod escrow;
+mod traces;
