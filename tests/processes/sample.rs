@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The maximum number of lines per basket, to keep the test fast.
 const LINES: usize = 4;
 
-const GUIDE: &str = include_str!("../../crates/demo/sample/README.md");
+const GUIDE: &str = include_str!("../../node/docs/reference/api-tutorial.md");
 
 /// Restarts a lane with a terminal that approves every card.
 async fn with_terminal(store: &mut Store, number: usize) -> Simulator {

@@ -1,7 +1,7 @@
 //! Adyen's variant of nexo for terminals on a local network: HTTPS, with every message encrypted and signed.
 //!
 //! This crate contains only the transport and the protocol differences. The payment logic is in `devices`.
-//! Source: Adyen's public Terminal API documentation. See `crates/devices/TERMINALS.md`.
+//! Source: Adyen's public Terminal API documentation. See `node/docs/operations/terminals.md`.
 
 mod client;
 mod dialect;

@@ -7,8 +7,8 @@
 //! The importer does not open or decompress files, and never includes a PIN in a problem.
 //!
 //! An import has two steps, because head office performs the first and each store the second: a row is
-//! translated into a [`RowPatch`], and a [`Merger`] applies the patch to the store's data. See IMPORTING.md
-//! for the user guide.
+//! translated into a [`RowPatch`], and a [`Merger`] applies the patch to the store's data. The user
+//! guide is `node/docs/operations/importing.md`.
 
 mod header;
 mod merge;

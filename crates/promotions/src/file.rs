@@ -1,6 +1,7 @@
 //! Parses promotion files, which merchandisers write in TOML or JSON.
 //!
-//! The crate's README shows the format by example, and `promotions.schema.json` describes it.
+//! `node/docs/reference/promotions.md` shows the format by example, and `lanemesh schema promotions` prints
+//! its JSON Schema.
 //!
 //! The parser is strict. It reports all errors at once, each with its line number and a suggested fix. An
 //! omitted condition imposes no restriction.

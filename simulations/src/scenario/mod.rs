@@ -1,6 +1,6 @@
 //! Scenarios describe a store, the faults to inject into it and when, and any expectations beyond the
-//! guarantees that always apply. Each scenario is a TOML file (see `scenarios/README.md`), and the seed picks
-//! times, lanes and durations from the ranges in it.
+//! guarantees that always apply. Each scenario is a TOML file (see `node/docs/simulator/scenarios.md`), and
+//! the seed picks times, lanes and durations from the ranges in it.
 //!
 //! Parsing is strict. An unknown key or value is an error that gives the line number and suggests a similar
 //! valid word.

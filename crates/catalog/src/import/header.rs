@@ -7,7 +7,7 @@ use super::text::cell_text;
 use super::{ColumnMap, ImportKind, ImportProblem};
 
 /// Each item field, followed by its aliases in other systems' files, in order of preference. A trailing `*`
-/// matches any suffix. IMPORTING.md describes the fields.
+/// matches any suffix. `node/docs/operations/importing.md` describes the fields.
 const ITEMS: &[&str] = &[
     "item_id product_id sku variant_sku custom_sku default_code internal_reference item_number item_no item_code \
      product_code artikelnummer art_nr référence referencia",

@@ -6,7 +6,10 @@ use boon::{Compiler, Schemas};
 use catalog::{Permission, Role, Settings};
 use serde_json::Value;
 
-const REFERENCE: &str = include_str!("../../SETTINGS.md");
+const REFERENCE: &str = include_str!(concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../../node/docs/reference/settings.md"
+));
 
 fn block() -> &'static str {
     let (_, rest) = REFERENCE.split_once("```toml\n").unwrap();

@@ -2,8 +2,8 @@
 //!
 //! The store grants *shares* to a lane. A sale *draws* on those shares, which is recorded in the lane's
 //! journal, and then *holds* the reservations until it ends, even if it moves to another lane. Commands are
-//! unaware of this: [`gate`] inspects the cart that results from their events. The `ledger` README explains
-//! why nothing can be spent twice.
+//! unaware of this: [`gate`] inspects the cart that results from their events. See
+//! `node/docs/concepts/reservations.md` for why nothing can be spent twice.
 
 use catalog::{OfflineRule, Permission, ResourceKind};
 use model::{

@@ -131,10 +131,13 @@ fn runner_reports_failed_expectations() {
     );
 }
 
-/// The default settings shown in the README match the real defaults.
+/// The default settings shown in the manual match the real defaults.
 #[test]
-fn readme_shows_the_default_settings() {
-    let guide = include_str!("../../README.md");
+fn manual_shows_the_default_settings() {
+    let guide = include_str!(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../node/docs/reference/returns.md"
+    ));
     let written = guide.split("```toml\n").nth(1).unwrap();
     let written = written.split("```").next().unwrap();
     let documented: Settings = toml::from_str(written).unwrap();
