@@ -22,6 +22,7 @@ mod other_stores;
 mod printing;
 mod publications;
 mod real_baskets;
+mod reference;
 mod sample;
 mod scale;
 mod scenarios;

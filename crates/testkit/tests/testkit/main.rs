@@ -3,3 +3,4 @@
 mod dependencies;
 mod sample;
 mod style;
+mod links;
