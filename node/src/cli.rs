@@ -13,7 +13,6 @@ use serde_json::json;
 
 use crate::commands;
 use crate::commands::access::{AuthArgs, BadgeArgs, TokenArgs};
-use crate::commands::bench::BenchCommand;
 use crate::commands::employee::EmployeeArgs;
 use crate::commands::hq::HqArgs;
 use crate::commands::import::ImportArgs;
@@ -117,11 +116,6 @@ enum Command {
         #[arg(value_enum)]
         file: SchemaKind,
     },
-    /// Run benchmarks on this machine.
-    Bench {
-        #[command(subcommand)]
-        command: BenchCommand,
-    },
 }
 
 /// Parses this process's arguments and runs the command.
@@ -156,8 +150,12 @@ pub fn run() -> ExitCode {
         Command::Price(args) => commands::promotions::price(&args),
         Command::Promotions { command } => commands::promotions::run(&command),
         Command::Schema { file } => commands::schema::run(file),
-        Command::Bench { command } => commands::bench::run(command),
     };
+    finish(done, json)
+}
+
+/// Prints a command's report or error, and returns the exit code.
+pub fn finish(done: anyhow::Result<Report>, json: bool) -> ExitCode {
     let report = done.unwrap_or_else(|error| failure(&error));
     print(&report, json);
     ExitCode::from(report.exit as u8)

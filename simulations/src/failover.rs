@@ -1,6 +1,6 @@
 //! `simulations failover`: measures how long a store cannot commit after losing its leader.
 //!
-//! This is the simulated counterpart of `lanemesh bench failover`, which kills real processes, and it
+//! This is the simulated counterpart of `bench failover`, which kills real processes, and it
 //! measures the same way. A surviving lane journals a fact at the moment the leader dies, and the (virtual)
 //! clock stops when that lane has applied the fact as committed.
 

@@ -104,23 +104,6 @@ fn commands_that_need_no_store_print_json() {
 }
 
 #[test]
-fn bench_sale_prints_json() {
-    let few = ["--promotions", "10", "--sales", "1", "--commands", "50"];
-    check(
-        &[&["bench", "sale"], &few[..]].concat(),
-        DONE,
-        &[
-            "bench",
-            "machine",
-            "source",
-            "items",
-            "promotions",
-            "measurements",
-        ],
-    );
-}
-
-#[test]
 fn commands_report_a_missing_lane_in_json() {
     let dir = tempfile::tempdir().expect("a temporary folder");
     let path = |name: &str| path_str(&dir.path().join(name)).to_owned();
@@ -137,8 +120,6 @@ fn commands_report_a_missing_lane_in_json() {
     check_refused(&["recover", &none, "--yes"], FAILED, "holds no lane");
     check_refused(&["export", &none, "--out", &file], FAILED, &none);
     check_refused(&["hq", &file], FAILED, &file);
-    check_refused(&["bench", "store", "--dir", &file], FAILED, &file);
-    check_refused(&["bench", "failover", "--dir", &file], FAILED, &file);
     check(&["verify", &none], FAILED, &["checked", "problems"]);
 
     // Try both a lane that exists but is not running, and one that does not exist.
@@ -214,7 +195,7 @@ fn a_wrong_command_line_prints_nothing_on_standard_output() {
         &["import", "lane-1"],
         &["demo", "--lanes", "0"],
         &["price", "--currency", "ducats"],
-        &["bench"],
+        &["store"],
     ] {
         let output = run(&[arguments, &["--json"]].concat());
         assert_eq!(output.status.code(), Some(USAGE), "{output:?}");

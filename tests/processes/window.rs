@@ -11,6 +11,7 @@ use demo::processes::Process;
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
 use lane_http::LaneClient;
 use tempfile::TempDir;
+use testkit::display::HeadlessDisplay;
 
 use crate::common::{Store, TIMEOUT, lanemesh, path_str, plain_items, runtime, stop};
 
@@ -26,14 +27,13 @@ const NEXT_CUSTOMER: [u32; 2] = [290, 713];
 
 /// A headless X server.
 struct Screen {
-    server: Child,
     manager: Option<Child>,
-    display: String,
+    display: HeadlessDisplay,
 }
 
 impl Drop for Screen {
     fn drop(&mut self) {
-        for child in self.manager.iter_mut().chain([&mut self.server]) {
+        if let Some(child) = &mut self.manager {
             let _ = child.kill();
             let _ = child.wait();
         }
@@ -43,25 +43,9 @@ impl Drop for Screen {
 impl Screen {
     /// Starts the server. Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
     fn new() -> Option<Screen> {
-        let server = Command::new("Xvfb")
-            .args(["-displayfd", "1", "-screen", "0", "1280x800x24", "-noreset"])
-            .stdout(Stdio::piped())
-            .stderr(Stdio::null())
-            .spawn();
-        let Ok(mut server) = server else {
-            assert!(std::env::var_os("CI").is_none(), "Xvfb is not installed");
-            return None;
-        };
-        let output = server.stdout.take().expect("its output is a pipe");
-        let mut number = String::new();
-        BufReader::new(output)
-            .read_line(&mut number)
-            .expect("the server names its display");
-        let display = format!(":{}", number.trim());
         Some(Screen {
-            server,
             manager: None,
-            display,
+            display: HeadlessDisplay::start()?,
         })
     }
 

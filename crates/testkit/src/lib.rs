@@ -3,6 +3,7 @@
 //! `LANEMESH_DATA` names a directory of third-party data files. Tests use these files if they are present,
 //! and print a notice otherwise.
 
+pub mod display;
 pub mod golden;
 pub mod scenario;
 pub mod syntax;

@@ -1,7 +1,6 @@
 //! One module per `lanemesh` subcommand.
 
 pub mod access;
-pub mod bench;
 pub mod demo;
 pub mod employee;
 pub mod exceptions;

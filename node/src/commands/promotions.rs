@@ -112,7 +112,7 @@ fn zone(settings: Option<&Settings>, file: &PromotionFile) -> anyhow::Result<Tim
         .with_context(|| format!("'{name}' is not a time zone: write one such as Europe/Berlin"))
 }
 
-pub(super) fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+pub fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
     std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))
 }
 
@@ -137,7 +137,7 @@ fn records(path: &Path, kind: ImportKind, currency: Currency) -> anyhow::Result<
     Ok(records.filter_map(Result::ok).collect())
 }
 
-pub(super) fn items(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Item>> {
+pub fn items(path: &Path, currency: Currency) -> anyhow::Result<BTreeMap<ItemId, Item>> {
     let records = records(path, ImportKind::Items, currency)?.into_iter();
     let items = records.filter_map(|record| match record {
         Record::Item(item) => Some((item.id.clone(), item)),

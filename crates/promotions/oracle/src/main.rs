@@ -6,7 +6,7 @@
 //! ```
 //!
 //! It first prices real baskets with 120 mixed promotions, and then some of the dense and pathological
-//! baskets from `lanemesh bench promotions`. It exits with status 1 if the engine and HiGHS disagree on a
+//! baskets from `bench promotions`. It exits with status 1 if the engine and HiGHS disagree on a
 //! basket that the engine marks as proven, or if the engine proves fewer than 99.9% of the real baskets
 //! optimal. Building it requires cmake and libclang.
 

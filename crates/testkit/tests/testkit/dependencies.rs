@@ -57,7 +57,7 @@ const RESTRICTED: [(&str, &[&str]); 9] = [
 /// Crates that the simulator must not depend on, because it runs lanes on a simulated network and disks.
 const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"];
 
-/// Crates that only the binary may depend on, so that editing them rebuilds nothing else.
+/// Crates that only the binary and the benchmarks may depend on, so that editing them rebuilds nothing else.
 const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
 
 /// The workspace crates that each adapter may depend on.
@@ -245,7 +245,11 @@ fn simulator_depends_on_no_gui_or_real_network() {
 #[test]
 fn only_the_binary_depends_on_leaf_crates() {
     let workspace = Workspace::read();
-    for name in workspace.crates.iter().filter(|name| *name != "node") {
+    for name in workspace
+        .crates
+        .iter()
+        .filter(|name| !["node", "bench"].contains(&name.as_str()))
+    {
         for leaf in LEAVES {
             assert!(
                 !workspace.direct[name].contains(leaf),

@@ -1,4 +1,4 @@
-//! `lanemesh bench import`: imports a large catalog into three lanes while a cashier sells at the importing
+//! `bench import`: imports a large catalog into three lanes while a cashier sells at the importing
 //! lane.
 
 use std::cell::Cell;
@@ -9,10 +9,10 @@ use clap::Args;
 use demo::processes::LaneProcess;
 use measurements::{Measurement, machine, table};
 use model::{Command, TenderCommand};
+use node::Report;
 use serde_json::json;
 
 use super::store::{execute, print_stage, sample_codes, scan, start_store, wait_for};
-use crate::report::Report;
 
 const SCAN_EVERY: Duration = Duration::from_millis(50);
 const PROGRESS_EVERY: u64 = 100_000;
@@ -22,6 +22,9 @@ pub struct BenchImportArgs {
     /// The number of items in the catalog.
     #[arg(long, default_value_t = 1_000_000)]
     pub items: u64,
+    /// The number of scans before the import, which are the baseline.
+    #[arg(long, default_value_t = 100)]
+    pub scans: u32,
 }
 
 pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
@@ -29,7 +32,7 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         .prefix("lanemesh-bench")
         .tempdir()?;
     let lanes = start_store(dir.path(), None).await?;
-    let (before, _) = sell(&lanes, |scans| scans >= 100).await?;
+    let (before, _) = sell(&lanes, |scans| scans >= args.scans).await?;
     let (file, is_done) = (catalog(args.items), Cell::new(false));
     let wanted = lanes[0].client.status().await?.items + args.items;
     let import = async {

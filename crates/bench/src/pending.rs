@@ -14,8 +14,7 @@ use measurements::Measurement;
 use model::{Command, CustomerCommand, ItemCommand, TenderCommand};
 
 use super::store::{
-    BenchStoreArgs, CART_LINES, execute, print_stage, restart, scan, sign_in, void, wait_connected,
-    wait_for,
+    BenchStoreArgs, CART_LINES, execute, print_stage, scan, sign_in, void, wait_connected, wait_for,
 };
 
 /// The number of lines per offline sale, which is large so that many scans run concurrently. One sale in
@@ -47,8 +46,6 @@ pub(super) async fn measure_with_pending(
     args: &BenchStoreArgs,
 ) -> anyhow::Result<Vec<Measurement>> {
     print_stage("store queries, nothing pending");
-    // Restart the first lane, which may have a window or may have exited because there is no display.
-    restart(&mut lanes[0], &[]).await?;
     wait_connected(lanes).await?;
     let customers: Vec<CustomerId> = sample::customers().into_iter().map(|c| c.id).collect();
     let queries = QueryBench {

@@ -1,4 +1,4 @@
-//! `lanemesh bench promotions`: measures how long a basket takes to price, and how much the optimal price
+//! `bench promotions`: measures how long a basket takes to price, and how much the optimal price
 //! saves.
 //!
 //! Realistically sized baskets are priced against 10 to 10,000 promotions. The baseline is the greedy
@@ -15,6 +15,7 @@ use catalog::{Item, ItemId};
 use clap::Args;
 use measurements::{Measurement, machine, table};
 use money::Currency;
+use node::{Report, read_file, read_items};
 use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{
     Basket, BasketLine, CompiledBook, Pricing, PromotionFile, Shopper, evaluate, evaluate_greedily,
@@ -22,8 +23,6 @@ use promotions::{
 use serde_json::{Value, json};
 
 use super::store::print_stage;
-use crate::commands::promotions::{items, read};
-use crate::report::Report;
 
 /// The maximum total number of promotions in the dense books of one measurement. Each book is generated for
 /// its basket, which is slow.
@@ -32,7 +31,6 @@ const DENSE_MAX: usize = 100_000;
 const BASKETS_MIN: usize = 10;
 /// The size of the basket, in lines, in the "one more scan" measurement.
 const SCAN_BASE_LINES: usize = 50;
-const COMPILE_PROMOTIONS: usize = 10_000;
 const COMPILES: usize = 10;
 
 /// The items and baskets used in the benchmark, and a description of their source.
@@ -59,15 +57,21 @@ pub struct BenchPromotionsArgs {
     /// The number of baskets of each size.
     #[arg(long, default_value_t = 200)]
     pub baskets: usize,
+    /// The number of promotions in the largest book.
+    #[arg(long, default_value_t = 10_000)]
+    pub promotions: usize,
 }
 
 pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     let store = store(args.data.clone())?;
     print_stage(&format!("pricing with {}", store.source));
+    let mut counts = Vec::from(workload::PROMOTIONS);
+    counts.retain(|count| *count < args.promotions);
+    counts.push(args.promotions);
     let mut rows = Vec::new();
     for size in workload::LINES {
         let baskets = workload::baskets_of_size(&store.baskets, size, args.baskets);
-        for count in workload::PROMOTIONS {
+        for &count in &counts {
             print_stage(&format!("{size} lines, {count} promotions"));
             rows.push(sparse(&store, &baskets, (size, count))?);
             rows.push(dense(&store, &baskets, (size, count))?);
@@ -81,12 +85,13 @@ pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     rows.push(measure(label, tasks));
     print_stage("one more scan");
     let baskets = workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES + 1, args.baskets);
-    let book = compiled(&workload::sparse_book(&store.products, 1_000))?;
+    let count = args.promotions.min(1_000);
+    let book = compiled(&workload::sparse_book(&store.products, count))?;
     let tasks = baskets.iter().map(|basket| (&book, basket));
-    let label = format!("one more scan on {SCAN_BASE_LINES} lines × 1000, sparse");
+    let label = format!("one more scan on {SCAN_BASE_LINES} lines × {count}, sparse");
     rows.push(measure(label, tasks));
     print_stage("compiling");
-    let compile = compile(&store)?;
+    let compile = compile(&store, args.promotions)?;
     Ok(report(&store, &rows, &compile))
 }
 
@@ -109,7 +114,7 @@ fn dense(
     (size, count): (usize, usize),
 ) -> anyhow::Result<Row> {
     let (by_id, by_category) = workload::index_products(&store.products);
-    let some = (DENSE_MAX / count).max(BASKETS_MIN);
+    let some = (DENSE_MAX / count.max(1)).max(BASKETS_MIN);
     let mut tasks = Vec::new();
     for (basket, seed) in baskets.iter().take(some).zip(0..) {
         let text = workload::dense_book(&by_id, &by_category, basket, (count, seed));
@@ -149,8 +154,8 @@ fn measure<'b>(label: String, tasks: impl Iterator<Item = (&'b CompiledBook, &'b
 }
 
 /// Measures the time and memory needed to compile a large promotion book.
-fn compile(store: &Dataset) -> anyhow::Result<Vec<Measurement>> {
-    let text = workload::sparse_book(&store.products, COMPILE_PROMOTIONS);
+fn compile(store: &Dataset, count: usize) -> anyhow::Result<Vec<Measurement>> {
+    let text = workload::sparse_book(&store.products, count);
     let file = PromotionFile::parse(&text).map_err(|problems| invalid_promotions(&problems))?;
     // Keep every book. The first few fit into the allocator's free space, so only the later ones show the
     // memory growth.
@@ -164,7 +169,7 @@ fn compile(store: &Dataset) -> anyhow::Result<Vec<Measurement>> {
     }
     let last = &resident[resident.len() / 2..];
     let grown = (last.windows(2)).map(|two| two[1].saturating_sub(two[0]) as f64 / 1e6);
-    let label = format!("compiling {COMPILE_PROMOTIONS} promotions");
+    let label = format!("compiling {count} promotions");
     let memory = "resident memory per compiled book";
     Ok(vec![
         Measurement::from_durations(label, &times, None),
@@ -205,14 +210,14 @@ pub(super) fn store(dir: Option<PathBuf>) -> anyhow::Result<Dataset> {
 }
 
 fn load_real_data(dir: &Path) -> anyhow::Result<Dataset> {
-    let items = items(&dir.join("catalog.csv.gz"), Currency::USD)?;
+    let items = read_items(&dir.join("catalog.csv.gz"), Currency::USD)?;
     let products: BTreeMap<&ItemId, Product> = items
         .iter()
         .filter(|(_, item)| item.price.minor() > 0)
         .map(|(id, item)| (id, product(item)))
         .collect();
     let path = dir.join("baskets-week20.csv.gz");
-    let past = read_baskets(&read(&path)?, Currency::USD).map_err(|problems| {
+    let past = read_baskets(&read_file(&path)?, Currency::USD).map_err(|problems| {
         let first = problems.first().map(ToString::to_string);
         anyhow!("{} cannot be used: {first:?}", path.display())
     })?;

@@ -13,9 +13,11 @@ use lane::Lane;
 use lane_http::LaneClient;
 use measurements::Measurement;
 use model::{Command, TenderCommand};
+use node::{LaneOptions, start_lane};
 
-use super::store::{CART_LINES, SETTLE_LIMIT, execute, print_stage, scan, start_process, void};
-use crate::production::{LaneOptions, start_lane, wait_until_released};
+use super::store::{
+    CART_LINES, SETTLE_LIMIT, execute, print_stage, scan, start_process, void, wait_for_dir,
+};
 
 /// The approximate size of a scan's journal entry, in bytes.
 const ENTRY_BYTES: usize = 512;
@@ -85,9 +87,7 @@ pub(super) async fn measure_in_process(
     // Drop the lane handle, because it keeps the data directory locked.
     drop(transport);
     inside.close().await;
-    tokio::time::timeout(SETTLE_LIMIT, wait_until_released(&lane.dir))
-        .await
-        .context("the lane did not release its data directory")?;
+    wait_for_dir(&lane.dir).await?;
     *lane = start_process(&lane.dir.clone(), &[]).await?;
     measured
 }

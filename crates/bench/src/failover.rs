@@ -1,4 +1,4 @@
-//! `lanemesh bench failover`: measures how long a store of three lane processes cannot commit after its
+//! `bench failover`: measures how long a store of three lane processes cannot commit after its
 //! leader is killed.
 //!
 //! In each trial, a surviving lane journals a fact at the moment of the kill, and the clock stops when that
@@ -13,13 +13,13 @@ use audit::VerifyArgs;
 use clap::Args;
 use demo::processes::LaneProcess;
 use measurements::{Measurement, machine, table};
+use node::Report;
 use serde_json::json;
 
 use super::store::{
     create_dir, execute, leader, restart, sample_codes, scan, sign_in, start_store, void,
     wait_connected,
 };
-use crate::report::Report;
 
 /// The benchmark fails if a trial takes longer than this.
 const TRIAL_LIMIT: Duration = Duration::from_secs(60);

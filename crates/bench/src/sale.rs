@@ -1,4 +1,4 @@
-//! `lanemesh bench sale`: measures the pure core of a register, without disk or network I/O.
+//! `bench sale`: measures the pure core of a register, without disk or network I/O.
 //!
 //! A scan is timed from the command to the priced cart. That covers deciding the command, applying its events
 //! to the register, and repricing all lines with every promotion, as a lane does before it shows anything.
@@ -22,6 +22,7 @@ use model::{
     SessionCommand, StoreId, TenderCommand, Totals,
 };
 use money::{Currency, Money, Rate, Unit};
+use node::Report;
 use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
 use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, price};
@@ -29,7 +30,6 @@ use serde_json::json;
 
 use super::promotions::{Dataset, compiled, store};
 use super::store::print_stage;
-use crate::report::Report;
 
 /// The line numbers at which a scan is measured. The last one is also the length of a sale.
 const LINES: [usize; 3] = [1, 50, 160];

@@ -1,4 +1,4 @@
-//! `lanemesh bench ui`: measures how long a cashier waits for the window.
+//! `bench ui`: measures how long a cashier waits for the window.
 //!
 //! The main measurement runs from a key press to the frame that shows the new line. The key is typed into the
 //! real window, and a real lane rings up the item and writes it to disk. This requires a display, such as one
@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use anyhow::bail;
+use anyhow::{bail, ensure};
 use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
 use clap::Args;
 use lane::{ItemIndex, Lane};
@@ -16,6 +16,9 @@ use ledger::Outcome;
 use measurements::{Measurement, machine, table};
 use model::{CartCommand, Command, ItemCommand, Pin, SessionCommand};
 use money::Rate;
+use node::{
+    LaneArgs, LaneOptions, Report, WindowArgs, WindowServer, create_store, show_window, start_lane,
+};
 use promotions::workload;
 use serde_json::json;
 use tokio::runtime::Handle;
@@ -24,21 +27,11 @@ use ui::{Context, Event, Key, Modifiers};
 use super::promotions::store;
 use super::sale::InMemoryCatalog;
 use super::store::{
-    IDLE_FOR, SETTLE_LIMIT, first_frames, print_stage, start_process, window_restart_times,
+    ProcessBenchArgs, SETTLE_LIMIT, first_frames, print_stage, start_process, wait_for_dir,
+    window_restart_times,
 };
-use crate::commands::lane::{LaneArgs, WindowServer};
-use crate::commands::store::create;
-use crate::commands::window::{self, WindowArgs};
-use crate::production::{LaneOptions, start_lane, wait_until_released};
-use crate::report::Report;
 
-/// The number of lines per sale, and the line ranges in which key presses are measured.
-const LINES: usize = 160;
-const MEASURED: [(usize, &str); 3] = [
-    (10, "lines 1 to 10"),
-    (80, "lines 71 to 80"),
-    (160, "lines 151 to 160"),
-];
+/// The number of lines at the start, in the middle and at the end of a sale for which key presses are measured.
 const MEASURED_EACH: usize = 10;
 const CASHIER: &str = "101";
 const PIN: &str = "1357";
@@ -82,28 +75,38 @@ const PRODUCT_NAMES: [&str; 8] = [
 
 #[derive(Debug, Args)]
 pub struct BenchUiArgs {
-    /// The number of items in the store.
+    /// The number of items in the store. The sample store has about 2,000.
     #[arg(long, default_value_t = 100_000)]
     pub items: usize,
     /// The number of active promotions.
     #[arg(long, default_value_t = 1_000)]
     pub promotions: usize,
-    /// The number of 160-line sales.
+    /// The number of lines per sale.
+    #[arg(long, default_value_t = 160)]
+    pub lines: usize,
+    /// The number of sales.
     #[arg(long, default_value_t = 10)]
     pub sales: usize,
     /// The number of items in the search index.
     #[arg(long, default_value_t = 1_000_000)]
     pub search_items: usize,
+    #[command(flatten)]
+    pub process: ProcessBenchArgs,
 }
 
 pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
+    ensure!(
+        (2 * MEASURED_EACH..=args.items).contains(&args.lines),
+        "--lines must be at least {} and at most --items",
+        2 * MEASURED_EACH
+    );
     let mut measurements = vec![measure_search(args.search_items)];
-    let runtime = crate::commands::runtime()?;
+    let runtime = node::runtime()?;
     let temporary = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
     let dir = temporary.path().join("lane-1");
-    create(
+    create_store(
         &dir,
         "Bench store".to_owned(),
         "Lane 1".to_owned(),
@@ -136,13 +139,14 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
         dir: dir.clone(),
         ..WindowArgs::default()
     };
-    window::show(&runtime, &window, types)?;
+    show_window(&runtime, &window, types)?;
     runtime.block_on(server.close());
     measurements.extend(key_measurements(
         &times.lock().unwrap_or_else(PoisonError::into_inner),
+        args.lines,
     ));
-    runtime.block_on(wait_until_released(&dir));
-    measurements.extend(runtime.block_on(measure_startup(&dir))?);
+    runtime.block_on(wait_for_dir(&dir))?;
+    measurements.extend(runtime.block_on(measure_startup(&dir, &args.process))?);
     let json = json!({
         "ok": true, "bench": "ui", "machine": machine(), "items": args.items,
         "promotions": args.promotions, "measurements": measurements,
@@ -150,9 +154,10 @@ pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
     Ok(Report::done(table(&measurements), json))
 }
 
-/// Loads items, promotions and a cashier into the store. Returns codes that can be scanned.
+/// Loads items, promotions and a cashier into the store. Returns the code to scan for each line of a sale.
 async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
-    let products = store(None)?.products;
+    let mut products = store(None)?.products;
+    products.truncate(args.items);
     let inventory = InMemoryCatalog::new(&products, args.items);
     let employee = Employee {
         id: CASHIER.into(),
@@ -186,7 +191,7 @@ async fn fill(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
         pin: Pin(PIN.to_owned()),
     });
     command(lane, sign_in).await?;
-    let sold = products.iter().take(LINES);
+    let sold = products.iter().cycle().take(args.lines);
     sold.map(|product| inventory.code_of(&product.id.as_str().into()))
         .collect()
 }
@@ -247,7 +252,7 @@ impl Typist {
                     quantity: None,
                 }));
             }
-            LINES => self.command(Command::Cart(CartCommand::VoidCart {
+            _ if lines == self.codes.len() => self.command(Command::Cart(CartCommand::VoidCart {
                 reason: "measured".to_owned(),
             })),
             _ => {
@@ -279,13 +284,14 @@ impl Typist {
     }
 }
 
-fn key_measurements(times: &[(usize, Duration)]) -> Vec<Measurement> {
-    let measurements = MEASURED.map(|(last, which)| {
-        let lines = last + 1 - MEASURED_EACH..=last;
+fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measurement> {
+    let measurements = [MEASURED_EACH, sale_lines / 2, sale_lines].map(|last| {
+        let first = last + 1 - MEASURED_EACH;
+        let lines = first..=last;
         let times = times.iter().filter(|(line, _)| lines.contains(line));
         let times: Vec<Duration> = times.map(|(_, time)| *time).collect();
         Measurement::from_durations(
-            format!("key → its line on the screen, {which}"),
+            format!("key → its line on the screen, lines {first} to {last}"),
             &times,
             None,
         )
@@ -295,10 +301,10 @@ fn key_measurements(times: &[(usize, Duration)]) -> Vec<Measurement> {
 
 /// Measures the time from process start to the first frame, the memory use at that point, and the idle CPU
 /// use.
-async fn measure_startup(dir: &Path) -> anyhow::Result<Vec<Measurement>> {
+async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<Vec<Measurement>> {
     print_stage("lane startup with a window");
     let mut lane = start_process(dir, &[]).await?;
-    let (frames, mut memory) = first_frames(&mut lane).await?;
+    let (frames, mut memory) = first_frames(&mut lane, args.starts).await?;
     tokio::time::sleep(INDEXED_AFTER).await;
     memory.extend(
         lane.process
@@ -317,11 +323,11 @@ async fn measure_startup(dir: &Path) -> anyhow::Result<Vec<Measurement>> {
     };
     let window_before = of_window()?;
     let before = lane.process.cpu_time().unwrap_or_default();
-    tokio::time::sleep(IDLE_FOR).await;
+    tokio::time::sleep(args.idle_time()).await;
     let used = lane.process.cpu_time().unwrap_or_default() - before;
-    let used = 100.0 * used.as_secs_f64() / IDLE_FOR.as_secs_f64();
-    let window_used = 100.0 * (of_window()? - window_before).div_duration_f64(IDLE_FOR);
-    let returns = window_restart_times(&lane.process).await?;
+    let used = 100.0 * used.as_secs_f64() / args.idle_time().as_secs_f64();
+    let window_used = 100.0 * (of_window()? - window_before).div_duration_f64(args.idle_time());
+    let returns = window_restart_times(&lane.process, args.starts).await?;
     lane.process.close(SETTLE_LIMIT).await;
     Ok(vec![
         Measurement::from_durations("window killed → back on the screen", &returns, None),

@@ -1,4 +1,4 @@
-//! `lanemesh bench store`: benchmarks a store of three lane processes on this machine.
+//! `bench store`: benchmarks a store of three lane processes on this machine.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -15,23 +15,17 @@ use lane_http::LaneClient;
 use measurements::{Measurement, machine, table};
 use model::{CartCommand, Command, ItemCommand, LineCommand, Pin, SessionCommand};
 use money::Unit;
+use node::{JoinArgs, NetworkOptions, Report, create_store, join_store, wait_until_released};
 use serde_json::json;
 use tokio::task::JoinSet;
 
 use super::pending::{LIMITED_PROMOTION, measure_with_pending};
 use super::selling::{measure_in_process, measure_over_http};
-use crate::commands::join::JoinArgs;
-use crate::commands::{join, store};
-use crate::production::NetworkOptions;
-use crate::report::Report;
+use crate::RUN_AS_LANEMESH;
 
 const LANES: usize = 3;
 /// The numbers of concurrent facts at which throughput is measured.
 const IN_FLIGHT: [usize; 3] = [1, 16, 128];
-/// The duration of each throughput measurement.
-const THROUGHPUT_FOR: Duration = Duration::from_secs(5);
-/// The duration of the idle resource measurement.
-pub(super) const IDLE_FOR: Duration = Duration::from_secs(10);
 /// The number of lines after which the benchmark starts a new cart.
 pub(super) const CART_LINES: u32 = 20;
 /// The maximum time to wait for the lanes to settle.
@@ -60,12 +54,34 @@ pub struct BenchStoreArgs {
     /// The number of entries that an offline lane accumulates before its latency is measured.
     #[arg(long, default_value_t = 10_000)]
     pub pending: u64,
+    /// The duration of each throughput measurement, in milliseconds.
+    #[arg(long, default_value_t = 5_000)]
+    pub throughput_ms: u64,
+    #[command(flatten)]
+    pub process: ProcessBenchArgs,
     /// Run only this part. Can be repeated [default: all parts].
     #[arg(long, value_enum)]
     pub only: Vec<BenchPart>,
 }
 
-/// The parts of `lanemesh bench store`, in the order in which they run.
+/// The sizes of the startup and idle measurements.
+#[derive(Debug, Args)]
+pub struct ProcessBenchArgs {
+    /// The number of starts per startup measurement.
+    #[arg(long, default_value_t = 5)]
+    pub starts: usize,
+    /// The duration of the idle measurement, in milliseconds.
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..))]
+    idle_ms: u64,
+}
+
+impl ProcessBenchArgs {
+    pub fn idle_time(&self) -> Duration {
+        Duration::from_millis(self.idle_ms)
+    }
+}
+
+/// The parts of `bench store`, in the order in which they run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum BenchPart {
     /// The latency of scans, and of committing receipts.
@@ -116,10 +132,12 @@ async fn measure(
             measurements.extend(measure_over_http(dir, lanes, items, args.scans, raw_p50).await?);
             Ok(measurements)
         }
-        BenchPart::Throughput => throughputs(lanes, items).await,
-        BenchPart::Idle => measure_idle(lanes).await,
+        BenchPart::Throughput => {
+            throughputs(lanes, items, Duration::from_millis(args.throughput_ms)).await
+        }
+        BenchPart::Idle => measure_idle(lanes, args.process.idle_time()).await,
         BenchPart::Failover => failovers(lanes, items, args.kills).await,
-        BenchPart::Start => measure_startup(&mut lanes[0]).await,
+        BenchPart::Start => measure_startup(&mut lanes[0], args.process.starts).await,
         BenchPart::Pending => measure_with_pending(lanes, items, args).await,
     }
 }
@@ -133,16 +151,28 @@ pub(super) fn print_stage(label: &str) {
     eprintln!("measuring: {label} …");
 }
 
-/// Starts a lane process in `dir`, using this executable.
+/// Starts a lane process in `dir`, using this executable. The lane exits when this process does.
 pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<LaneProcess> {
-    LaneProcess::start(program()?, dir, extra_args, READY_LIMIT).await
+    let mut lanemesh = program()?;
+    lanemesh.env(RUN_AS_LANEMESH, "1");
+    let args = [&["--until-stdin-closes"], extra_args].concat();
+    LaneProcess::start(lanemesh, dir, &args, READY_LIMIT).await
+}
+
+/// Waits until another lane can be started in `dir`.
+pub(super) async fn wait_for_dir(dir: &Path) -> anyhow::Result<()> {
+    tokio::time::timeout(SETTLE_LIMIT, wait_until_released(dir))
+        .await
+        .context("the lane did not release its data directory")
 }
 
 /// Kills a lane and restarts it in the same data directory.
 pub(super) async fn restart(lane: &mut LaneProcess, extra_args: &[&str]) -> anyhow::Result<()> {
     lane.process.kill();
-    let dir = lane.dir.clone();
-    *lane = start_process(&dir, extra_args).await?;
+    // With `--window`, the killed process is only the supervisor. The lane is its child, and holds the
+    // directory until it has shut down.
+    wait_for_dir(&lane.dir).await?;
+    *lane = start_process(&lane.dir, extra_args).await?;
     Ok(())
 }
 
@@ -151,7 +181,7 @@ pub(super) async fn start_store(
     catalog: Option<&Path>,
 ) -> anyhow::Result<Vec<LaneProcess>> {
     let first = dir.join("lane-1");
-    store::create(
+    create_store(
         &first,
         "Bench store".to_owned(),
         "Lane 1".to_owned(),
@@ -178,7 +208,7 @@ pub(super) async fn start_store(
 pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
     let (number, invitation) = (lanes.len() + 1, lanes[0].client.invite().await?);
     let joined = dir.join(format!("lane-{number}"));
-    join::join_store(&JoinArgs {
+    join_store(&JoinArgs {
         dir: joined.clone(),
         code: invitation.code,
         lane_name: format!("Lane {number}"),
@@ -288,11 +318,15 @@ pub(super) fn void() -> Command {
     })
 }
 
-async fn throughputs(lanes: &[LaneProcess], items: &[String]) -> anyhow::Result<Vec<Measurement>> {
+async fn throughputs(
+    lanes: &[LaneProcess],
+    items: &[String],
+    duration: Duration,
+) -> anyhow::Result<Vec<Measurement>> {
     let mut measurements = Vec::new();
     for in_flight in IN_FLIGHT {
         print_stage(&format!("facts/s with {in_flight} in flight"));
-        let rate = throughput(lanes, items, in_flight).await?;
+        let rate = throughput(lanes, items, in_flight, duration).await?;
         let label = format!("facts committed, {in_flight} in flight over 3 lanes");
         measurements.push(Measurement::from_samples(
             label,
@@ -310,6 +344,7 @@ async fn throughput(
     lanes: &[LaneProcess],
     items: &[String],
     in_flight: usize,
+    duration: Duration,
 ) -> anyhow::Result<f64> {
     let before = journal_ends(lanes).await?;
     for lane in lanes {
@@ -336,7 +371,7 @@ async fn throughput(
             anyhow::Ok(())
         });
     }
-    tokio::time::sleep(THROUGHPUT_FOR).await;
+    tokio::time::sleep(duration).await;
     stop.store(true, Ordering::Relaxed);
     while let Some(worker) = workers.join_next().await {
         worker??;
@@ -361,15 +396,18 @@ async fn journal_ends(lanes: &[LaneProcess]) -> anyhow::Result<Vec<u64>> {
     Ok(ends)
 }
 
-async fn measure_idle(lanes: &[LaneProcess]) -> anyhow::Result<Vec<Measurement>> {
+async fn measure_idle(
+    lanes: &[LaneProcess],
+    duration: Duration,
+) -> anyhow::Result<Vec<Measurement>> {
     print_stage("idle lanes");
     let cpu = |lane: &LaneProcess| lane.process.cpu_time().unwrap_or_default();
     let before: Vec<Duration> = lanes.iter().map(cpu).collect();
-    tokio::time::sleep(IDLE_FOR).await;
+    tokio::time::sleep(duration).await;
     let used = lanes
         .iter()
         .zip(before)
-        .map(|(lane, before)| 100.0 * (cpu(lane) - before).as_secs_f64() / IDLE_FOR.as_secs_f64());
+        .map(|(lane, before)| 100.0 * (cpu(lane) - before).as_secs_f64() / duration.as_secs_f64());
     let used = used.collect();
     let memory = lanes
         .iter()
@@ -472,19 +510,20 @@ async fn longest_wait(
     Ok(longest)
 }
 
-/// The number of lane starts per measurement.
-const STARTS: usize = 5;
-
-async fn measure_startup(lane: &mut LaneProcess) -> anyhow::Result<Vec<Measurement>> {
+/// Measures startup without and with a window. Leaves the lane running without one.
+async fn measure_startup(
+    lane: &mut LaneProcess,
+    starts: usize,
+) -> anyhow::Result<Vec<Measurement>> {
     print_stage("lane startup");
-    let times = start_times(lane).await?;
+    let times = start_times(lane, starts).await?;
     let mut measurements = vec![Measurement::from_durations(
         "start → first response",
         &times,
         None,
     )];
     print_stage("lane startup with a window");
-    match first_frames(lane).await {
+    match first_frames(lane, starts).await {
         Ok((frames, memory)) => {
             let label = "start → first frame on the screen";
             measurements.push(Measurement::from_durations(label, &frames, None));
@@ -493,6 +532,7 @@ async fn measure_startup(lane: &mut LaneProcess) -> anyhow::Result<Vec<Measureme
         }
         Err(error) => eprintln!("not measured: {error:#}"),
     }
+    restart(lane, &[]).await?;
     Ok(measurements)
 }
 
@@ -500,16 +540,11 @@ async fn measure_startup(lane: &mut LaneProcess) -> anyhow::Result<Vec<Measureme
 /// point. Requires a display.
 pub(super) async fn first_frames(
     lane: &mut LaneProcess,
+    starts: usize,
 ) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
     let (mut times, mut memory) = (Vec::new(), Vec::new());
-    for _ in 0..STARTS {
-        lane.process.kill();
-        tokio::time::timeout(
-            READY_LIMIT,
-            crate::production::wait_until_released(&lane.dir),
-        )
-        .await?;
-        restart(lane, &["--window", "--json", "--until-stdin-closes"]).await?;
+    for _ in 0..starts {
+        restart(lane, &["--window", "--json"]).await?;
         wait_for_window(&lane.process, 0).await?;
         times.push(lane.process.age());
         tokio::time::sleep(WINDOW_SETTLE_TIME).await;
@@ -523,9 +558,12 @@ pub(super) async fn first_frames(
 }
 
 /// Measures the time from killing the window until its replacement is on the screen.
-pub(super) async fn window_restart_times(process: &Process) -> anyhow::Result<Vec<Duration>> {
+pub(super) async fn window_restart_times(
+    process: &Process,
+    starts: usize,
+) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
-    for nth in 0..STARTS {
+    for nth in 0..starts {
         let pid = wait_for_window(process, nth).await?.to_string();
         let killed = Instant::now();
         std::process::Command::new("kill")
@@ -553,9 +591,9 @@ async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
     }
 }
 
-async fn start_times(lane: &mut LaneProcess) -> anyhow::Result<Vec<Duration>> {
+async fn start_times(lane: &mut LaneProcess, starts: usize) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
-    for _ in 0..STARTS {
+    for _ in 0..starts {
         restart(lane, &[]).await?;
         times.push(lane.ready_after);
     }

@@ -1,4 +1,4 @@
-//! `lanemesh bench reservations`: measures the cost of ensuring that limited resources are spent only once.
+//! `bench reservations`: measures the cost of ensuring that limited resources are spent only once.
 
 use std::time::{Duration, Instant};
 
@@ -14,6 +14,7 @@ use model::{
     CartEvent, Command, Event, ItemCommand, LimitedResource, PaymentMethod, Refusal, Reservation,
     SaleEvent, TenderCommand,
 };
+use node::Report;
 use sale::Reservations;
 use serde_json::json;
 
@@ -23,10 +24,8 @@ use super::store::{
     add_lane, execute, print_stage, sample_codes, scan, sign_in, start_store, wait_connected,
     wait_for,
 };
-use crate::report::Report;
 
 const OFFER: &str = "doorbuster";
-const SPENDS: u32 = 20_000;
 /// The sample store's 25.00 gift card.
 const GIFT_CARD: &str = "20160";
 /// The pause between timed commands, which lets the other lanes go idle.
@@ -35,6 +34,9 @@ const CASH: Command = Command::Tender(TenderCommand::TenderCash { amount: None }
 
 #[derive(Debug, Args)]
 pub struct BenchReservationsArgs {
+    /// The number of spends from a share per in-memory measurement.
+    #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(1..))]
+    spends: u32,
     /// The number of gift card payments, each of which needs a round trip for its grant.
     #[arg(long, default_value_t = 300)]
     grants: u32,
@@ -51,8 +53,8 @@ pub struct BenchReservationsArgs {
 
 pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
     print_stage("spending from a share");
-    let mut measurements = vec![local_spends()?];
-    measurements.extend(limited_scans()?);
+    let mut measurements = vec![local_spends(args.spends)?];
+    measurements.extend(limited_scans(args.spends)?);
     let dir = tempfile::Builder::new()
         .prefix("lanemesh-bench")
         .tempdir()?;
@@ -82,15 +84,15 @@ fn offer(item: &str, limit: u32) -> String {
 }
 
 /// Returns a wallet whose share is the entire offer, and a reservation for one unit of it.
-fn full_wallet() -> (Wallet, Reservation) {
+fn full_wallet(spends: u32) -> (Wallet, Reservation) {
     let mut wallet = Wallet::new(1);
     let resource = LimitedResource::Offer {
         promotion: OFFER.to_owned(),
         day: None,
         customer: None,
-        limit: SPENDS,
+        limit: spends,
     };
-    let units = SPENDS.into();
+    let units = spends.into();
     let want = wallet.start_request(Reservation { resource, units }, 0);
     wallet.finish_request(
         &want,
@@ -110,9 +112,9 @@ fn full_wallet() -> (Wallet, Reservation) {
 }
 
 /// Measures the in-memory work of spending from a share, before the lane journals it.
-fn local_spends() -> anyhow::Result<Measurement> {
-    let ((mut wallet, right), mut times) = (full_wallet(), Vec::new());
-    for _ in 0..SPENDS {
+fn local_spends(spends: u32) -> anyhow::Result<Measurement> {
+    let ((mut wallet, right), mut times) = (full_wallet(spends), Vec::new());
+    for _ in 0..spends {
         let began = Instant::now();
         let (drawn, _) = Reservations::of(&wallet.shares(0), false).draw(&right);
         wallet.spend(&drawn, 0);
@@ -129,16 +131,16 @@ fn local_spends() -> anyhow::Result<Measurement> {
 
 /// Compares scanning a limited item at a lane that needs no reservations with scanning it at one that draws
 /// on its share.
-fn limited_scans() -> anyhow::Result<[Measurement; 3]> {
+fn limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
     let shelf = InMemoryCatalog::new(&[], 1);
     let item = shelf.items.keys().next().context("the shelf has an item")?;
     let (book, scan) = (
-        compiled(&offer(&item.0, SPENDS))?,
+        compiled(&offer(&item.0, spends))?,
         scan(&[shelf.code_of(item)?], 0),
     );
-    let (start, (mut wallet, _)) = (BenchRegister::open(&shelf, &book)?, full_wallet());
+    let (start, (mut wallet, _)) = (BenchRegister::open(&shelf, &book)?, full_wallet(spends));
     let (mut sole, mut shared) = (Vec::new(), Vec::new());
-    for _ in 0..SPENDS {
+    for _ in 0..spends {
         let (mut one, mut other, began) = (start.clone(), start.clone(), Instant::now());
         one.submit_with(&scan, Reservations::UNCONTENDED)?;
         sole.push(began.elapsed().as_secs_f64() * 1e6);

@@ -1,0 +1,81 @@
+//! Benchmarks this machine, reporting each measurement next to a baseline from the same run.
+//!
+//! `cargo run --profile dist -p bench -- store`
+//!
+//! This executable links the whole `lanemesh` program and runs it when [`RUN_AS_LANEMESH`] is set. The lanes
+//! that a benchmark starts therefore need no separate build, and always match its sources and profile.
+
+mod failover;
+mod import;
+mod pending;
+mod promotions;
+mod reservations;
+mod sale;
+mod selling;
+mod store;
+mod ui;
+
+use std::process::ExitCode;
+
+use clap::{Parser, Subcommand};
+use node::Report;
+
+use failover::BenchFailoverArgs;
+use promotions::BenchPromotionsArgs;
+use sale::BenchSaleArgs;
+use store::BenchStoreArgs;
+use ui::BenchUiArgs;
+
+/// The environment variable that makes this executable act as `lanemesh`. A variable is used because the
+/// processes that a lane starts, such as its window, inherit it.
+const RUN_AS_LANEMESH: &str = "BENCH_RUN_AS_LANEMESH";
+
+/// Run Lanemesh's benchmarks on this machine.
+#[derive(Debug, Parser)]
+struct Cli {
+    /// Print one JSON object to stdout, and all other output to stderr.
+    #[arg(long, global = true)]
+    json: bool,
+    #[command(subcommand)]
+    command: BenchCommand,
+}
+
+#[derive(Debug, Subcommand)]
+enum BenchCommand {
+    /// Measure the time from killing the leader to the next commit.
+    Failover(BenchFailoverArgs),
+    /// Measure importing a large catalog into three lanes while they keep selling.
+    Import(import::BenchImportArgs),
+    /// Measure pricing realistic baskets against 10 to 10,000 promotions.
+    Promotions(BenchPromotionsArgs),
+    /// Measure reservations: spending from a share, requesting a grant, and selling one limited item on many
+    /// lanes.
+    Reservations(reservations::BenchReservationsArgs),
+    /// Measure the register logic without I/O: scan-to-price latency and commands per second.
+    Sale(BenchSaleArgs),
+    /// Measure a store of three lane processes: scans, commits, failover, startup and memory.
+    Store(BenchStoreArgs),
+    /// Measure the window: key-to-screen latency, search as you type, startup and memory.
+    Ui(BenchUiArgs),
+}
+
+fn main() -> ExitCode {
+    if std::env::var_os(RUN_AS_LANEMESH).is_some() {
+        return node::run();
+    }
+    node::create_private_files();
+    let cli = Cli::parse();
+    node::finish(run(cli.command), cli.json)
+}
+
+fn run(command: BenchCommand) -> anyhow::Result<Report> {
+    match command {
+        BenchCommand::Failover(args) => node::runtime()?.block_on(failover::run(&args)),
+        BenchCommand::Promotions(args) => promotions::run(&args),
+        BenchCommand::Import(args) => node::runtime()?.block_on(import::run(&args)),
+        BenchCommand::Reservations(args) => node::runtime()?.block_on(reservations::run(&args)),
+        BenchCommand::Sale(args) => sale::run(&args),
+        BenchCommand::Store(args) => node::runtime()?.block_on(store::run(&args)),
+        BenchCommand::Ui(args) => ui::run(&args),
+    }
+}
