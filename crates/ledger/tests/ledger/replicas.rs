@@ -92,7 +92,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["960613137dce8a22930cc7061021b2c828496c018f5985a0938d8bfb735dc102"]
+    expect!["24427af470b368cbcfb9ff2f3bf88e93880038aa8a5e95f2674292b33a953982"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 

@@ -188,7 +188,7 @@ fn rejects_files_that_are_not_promotion_files() {
     check("schema = 2", "line 1: unknown schema version");
     check(
         "schema = 1\npromotion = 3",
-        "line 2: this is not a list: write each promotion under",
+        "line 2: this is not a list: start each promotion with",
     );
     check(
         "schema = 1\npromotion = [3]",
