@@ -33,6 +33,14 @@ fn stable_leader(config: &mut ConsensusConfig) {
     config.timing.propose_timeout = DEADLINE;
 }
 
+/// A configuration in which no election timeout expires, so only a transfer can change the leader.
+fn no_elections(config: &mut ConsensusConfig) {
+    stable_leader(config);
+    config.timing.rpc_timeout = DEADLINE;
+    config.timing.election_min = 10 * DEADLINE;
+    config.timing.election_max = 11 * DEADLINE;
+}
+
 /// A configuration that takes a snapshot and purges the log after only a few entries.
 fn frequent_snapshots(config: &mut ConsensusConfig) {
     fast_timing(config);
@@ -511,8 +519,9 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_is_handed_over_before_a_lane_closes() {
     let folder = tempfile::tempdir().unwrap();
-    let mut nodes = group(&Store::new(folder.path(), stable_leader), 3).await;
+    let mut nodes = group(&Store::new(folder.path(), no_elections), 3).await;
     let closing = take(&mut nodes, 1);
+    let term = closing.consensus.status().borrow().term;
     wait_until(&closing.consensus, "it leads", |status| status.is_leader).await;
     assert!(closing.consensus.hand_over_leadership().await);
     assert!(closing.consensus.hand_over_leadership().await);
@@ -530,6 +539,8 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
     .await;
     closing.kill();
     commit(&nodes, "milk=129").await;
+    let successor = leader(&nodes).await;
+    assert_eq!(successor.consensus.status().borrow().term, term + 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

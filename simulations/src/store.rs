@@ -527,6 +527,7 @@ impl Store {
             pin_check: Arc::new(|employee, pin| employee.pin_hash == pin.0),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
+            timeouts: lane::LaneTimeouts::default(),
             supports: self.supported_version(slot),
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),

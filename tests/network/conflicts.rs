@@ -172,7 +172,7 @@ fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
         // Start the clone right after the original has made a sale.
         store.lanes[2].open().await;
         receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
-        let clone_lane = Lane::start(host, 3, copy, &["--moved"]).await;
+        let clone_lane = Lane::start(host, 3, copy, &["--moved"], store.overrides).await;
         clone_lane
             .wait("the clone is stopped", |status| {
                 matches!(status.mode, Mode::Stopped { .. })

@@ -1,6 +1,7 @@
 //! Tests network partitions, both symmetric and one-way.
 
 use api::{LaneStatus, Mode};
+use testkit::overrides;
 
 use crate::robots::Robots;
 use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, runtime};
@@ -44,43 +45,41 @@ fn a_partition_heals() {
 #[test]
 fn a_lane_that_cannot_hear_the_leader_replicates_through_a_peer() {
     runtime().block_on(async {
-        let Some(store) = Store::start(3).await else {
+        // Only the third lane has the shipped election timeout. It campaigns as soon as it is cut off, while
+        // a stall on a busy machine gives the other two no reason to elect a new leader.
+        let Some(mut store) = Store::start_with_overrides(2, overrides::NO_ELECTIONS).await else {
             return;
         };
+        store.overrides = overrides::NONE;
+        store.join(3).await;
+        store.wait_connected().await;
         let robots = Robots::start(&store);
-        // A leader that stalls on a busy machine is legitimately replaced, so retry. That must not happen in
-        // every round.
-        for round in 1.. {
-            let leader_index = store.leader().await;
-            let isolated = store.others(&[leader_index])[0];
-            let term = store.lanes[leader_index].status().await.term;
-            let (leader, lane) = (&store.lanes[leader_index], &store.lanes[isolated]);
-            store.lan.cut_one_way(&leader.host, &lane.host);
-            let what = "both ends detect that the link is down";
-            for (one, other) in [(leader, lane), (lane, leader)] {
-                one.wait(what, |status| !reaches(status, other)).await;
-            }
-            let before = robots.sold()[isolated] as u64;
-            robots.wait_sold(&[0, 1, 2], SALES).await;
-            let number = lane.number;
-            let what = "the store has the sales that the isolated lane made in the meantime";
-            let started = std::time::Instant::now();
-            while leader.receipts_applied().await.get(&number).copied() <= Some(before) {
-                assert!(
-                    started.elapsed() < TIMEOUT,
-                    "not within {TIMEOUT:?}: {what}"
-                );
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-            let was_elected = leader.status().await.term != term;
-            store.lan.heal();
-            if !was_elected {
-                break;
-            }
-            assert!(round < 3, "the isolated lane deposes the leader");
-            store.wait_connected().await;
+        let (leader, lane) = (&store.lanes[0], &store.lanes[2]);
+        let term = leader.status().await.term;
+
+        store.lan.cut_one_way(&leader.host, &lane.host);
+        let what = "both ends detect that the link is down";
+        for (one, other) in [(leader, lane), (lane, leader)] {
+            one.wait(what, |status| !reaches(status, other)).await;
         }
+        let before = robots.sold()[2] as u64;
+        robots.wait_sold(&[0, 1, 2], SALES).await;
+        let what = "the store has the sales that the isolated lane made in the meantime";
+        let started = std::time::Instant::now();
+        while leader.receipts_applied().await.get(&lane.number).copied() <= Some(before) {
+            assert!(
+                started.elapsed() < TIMEOUT,
+                "not within {TIMEOUT:?}: {what}"
+            );
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+
+        store.lan.heal();
         store.assert_all_counted(robots).await;
+        assert!(leader.status().await.is_leader);
+        for lane in &store.lanes {
+            assert_eq!(lane.status().await.term, term, "nobody was elected");
+        }
     });
 }
 

@@ -15,6 +15,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
 use tempfile::TempDir;
+use testkit::overrides;
 
 use crate::lan::{FIRST_NETWORK, Host, Lan, lan};
 use crate::robots::Robots;
@@ -52,8 +53,9 @@ pub fn lanemesh(arguments: &[&str]) -> Output {
 }
 
 /// Starts `lanemesh` on a host. It exits automatically when this process does.
-fn start(host: &Host, dir: &Path, arguments: &[&str]) -> Process {
+fn start(host: &Host, dir: &Path, arguments: &[&str], overrides: &str) -> Process {
     let mut program = host.command(LANEMESH);
+    program.env(overrides::VARIABLE, overrides);
     program.args(arguments).arg("--until-stdin-closes");
     Process::start(program, &dir.with_extension("out")).expect("the binary runs")
 }
@@ -77,8 +79,19 @@ pub struct Lane {
 }
 
 impl Lane {
-    pub async fn start(host: Host, number: u64, dir: PathBuf, options: &[&str]) -> Lane {
-        let process = start(&host, &dir, &[&["lane", path_str(&dir)], options].concat());
+    pub async fn start(
+        host: Host,
+        number: u64,
+        dir: PathBuf,
+        options: &[&str],
+        overrides: &str,
+    ) -> Lane {
+        let process = start(
+            &host,
+            &dir,
+            &[&["lane", path_str(&dir)], options].concat(),
+            overrides,
+        );
         let client = Lane::wait_for_api(&host, &dir, &process).await;
         Lane {
             process,
@@ -144,6 +157,7 @@ impl Lane {
         // Ignore SIGXFSZ, so that exceeding a file size limit makes the write fail instead of killing the
         // lane.
         let mut program = self.host.command("env");
+        program.env(overrides::VARIABLE, overrides::FAST);
         program.arg("--ignore-signal=XFSZ").args(variables);
         program
             .args([
@@ -213,12 +227,18 @@ pub struct Store {
     pub hq_host: Host,
     pub lan: Lan,
     dir: TempDir,
+    /// The overrides with which new lanes start.
+    pub overrides: &'static str,
 }
 
 impl Store {
     /// Starts a store with the sample data and waits until its lanes are connected. Returns `None` if this
     /// machine cannot create the network.
     pub async fn start(count: usize) -> Option<Store> {
+        Store::start_with_overrides(count, overrides::FAST).await
+    }
+
+    pub async fn start_with_overrides(count: usize, overrides: &'static str) -> Option<Store> {
         let mut lan = lan()?;
         let dir = tempfile::tempdir().expect("a temporary folder");
         let hq_host = lan.plug_in();
@@ -229,6 +249,7 @@ impl Store {
             hq_host,
             lan,
             dir,
+            overrides,
         };
         store.create().await;
         for number in 2..=count as u64 {
@@ -251,7 +272,7 @@ impl Store {
         let create = ["store", "create", path_str(&dir), "--name", "Test store"];
         let hq = ["--hq", &url, "--hq-token-file", path_str(&token)];
         lanemesh(&[&create[..], &hq].concat());
-        let lane = Lane::start(self.lan.plug_in(), 1, dir, &[]).await;
+        let lane = Lane::start(self.lan.plug_in(), 1, dir, &[], self.overrides).await;
         for file in sample::FILES {
             let client = lane.client.clone();
             let bytes = file.text.as_bytes().to_vec();
@@ -309,7 +330,8 @@ impl Store {
         join.args(["join", path_str(&dir), "--code", &code]);
         join.args(["--lane-name", &format!("Lane {number}")]);
         run_checked(join);
-        self.lanes.push(Lane::start(host, number, dir, &[]).await);
+        self.lanes
+            .push(Lane::start(host, number, dir, &[], self.overrides).await);
     }
 
     /// Waits until every lane can reach every peer and has a quorum.
@@ -446,6 +468,7 @@ fn start_hq(host: &Host, dir: &Path) -> Process {
         host,
         dir,
         &["hq", path_str(dir), "--listen", &listen, "--json"],
+        overrides::NONE,
     );
     let started = Instant::now();
     while !process.output().contains("\"running\":true") {

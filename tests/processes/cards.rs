@@ -206,7 +206,12 @@ fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
         let client = &store.lanes[0].client;
         let report = client.import(Some("settings"), settings, &mut |_| ()).await;
         assert_eq!(report.expect("settings")["problem_count"], 0);
-        restart_with_terminal(&mut store.lanes[0], &other.address().to_string()).await;
+        let (first, terminal) = (&mut store.lanes[0], format!("POI-1@{}", other.address()));
+        let overrides = "offline_cards_poll_ms=500,adopt_cards_after_ms=3000";
+        first.stop();
+        *first =
+            Lane::start_with_overrides(&first.dir, &["--terminal", &terminal], overrides).await;
+        first.sign_in().await;
         restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
         store.wait_connected().await;
         store.lanes[1].wait_applied(&store.lanes[0]).await;

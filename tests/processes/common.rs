@@ -12,6 +12,7 @@ use lane_http::LaneClient;
 use model::{ItemCommand, Pin, SessionCommand, TenderCommand};
 use serde_json::Value;
 use tempfile::TempDir;
+use testkit::overrides;
 
 /// The timeout for any single wait, generous enough for a busy machine.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -96,7 +97,13 @@ impl Lane {
     }
 
     pub async fn start_with(dir: &Path, options: &[&str]) -> Lane {
-        Lane::started(lanemesh(), dir, options).await
+        Lane::start_with_overrides(dir, options, overrides::FAST).await
+    }
+
+    pub async fn start_with_overrides(dir: &Path, options: &[&str], overrides: &str) -> Lane {
+        let mut program = lanemesh();
+        program.env(overrides::VARIABLE, overrides);
+        Lane::started(program, dir, options).await
     }
 
     /// Starts a lane that ignores SIGXFSZ, so that exceeding a file size limit does not kill it.
@@ -104,6 +111,7 @@ impl Lane {
         let mut shell = Command::new("sh");
         shell.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\""]);
         shell.arg(env!("CARGO_BIN_EXE_lanemesh"));
+        shell.env(overrides::VARIABLE, overrides::FAST);
         Lane::started(shell, dir, options).await
     }
 
@@ -277,16 +285,23 @@ pub struct Store {
     pub dir: TempDir,
     pub hq: Option<(Process, String)>,
     pub lanes: Vec<Lane>,
+    /// The overrides with which new lanes start.
+    overrides: String,
 }
 
 impl Store {
     /// Starts a store of `count` lanes with the sample data, and waits until they are connected.
     pub async fn start(count: usize, with_hq: bool) -> Store {
+        Store::start_with_overrides(count, with_hq, overrides::FAST).await
+    }
+
+    pub async fn start_with_overrides(count: usize, with_hq: bool, overrides: &str) -> Store {
         let dir = tempfile::tempdir().expect("a temporary folder");
         let mut store = Store {
             dir,
             hq: None,
             lanes: Vec::new(),
+            overrides: overrides.to_owned(),
         };
         if with_hq {
             store.start_hq().await;
@@ -307,6 +322,7 @@ impl Store {
             dir: tempfile::tempdir().expect("a temporary folder"),
             hq: None,
             lanes: Vec::new(),
+            overrides: self.overrides.clone(),
         };
         let hq = self.hq.as_ref().map(|(_, url)| url.as_str());
         let token = self.hq_dir().join("hq-token");
@@ -324,7 +340,7 @@ impl Store {
         }
         let created = run(&create);
         assert!(created.status.success(), "{created:?}");
-        self.lanes.push(Lane::start(&first).await);
+        self.lanes.push(self.start_lane(&first).await);
         for file in sample::FILES {
             let bytes = file.text.as_bytes().to_vec();
             let client = &self.lanes[0].client;
@@ -332,6 +348,11 @@ impl Store {
             let report = report.expect("the sample store imports");
             assert_eq!(report["problem_count"], 0, "{report}");
         }
+    }
+
+    /// Starts a lane with this store's overrides.
+    pub async fn start_lane(&self, dir: &Path) -> Lane {
+        Lane::start_with_overrides(dir, &[], &self.overrides).await
     }
 
     pub fn lane_dir(&self, number: usize) -> PathBuf {
@@ -384,7 +405,7 @@ impl Store {
         }
         let joined = run(&arguments);
         assert!(joined.status.success(), "{joined:?}");
-        self.lanes.push(Lane::start(&dir).await);
+        self.lanes.push(self.start_lane(&dir).await);
     }
 
     /// Waits until every lane can reach every peer, has a quorum, and has received the items.

@@ -11,6 +11,7 @@ use catalog::Role;
 use demo::sample;
 use model::ItemCommand;
 use serde_json::Value;
+use testkit::overrides;
 
 /// Returns the number and PIN of the sample store's manager.
 fn manager() -> (String, String) {
@@ -274,26 +275,49 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_dead_voter_is_replaced_and_a_closing_leader_transfers_leadership() {
-    let mut store = Store::start(4, true).await;
+async fn a_closing_leader_transfers_leadership() {
+    // Elections are disabled, so only a transfer can give the store a new leader.
+    let mut store = Store::start_with_overrides(4, true, overrides::NO_ELECTIONS).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
+    let leader = store.leader().await;
+    let mut closed = store.lanes.remove(leader);
+    let before = closed.status().await;
+    closed.stop();
+    for lane in &store.lanes {
+        lane.wait("a successor leads the next term", |status| {
+            status.term == before.term + 1
+                && status.leader.is_some()
+                && status.leader != before.leader
+        })
+        .await;
+        sell_and_replicate(lane, 1).await;
+    }
+    store.lanes.push(store.start_lane(&closed.dir).await);
+    store.wait_connected().await;
+    store.wait_complete().await;
+    store.assert_verified();
+}
 
-    // A leader that shuts down cleanly transfers leadership before it exits, so nobody waits for an election.
-    // One slow write can delay the successor, so retry. Without the transfer, every round would fail.
-    for round in 1.. {
-        let leader = store.leader().await;
-        let name = store.lanes[leader].status().await.leader;
-        store.lanes[leader].stop();
-        let after = store.lanes[(leader + 1) % 4].status().await.leader;
-        let dir = store.lanes[leader].dir.clone();
-        store.lanes[leader] = Lane::start(&dir).await;
-        store.wait_connected().await;
-        if after.is_some() && after != name {
-            break;
-        }
-        assert!(round < 3, "{after:?} follows {name:?}");
+/// How long a voter must be silent to count as dead. Release builds ignore the override.
+const DEAD_AFTER: Duration = Duration::from_secs(if cfg!(debug_assertions) { 10 } else { 30 });
+
+/// Starts a store that replaces a silent voter after [`DEAD_AFTER`].
+async fn start_impatient_store(count: usize) -> Store {
+    let overrides = format!(
+        "{},dead_after_ms={}",
+        overrides::FAST,
+        DEAD_AFTER.as_millis()
+    );
+    Store::start_with_overrides(count, true, &overrides).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_dead_voter_is_replaced() {
+    let mut store = start_impatient_store(4).await;
+    for lane in &store.lanes {
+        sell_and_replicate(lane, 1).await;
     }
 
     // Three of the four lanes are voters. When one dies, the fourth lane replaces it, so the store also
@@ -325,10 +349,9 @@ async fn voters(store: &Store) -> BTreeSet<u32> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn closed_lanes_are_not_treated_as_dead() {
-    /// Longer than the 30 s after which a silent voter is considered dead.
-    const LUNCH: Duration = Duration::from_secs(40);
-    let mut store = Store::start(6, true).await;
+async fn a_voter_that_closes_for_lunch_is_not_treated_as_dead() {
+    const LUNCH: Duration = DEAD_AFTER.saturating_add(Duration::from_secs(5));
+    let mut store = start_impatient_store(6).await;
     let voting = voters(&store).await;
     assert_eq!(voting.len(), 5, "five of six lanes are voters: {voting:?}");
 
@@ -346,10 +369,20 @@ async fn closed_lanes_are_not_treated_as_dead() {
         assert_eq!(voters(&store).await, voting, "{:?}", noon.elapsed());
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
-    closed = Lane::start(&closed.dir).await;
+    closed = store.start_lane(&closed.dir).await;
     store.lanes.insert(index, closed);
     store.wait_connected().await;
     sell_and_replicate(&store.lanes[index], 1).await;
+    assert_eq!(voters(&store).await, voting);
+    store.wait_complete().await;
+    store.assert_verified();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_that_closes_for_the_night_keeps_its_voters() {
+    let mut store = Store::start(6, true).await;
+    let voting = voters(&store).await;
+    sell_and_replicate(&store.lanes[0], 1).await;
 
     // Close all lanes one by one in the evening, and open them all in the morning.
     for lane in &mut store.lanes {
@@ -369,7 +402,8 @@ async fn closed_lanes_are_not_treated_as_dead() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_membership_change_survives_a_leader_crash() {
-    let mut store = Store::start(2, true).await;
+    // With the shipped defaults, the change starts late enough for this test to be watching for it.
+    let mut store = Store::start_with_overrides(2, true, overrides::NONE).await;
     let leader = store.leader().await;
     sell_and_replicate(&store.lanes[leader], 2).await;
     // Adding the third lane increases the voters from one to three. Kill the leader as soon as that change
@@ -380,7 +414,8 @@ async fn a_membership_change_survives_a_leader_crash() {
             status.lanes.iter().filter(|lane| lane.voter).count() > 1
         })
         .await;
-    store.lanes[leader].crash_and_restart().await;
+    store.lanes[leader].process.kill();
+    store.lanes[leader] = store.start_lane(&store.lanes[leader].dir).await;
     store.wait_connected().await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;

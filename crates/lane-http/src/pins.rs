@@ -1,15 +1,28 @@
 //! Hashes PINs with argon2id and verifies them at sign-in.
 
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
 use argon2::{Algorithm, Argon2, Params, Version};
 use catalog::Employee;
 use model::Pin;
 use providers::Random;
 
+static MEMORY_KIB: AtomicU32 = AtomicU32::new(Params::DEFAULT_M_COST);
+
+/// Sets the memory cost of the hashes that this process makes from now on. A hash records its own cost, so
+/// existing hashes still verify.
+pub fn set_memory_cost_for_tests(kib: u32) {
+    MEMORY_KIB.store(kib.max(Params::MIN_M_COST), Ordering::Relaxed);
+}
+
 /// Uses the parameters from the OWASP password storage cheat sheet: 19 MiB, two passes and a parallelism of
 /// one.
 fn argon2() -> Argon2<'static> {
-    Argon2::new(Algorithm::Argon2id, Version::V0x13, Params::DEFAULT)
+    let kib = MEMORY_KIB.load(Ordering::Relaxed);
+    let params = Params::new(kib, Params::DEFAULT_T_COST, Params::DEFAULT_P_COST, None);
+    let params = params.expect("the memory cost is at least the minimum");
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
 }
 
 /// Hashes a PIN and returns the hash as a PHC string.
@@ -56,7 +69,11 @@ mod tests {
             pin_hash: hash("4711", &Fixed),
             left: false,
         };
-        assert!(employee.pin_hash.starts_with("$argon2id$"));
+        assert!(
+            employee
+                .pin_hash
+                .starts_with("$argon2id$v=19$m=19456,t=2,p=1$")
+        );
         assert!(matches(&employee, &Pin("4711".to_owned())));
         assert!(!matches(&employee, &Pin("4712".to_owned())));
         assert!(!format!("{employee:?}").contains("argon2id"));

@@ -83,8 +83,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     };
     let rpc = RpcClient::with_introduction(network.clone(), clock.clone(), introduction);
     let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
-    let mut config = consensus_config(&identity, &db, &address_book, network)?;
-    config.limits = parts.log_limits;
+    let config = consensus_config(&identity, &db, &address_book, network)?;
     let defer_elections = config.defer_elections;
     let consensus = start_consensus(parts, config, db, &rpc, &hybrid_clock).await?;
     let proposer = Proposer::new(consensus.clone(), rpc.clone(), clock.clone());
@@ -115,6 +114,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         incarnations,
         consensus,
         proposer,
+        timeouts: Arc::new(parts.timeouts.clone()),
     };
     Ok(Participant {
         core,
@@ -127,11 +127,13 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
 /// Starts this lane's Raft node.
 async fn start_consensus(
     parts: &LaneDeps,
-    config: ConsensusConfig,
+    mut config: ConsensusConfig,
     state: StateDb,
     rpc: &Arc<RpcClient>,
     hybrid_clock: &Arc<HybridClock>,
 ) -> Result<Consensus, LaneError> {
+    config.limits = parts.log_limits;
+    config.timing = parts.timeouts.raft.clone();
     let started = Consensus::start(
         config,
         parts.providers.disk.clone(),

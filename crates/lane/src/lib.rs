@@ -22,6 +22,7 @@ mod start;
 mod status;
 mod store_time;
 mod tentative;
+mod timeouts;
 mod warnings;
 
 use std::sync::Arc;
@@ -61,6 +62,7 @@ pub use register::{LaneEvent, PinCheck, RegisterError};
 pub use replies::LookupError;
 pub use reports::XReport;
 pub use start::LaneDeps;
+pub use timeouts::LaneTimeouts;
 
 use cluster::address_book::AddressBook;
 use cluster::incarnations::IncarnationRegistry;
@@ -138,6 +140,7 @@ struct Core {
     incarnations: Arc<IncarnationRegistry>,
     consensus: Consensus,
     proposer: Proposer,
+    timeouts: Arc<LaneTimeouts>,
 }
 
 impl Core {

@@ -36,7 +36,7 @@ use crate::replication::journal_mirror::JournalMirror;
 use crate::replication::{self, fork_rescue};
 use crate::status::{self, StatusDeps};
 use crate::warnings;
-use crate::{Core, Identity, Lane, LaneError, Shared};
+use crate::{Core, Identity, Lane, LaneError, LaneTimeouts, Shared};
 
 /// The dependencies needed to start a lane.
 pub struct LaneDeps {
@@ -49,6 +49,7 @@ pub struct LaneDeps {
     /// The software version, which is recorded in the journal.
     pub release: String,
     pub log_limits: LogLimits,
+    pub timeouts: LaneTimeouts,
     /// The newest supported cluster version. This is [`ledger::CLUSTER_VERSION`] unless an older release is
     /// being simulated.
     pub supports: u16,

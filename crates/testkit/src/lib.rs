@@ -5,6 +5,7 @@
 
 pub mod display;
 pub mod golden;
+pub mod overrides;
 pub mod scenario;
 pub mod syntax;
 pub mod totals;

@@ -11,6 +11,7 @@ mod printer;
 mod scale;
 mod signer;
 mod terminal;
+mod test_overrides;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
@@ -131,6 +132,8 @@ pub enum StartError {
          --api-port, or stop the program that uses it"
     )]
     ApiPort { port: u16, reason: String },
+    #[error("'{0}' is not a valid setting in {name}", name = test_overrides::VARIABLE)]
+    TestOverride(String),
 }
 
 /// An open data directory, with its key and network, for a lane that is about to run or join.
@@ -312,6 +315,7 @@ async fn start_on(
         pin_check: Arc::new(pins::matches),
         release: RELEASE.to_owned(),
         log_limits: LogLimits::default(),
+        timeouts: test_overrides::apply()?,
         supports: ledger::CLUSTER_VERSION,
         terminal,
         printer,

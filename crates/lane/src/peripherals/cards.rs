@@ -41,8 +41,6 @@ const STALL_THRESHOLD: Duration = Duration::from_secs(1);
 /// How long a lane that was down waits to learn whether its sale was taken over, before a card payment
 /// completes the sale.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
-/// How often an idle actor checks for offline card payments to submit.
-const OFFLINE_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Whether a request may already have reached the terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -158,7 +156,7 @@ impl CardTerminalActor {
             let poll_delay = if is_waiting {
                 POLL_INTERVAL
             } else {
-                OFFLINE_POLL_INTERVAL
+                self.offline_payments.poll_interval()
             };
             let (polled_at, mut answered) = (self.clock.monotonic(), None);
             tokio::select! {

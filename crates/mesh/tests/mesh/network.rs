@@ -258,11 +258,15 @@ async fn a_lane_that_was_restarted_is_found_again() {
         introduce(&one, &two);
         let mut near = open(&one, &two, StreamClass::Control).await;
         send(&mut near, b"hello").await;
-        accept(&two).await;
+        // Keep the far end open. Dropping it would send an end marker that races with the shutdown.
+        let mut far = accept(&two).await;
 
         let port = two.port();
         within("shutdown", two.shutdown()).await;
         assert!(within("the end", two.accept()).await.is_none());
+        let expected = NetworkError::Closed("this lane is shutting down".to_owned());
+        assert_eq!(read_until_error(&mut far.stream).await, expected);
+        drop(far);
         read_until_error(&mut near).await;
         wait_until("it is gone", || one.connected().is_empty()).await;
 

@@ -12,10 +12,12 @@ use futures::future::BoxFuture;
 use lane::{SignRequest, Signer};
 use lane_http::LaneClient;
 use model::{Command, ItemCommand, Pin, SessionCommand, Signature, TenderCommand};
+use providers::Clock;
+use tokio::sync::watch;
 
 use crate::commands::store;
 use crate::production::{
-    DirCheck, LaneEnvironment, LaneOptions, NetworkOptions, RunningLane, start_on,
+    DirCheck, LaneEnvironment, LaneOptions, NetworkOptions, RunningLane, SystemClock, start_on,
 };
 
 const LIMIT: Duration = Duration::from_secs(60);
@@ -54,7 +56,38 @@ impl Signer for Device {
     }
 }
 
-async fn started(folder: &Path, printer_file: &Path, device: Arc<Device>) -> RunningLane {
+/// The system clock, except that sleeps of a second or more do not end while it is paused.
+struct PausableClock {
+    system: SystemClock,
+    is_paused: watch::Sender<bool>,
+}
+
+impl Clock for PausableClock {
+    fn wall_ms(&self) -> u64 {
+        self.system.wall_ms()
+    }
+
+    fn monotonic(&self) -> Duration {
+        self.system.monotonic()
+    }
+
+    fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
+        let (sleep, mut is_paused) = (self.system.sleep(duration), self.is_paused.subscribe());
+        Box::pin(async move {
+            sleep.await;
+            if duration >= Duration::from_secs(1) {
+                // This fails only if the test is over.
+                drop(is_paused.wait_for(|is_paused| !is_paused).await);
+            }
+        })
+    }
+}
+
+async fn started(
+    folder: &Path,
+    printer_file: &Path,
+    device: Arc<Device>,
+) -> (RunningLane, Arc<PausableClock>) {
     let options = LaneOptions {
         network: NetworkOptions {
             listen: vec!["127.0.0.1".parse().expect("an address")],
@@ -65,9 +98,14 @@ async fn started(folder: &Path, printer_file: &Path, device: Arc<Device>) -> Run
         ..LaneOptions::default()
     };
     let env = LaneEnvironment::open(folder, DirCheck::Original, &options.network).await;
-    let env = env.expect("the folder can be used");
+    let mut env = env.expect("the folder can be used");
+    let clock = Arc::new(PausableClock {
+        system: SystemClock::new(),
+        is_paused: watch::Sender::new(false),
+    });
+    env.providers.clock = clock.clone();
     let started = start_on(env, folder, &options, Some(device)).await;
-    started.expect("the lane starts")
+    (started.expect("the lane starts"), clock)
 }
 
 async fn execute(lane: &RunningLane, command: Command) {
@@ -80,14 +118,9 @@ async fn execute(lane: &RunningLane, command: Command) {
 
 /// Rings up an item, pays, and returns the receipt number.
 async fn sell(lane: &RunningLane) -> String {
-    // Look the item up only once, so that parsing the sample does not count toward the timed sale.
-    static CODE: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| {
-        let items = sample::items(sample::text_of("items").as_bytes());
-        let mut items = items.into_iter();
-        let plain = items.find(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
-        plain.expect("an item that is sold by the piece").id.0
-    });
-    let code = CODE.clone();
+    let mut items = sample::items(sample::text_of("items").as_bytes()).into_iter();
+    let plain = items.find(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
+    let code = plain.expect("an item that is sold by the piece").id.0;
     let quantity = None;
     execute(lane, Command::Item(ItemCommand::Scan { code, quantity })).await;
     execute(
@@ -107,9 +140,12 @@ async fn wait_until(what: &str, condition: impl Fn() -> bool) {
     }
 }
 
-async fn timed_sale(lane: &RunningLane) -> (String, Duration) {
-    let began = Instant::now();
-    (sell(lane).await, began.elapsed())
+/// Sells while no timeout of a second or more can expire, so a sale that waits for the device never ends.
+async fn sell_without_waiting(lane: &RunningLane, clock: &PausableClock) -> String {
+    clock.is_paused.send_replace(true);
+    let sold = tokio::time::timeout(LIMIT, sell(lane)).await;
+    clock.is_paused.send_replace(false);
+    sold.expect("no sale waits for the device")
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -122,7 +158,7 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
         is_unresponsive: AtomicBool::new(false),
         signed: Mutex::default(),
     });
-    let lane = started(&dir, &printer_file, device.clone()).await;
+    let (lane, clock) = started(&dir, &printer_file, device.clone()).await;
     let client = LaneClient::from_dir(&dir).expect("the lane runs");
     let client = client.authorized(sample::manager());
     for file in sample::FILES {
@@ -145,17 +181,12 @@ async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
     wait_until("a receipt", || printed().contains("Signature 2")).await;
 
     device.is_unresponsive.store(true, Ordering::Relaxed);
-    let (failed, first_took) = timed_sale(&lane).await;
+    let failed = sell_without_waiting(&lane, &clock).await;
     wait_until("an unsigned receipt", || {
         printed().matches("Signing device failed").count() == 1
     })
     .await;
-    let (second, second_took) = timed_sale(&lane).await;
-    // A disk stall could slow down one sale, but waiting for the device would slow down both.
-    assert!(
-        first_took.min(second_took) < Duration::from_secs(1),
-        "no sale waits for the device"
-    );
+    let second = sell_without_waiting(&lane, &clock).await;
     wait_until("a second unsigned receipt", || {
         printed().matches("Signing device failed").count() == 2
     })

@@ -14,10 +14,6 @@ use crate::{Core, LaneError};
 
 /// The delay before retrying a payment.
 const RETRY_DELAY: Duration = Duration::from_secs(20);
-/// How often to check for other lanes' pending payments.
-const PEER_POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// How long a lane must be offline before lane 1 submits its payments. Lane 2 waits twice as long, and so on.
-const ADOPT_AFTER: Duration = Duration::from_secs(20);
 
 pub struct OfflinePaymentQueue {
     core: Core,
@@ -41,6 +37,11 @@ impl OfflinePaymentQueue {
         }
     }
 
+    /// Returns how often an idle lane should call [`Self::next_due`].
+    pub fn poll_interval(&self) -> Duration {
+        self.core.timeouts.offline_cards_poll
+    }
+
     /// Returns the next payment to submit. Returns `None` while a customer is paying, because they may need
     /// the terminal.
     pub fn next_due(&mut self, register: &Register) -> Option<OfflineCardPayment> {
@@ -50,7 +51,7 @@ impl OfflinePaymentQueue {
         }
         let now = self.core.clock.monotonic();
         if now >= self.next_poll {
-            self.next_poll = now + PEER_POLL_INTERVAL;
+            self.next_poll = now + self.poll_interval();
             self.adopted = self.orphaned_payments(now).unwrap_or_else(|error| {
                 tracing::warn!(%error, "failed to read the pending card payments of offline lanes");
                 Vec::new()
@@ -91,7 +92,10 @@ impl OfflinePaymentQueue {
                 let since = self.offline_since.get(&record.lane).copied();
                 away.insert(record.lane, since.unwrap_or(now));
             }
-            let patience = ADOPT_AFTER.saturating_mul(core.identity.number);
+            let patience = core
+                .timeouts
+                .adopt_cards_after
+                .saturating_mul(core.identity.number);
             let long = away
                 .iter()
                 .filter(|(_, since)| now.saturating_sub(**since) >= patience);

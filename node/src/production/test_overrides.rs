@@ -1,0 +1,76 @@
+//! Lets tests override a lane's timeouts and the cost of hashing PINs.
+//!
+//! `LANEMESH_TEST_OVERRIDES` holds comma-separated settings, such as `dead_after_ms=5000,pin_memory_kib=8`.
+//! [`parse`] lists their names. Only debug builds honor the variable, so it cannot weaken a packaged lane. A
+//! lane logs a warning whenever the variable is set.
+
+use std::time::Duration;
+
+use lane::LaneTimeouts;
+use lane_http::pins;
+
+use super::StartError;
+
+pub const VARIABLE: &str = "LANEMESH_TEST_OVERRIDES";
+
+#[derive(Default)]
+struct TestOverrides {
+    timeouts: LaneTimeouts,
+    pin_memory_kib: Option<u32>,
+}
+
+/// Applies the override of the PIN hashing cost, if any, and returns the timeouts to use.
+pub fn apply() -> Result<LaneTimeouts, StartError> {
+    let text = std::env::var(VARIABLE).unwrap_or_default();
+    if text.is_empty() {
+        return Ok(LaneTimeouts::default());
+    }
+    if !cfg!(debug_assertions) {
+        tracing::warn!("ignoring {VARIABLE}, because this is a release build");
+        return Ok(LaneTimeouts::default());
+    }
+    let overrides = parse(&text)?;
+    tracing::warn!("{VARIABLE} is set to {text}: do not use this lane in a real store");
+    if let Some(kib) = overrides.pin_memory_kib {
+        pins::set_memory_cost_for_tests(kib);
+    }
+    Ok(overrides.timeouts)
+}
+
+fn parse(text: &str) -> Result<TestOverrides, StartError> {
+    let mut overrides = TestOverrides::default();
+    let timeouts = &mut overrides.timeouts;
+    for setting in text.split(',') {
+        let invalid = || StartError::TestOverride(setting.to_owned());
+        let (name, value) = setting.split_once('=').ok_or_else(invalid)?;
+        let value: u32 = value.parse().map_err(|_| invalid())?;
+        let duration = Duration::from_millis(value.into());
+        match name {
+            "election_min_ms" => timeouts.raft.election_min = duration,
+            "election_max_ms" => timeouts.raft.election_max = duration,
+            "rpc_timeout_ms" => timeouts.raft.rpc_timeout = duration,
+            "stable_for_ms" => timeouts.raft.stable_for = duration,
+            "dead_after_ms" => timeouts.raft.dead_after = duration,
+            "offline_cards_poll_ms" => timeouts.offline_cards_poll = duration,
+            "adopt_cards_after_ms" => timeouts.adopt_cards_after = duration,
+            "pin_memory_kib" => overrides.pin_memory_kib = Some(value),
+            _ => return Err(invalid()),
+        }
+    }
+    Ok(overrides)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn known_settings_are_parsed_and_others_are_rejected() {
+        let parsed = parse("dead_after_ms=5000,pin_memory_kib=8").expect("valid settings");
+        assert_eq!(parsed.timeouts.raft.dead_after, Duration::from_secs(5));
+        assert_eq!(parsed.pin_memory_kib, Some(8));
+        for text in ["dead_after=5000", "dead_after_ms", "dead_after_ms=5s"] {
+            assert!(parse(text).is_err(), "{text}");
+        }
+    }
+}
