@@ -123,8 +123,9 @@ impl TwoStores {
                 None => return,
             };
             let mut receipts = self.receipts.lock().unwrap_or_else(PoisonError::into_inner);
-            receipts
-                .extend(printed.map(|receipt| ((slot.name.clone(), receipt.id.clone()), *receipt)));
+            receipts.extend(
+                printed.map(|receipt| ((slot.name.clone(), receipt.id.to_string()), *receipt)),
+            );
         }
     }
 

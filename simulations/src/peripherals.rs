@@ -59,7 +59,10 @@ impl SimPeripherals {
     pub fn has_finished(&self, receipt: &Receipt) -> bool {
         let (inner, barcode) = (self.lock(), receipt.barcode());
         inner.printed.iter().any(|paper| paper.contains(&barcode))
-            && inner.signed.values().any(|text| text.contains(&receipt.id))
+            && inner
+                .signed
+                .values()
+                .any(|text| text.contains(receipt.id.as_str()))
     }
 }
 

@@ -33,7 +33,7 @@ impl Redemption {
             line.detail.returned.is_none() && parts.any(|part| part.promotion == promotion)
         });
         let goods = lines.map(|(line, _)| {
-            let of = (receipt.id.clone(), line.number);
+            let of = (receipt.id.to_string(), line.number);
             (of, line.quantity.milli())
         });
         (times > 0).then(|| Redemption {

@@ -289,7 +289,7 @@ impl Timeline {
         let mark = SaleMark {
             at_ms,
             lane: lane.to_owned(),
-            receipt: receipt.id.clone(),
+            receipt: receipt.id.to_string(),
             lines: receipt.lines.len(),
             total: receipt.totals.total.to_string(),
             resources: resources_touched(receipt),

@@ -194,6 +194,6 @@ fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
             );
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        assert_eq!(store.journaled_receipts(new), receipts);
+        assert_eq!(receipts, store.journaled_receipts(new));
     });
 }

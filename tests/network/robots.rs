@@ -135,7 +135,7 @@ async fn sell_until_stopped(
             .await;
         for event in paid.events {
             if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-                lock(&robot.log).receipts.push(receipt.id);
+                lock(&robot.log).receipts.push(receipt.id.to_string());
             }
         }
         tokio::time::sleep(pause).await;

@@ -63,7 +63,7 @@ async fn sell_until_killed(
                 }
                 Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                     acknowledged.open_lines.clear();
-                    acknowledged.receipts.push(receipt.id);
+                    acknowledged.receipts.push(receipt.id.to_string());
                 }
                 _ => {}
             }
@@ -81,12 +81,12 @@ async fn compare(lane: &Lane, acknowledged: &Mutex<Acknowledged>) {
         None => Vec::new(),
     };
     if let Some(receipt) = view.register.last_receipt.filter(|_| held.is_empty())
-        && acknowledged.receipts.last() != Some(&receipt.id)
+        && acknowledged.receipts.last() != Some(&receipt.id.to_string())
     {
         // The payment succeeded, but its response was lost.
         assert_eq!(acknowledged.open_lines.len(), SALE_LINES, "{}", receipt.id);
         acknowledged.open_lines.clear();
-        acknowledged.receipts.push(receipt.id);
+        acknowledged.receipts.push(receipt.id.to_string());
     }
     let known = acknowledged.open_lines.len();
     assert_eq!(

@@ -2,8 +2,8 @@
 
 use catalog::Role;
 use model::{
-    BusinessDay, CartCommand, CartEvent, Command, CountedCash, DocumentKind, DrawerCommand,
-    DrawerEvent, Event, LaneDayStatus, LineCommand, SaleEvent, SessionCommand,
+    CartCommand, CartEvent, Command, CountedCash, DocumentKind, DrawerCommand, DrawerEvent, Event,
+    LaneDayStatus, LineCommand, SaleEvent, SessionCommand,
 };
 
 use crate::common::{Lane, Store, plain_items, scan};
@@ -71,7 +71,7 @@ fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
         first.scan(&plain_items(1)[0]).await;
         let keep = Command::Cart(CartCommand::SaveDocument {
             kind: DocumentKind::Quote,
-            until: Some(BusinessDay(text("2099-12-24"))),
+            until: Some(text("2099-12-24")),
         });
         let done = first.execute(keep).await;
         let Some(Event::Sale(SaleEvent::Suspended { ticket, open, .. })) = done.events.first()
@@ -102,7 +102,7 @@ fn a_drawer_and_a_day_from_open_to_close() {
         let item = &plain_items(1)[0];
         let lane = &mut store.lanes[0];
         lane.sign_in_as(Role::Manager).await;
-        let day = BusinessDay(text("2026-11-27"));
+        let day = text("2026-11-27");
         lane.execute(Command::Drawer(DrawerCommand::OpenDay { day: Some(day) }))
             .await;
         let float = text("100");
@@ -152,7 +152,7 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
         let item = &plain_items(1)[0];
         for lane in &store.lanes {
             lane.sign_in_as(Role::Manager).await;
-            let day = Some(BusinessDay(text("2026-11-27")));
+            let day = Some(text("2026-11-27"));
             lane.execute(Command::Drawer(DrawerCommand::OpenDay { day }))
                 .await;
             lane.sell(item).await;
@@ -168,7 +168,7 @@ fn the_store_is_closed_from_any_lane_and_late_sales_are_shown() {
             .execute(Command::Drawer(DrawerCommand::CloseDay))
             .await;
         let done = first.execute(Command::Drawer(DrawerCommand::CloseStore {
-            day: Some(BusinessDay(text("2026-11-27"))),
+            day: Some(text("2026-11-27")),
         }));
         let done = done.await;
         let Event::Drawer(DrawerEvent::StoreClosed { lanes, .. }) = &done.events[0] else {

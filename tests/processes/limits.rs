@@ -159,7 +159,7 @@ fn a_customer_limit_holds_across_lanes_and_is_restored_by_a_return() {
         assert_eq!(sell_once(other, &offers).await.1, 0);
         other
             .execute(Command::Return(ReturnCommand::Return {
-                receipt: first.id,
+                receipt: first.id.to_string(),
                 line: 1,
                 quantity: None,
                 reason: "broken".to_owned(),

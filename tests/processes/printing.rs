@@ -32,7 +32,11 @@ async fn wait_until(what: &str, condition: impl Fn() -> bool) {
 /// Returns the number of the last receipt.
 async fn last_receipt(lane: &Lane) -> String {
     let view = lane.client.view().await.expect("a view");
-    view.register.last_receipt.expect("a receipt").id
+    view.register
+        .last_receipt
+        .expect("a receipt")
+        .id
+        .to_string()
 }
 
 async fn queued_jobs(lane: &Lane) -> u64 {

@@ -90,6 +90,7 @@ impl ScenarioTarget for LaneRegister<'_> {
                 ..
             }) = event
             {
+                let number = number.expose();
                 self.secret = number[number.len() - 8..].to_owned();
             }
         }

@@ -1,12 +1,14 @@
 //! Tests fiscal signatures on receipts: what the receipts show, and that the signature chain verifies.
 
-use model::{CartCommand, Command, ReturnCommand, SessionCommand, Signature, SignatureLink};
+use model::{
+    CartCommand, Command, ReceiptId, ReturnCommand, SessionCommand, Signature, SignatureLink,
+};
 use serde_json::Value;
 
 use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime};
 
 /// Waits until the last receipt is signed, and returns its number and signature.
-async fn signed(lane: &Lane) -> (String, SignatureLink) {
+async fn signed(lane: &Lane) -> (ReceiptId, SignatureLink) {
     let is_signed = |signature: &Option<Signature>| matches!(signature, Some(Signature::Signed(_)));
     let view = lane
         .wait_for_view("a signature", |view| {
@@ -64,7 +66,7 @@ fn every_receipt_is_signed_and_the_chain_can_be_checked() {
         lane.execute(Command::Cart(CartCommand::VoidCart { reason }))
             .await;
         lane.execute(Command::Return(ReturnCommand::Return {
-            receipt: id.clone(),
+            receipt: id.to_string(),
             line: 1,
             quantity: None,
             reason: "broken".to_owned(),

@@ -142,7 +142,7 @@ fn record_barcodes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]
         *gift = receipt.gift_code();
         for tender in &receipt.tenders {
             if let model::Tender::StoreCredit { number, .. } = tender {
-                note.clone_from(number);
+                number.expose().clone_into(note);
             }
         }
     }

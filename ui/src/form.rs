@@ -697,7 +697,7 @@ impl FormKind {
             FormKind::SaveDocument { kind } => Command::Cart(CartCommand::SaveDocument {
                 kind: *kind,
                 until: optional_value(values, 0)
-                    .map(|typed| model::BusinessDay(parse_date(&typed, language).unwrap_or(typed))),
+                    .map(|typed| parse_date(&typed, language).unwrap_or(typed)),
             }),
             FormKind::Confirm { command, .. } => command.clone(),
             _ => return None,
@@ -768,7 +768,7 @@ impl FormKind {
     fn other_command(&self, values: &[String], language: Language) -> Option<Command> {
         Some(match self {
             FormKind::ConfirmDate => Command::Session(SessionCommand::ConfirmDate {
-                day: model::BusinessDay(parse_date(&text(values, 0), language).unwrap_or_default()),
+                day: parse_date(&text(values, 0), language).unwrap_or_default(),
                 time: text(values, 1).replace(['.', ',', 'h'], ":"),
             }),
             FormKind::AssignDrawer => Command::Drawer(DrawerCommand::AssignDrawer {

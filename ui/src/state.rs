@@ -468,7 +468,7 @@ impl Model {
     pub fn receipt_name(&self) -> Option<String> {
         match self.panels.last() {
             Some(Panel::Receipt(of)) => Some(of.found.name.clone()),
-            _ => self.current_receipt().map(|receipt| receipt.id.clone()),
+            _ => self.current_receipt().map(|receipt| receipt.id.to_string()),
         }
     }
 

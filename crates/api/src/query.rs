@@ -312,7 +312,7 @@ impl From<Receipt> for PurchaseSummary {
     fn from(receipt: Receipt) -> PurchaseSummary {
         PurchaseSummary {
             total: receipt.totals.total,
-            receipt: receipt.id,
+            receipt: receipt.id.to_string(),
             day: receipt.day,
             at: receipt.priced_at,
             lane_name: receipt.lane_name,
@@ -379,7 +379,7 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
                 refundable: Money::from_minor(with.refundable_minor, receipt.change.currency()),
             });
         ReceiptLookup {
-            name: sold.name(),
+            name: sold.name().to_string(),
             returns: returns
                 .map(|line| ReturnableLine {
                     line: line.number,
@@ -395,24 +395,18 @@ impl From<&model::SoldReceipt> for ReceiptLookup {
 
 /// Masks spendable codes, because anyone can look up a receipt by its sequence number.
 fn without_bearer_codes(mut receipt: Receipt) -> Receipt {
-    let last_four = |number: &str| {
-        String::from_iter(
-            number
-                .chars()
-                .skip(number.chars().count().saturating_sub(4)),
-        )
-    };
     for tender in &mut receipt.tenders {
         match tender {
             model::Tender::StoreCredit { number, .. } => {
-                *number = model::store_credit_label(number)
+                *number = number.store_credit_label().into()
             }
-            model::Tender::GiftCard { number, .. } => *number = last_four(number),
+            model::Tender::GiftCard { number, .. } => *number = number.last_four().into(),
             _ => {}
         }
     }
     for line in &mut receipt.lines {
-        line.detail.gift_card = line.detail.gift_card.as_deref().map(last_four);
+        let card = line.detail.gift_card.as_ref();
+        line.detail.gift_card = card.map(|number| number.last_four().into());
     }
     receipt
 }
@@ -454,7 +448,7 @@ impl SuspendedSaleSummary {
         SuspendedSaleSummary {
             ticket,
             kind: document.map(|document| document.kind),
-            until: document.and_then(|document| document.until.clone()),
+            until: document.and_then(|document| document.until),
             due: document.map(|document| document.due),
             paid: cart.paid(),
             customer: customer.map(|(id, _, _)| id.clone()),

@@ -185,12 +185,7 @@ fn day(args: &ExportArgs) -> anyhow::Result<Option<BusinessDay>> {
     if args.format == ExportFormat::JsonLines {
         bail!("--day requires --format csv or --format poslog");
     }
-    let day = BusinessDay(text.clone());
-    if day.is_date() {
-        Ok(Some(day))
-    } else {
-        bail!("'{text}' is not a valid date: use the format 2026-11-27")
-    }
+    Ok(Some(text.parse()?))
 }
 
 /// The store's identification in a POSLog.
@@ -269,7 +264,7 @@ impl RegisterEvent<'_> {
             }
             _ => self.before.day.as_ref(),
         };
-        Some(of_sale.cloned().unwrap_or_else(|| at.business_day()))
+        Some(of_sale.copied().unwrap_or_else(|| at.business_day()))
     }
 
     /// Returns the count of each tender in the drawer. Empty unless the event is a drawer count.

@@ -64,9 +64,11 @@ fn card_payments(receipt: &Receipt) -> impl Iterator<Item = (Money, &CardPayment
 
 /// Returns the number and value of each store credit that the receipt issued. Issued credit is recorded as a
 /// negative tender.
-fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&String, Money)> {
+fn issued_credits(receipt: &Receipt) -> impl Iterator<Item = (&str, Money)> {
     receipt.tenders.iter().filter_map(|tender| match tender {
-        Tender::StoreCredit { number, amount } if amount.is_negative() => Some((number, -*amount)),
+        Tender::StoreCredit { number, amount } if amount.is_negative() => {
+            Some((number.expose(), -*amount))
+        }
         _ => None,
     })
 }
@@ -164,7 +166,7 @@ fn store_credit_voucher(receipt: &Receipt, style: &ReceiptStyle) -> Option<Docum
     doc.push(Block::Rule);
     doc.push(Block::Blank);
     if code.len() > BARCODE_CHARS_MAX {
-        doc.push(Block::Barcode(number.clone()));
+        doc.push(Block::Barcode(number.to_owned()));
         doc.push(Block::Qr(code));
     } else {
         doc.push(Block::Barcode(code));

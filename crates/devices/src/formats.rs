@@ -33,7 +33,7 @@ impl DocumentTitle<'_> {
             format!(
                 "{} {}",
                 title.localize(language),
-                language.format_date(&day.0)
+                language.format_date(&day.to_string())
             )
         };
         match self {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use catalog::{Language, TaxId};
 use model::{
-    CardApproval, CardPayment, Line, Receipt, Returner, Signature, TaxTotal, Tender, Totals,
+    CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, Signature, TaxTotal, Tender,
+    Totals,
 };
 use money::{Money, Rate, Unit};
 
@@ -207,7 +208,6 @@ impl ReceiptWriter {
             self.detail(&paper::AddOn { code: add_on }.localize(localizer.0));
         }
         if let Some(number) = &detail.gift_card {
-            let number = masked_number(number);
             self.detail(&match detail.returned {
                 None => paper::LoadedOnto { number }.localize(localizer.0),
                 Some(_) => paper::DeductedFrom { number }.localize(localizer.0),
@@ -224,17 +224,16 @@ impl ReceiptWriter {
             );
         }
         if let Some(of) = &detail.returned {
-            let source = of.line.to_string();
-            self.detail(&match &of.unreceipted {
-                None => paper::Returned {
-                    receipt: &of.receipt,
-                    line: source,
+            self.detail(&match &of.basis {
+                ReturnBasis::Receipted { receipt, line } => paper::Returned {
+                    receipt,
+                    line: line.to_string(),
                 }
                 .localize(localizer.0),
-                Some(back) if back.from == Returner::BottleReturn => {
+                ReturnBasis::Unreceipted(back) if back.from == Returner::BottleReturn => {
                     localizer.text(paper::DEPOSIT_REFUND).to_owned()
                 }
-                Some(_) => localizer.text(paper::RETURNED_WITHOUT).to_owned(),
+                ReturnBasis::Unreceipted(_) => localizer.text(paper::RETURNED_WITHOUT).to_owned(),
             });
         }
         if let Some(changed) = &detail.tax_override {
@@ -314,7 +313,7 @@ impl ReceiptWriter {
             let label = localizer.text(paper::NEXT_COUPON);
             self.doc.push(Block::Blank);
             self.doc.text(Align::Center, Emphasis::Bold, label);
-            if let Some(day) = &coupon.until {
+            if let Some(day) = coupon.until {
                 let until = paper::CouponUntil { day }.localize(localizer.0);
                 self.doc.text(Align::Center, Emphasis::Plain, &until);
             }
@@ -510,15 +509,6 @@ pub(crate) fn write_signature_line(doc: &mut Document) {
     doc.text(Align::Left, Emphasis::Plain, label);
 }
 
-/// Masks all but the last digits of a gift card number, so that a lost receipt cannot be used to spend the
-/// card.
-fn masked_number(number: &str) -> String {
-    const SHOWN: usize = 4;
-    let hidden = number.chars().count().saturating_sub(SHOWN);
-    let shown: String = number.chars().skip(hidden).collect();
-    format!("**** {shown}")
-}
-
 /// Returns the detail text for a tender, if it has any.
 fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
     match tender {
@@ -537,7 +527,7 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         }
         Tender::Voucher { number, face, .. } => Some(
             paper::FaceValue {
-                number,
+                number: number.expose(),
                 amount: localizer.money(*face),
             }
             .localize(localizer.0),
@@ -545,14 +535,14 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         Tender::Ebt { .. } => None,
         Tender::Check { number, .. } => Some(number.clone()),
         Tender::StoreCredit { number, .. } => {
-            let number = model::store_credit_label(number);
+            let number = number.store_credit_label();
             Some(paper::StoreCredit { number }.localize(localizer.0))
         }
         Tender::GiftCard {
             number, balance, ..
         } => Some(
             paper::Balance {
-                number: masked_number(number),
+                number,
                 amount: localizer.money(*balance),
             }
             .localize(localizer.0),

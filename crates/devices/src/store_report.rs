@@ -58,7 +58,11 @@ pub fn store_report(
             localizer.text(paper::REPRINT),
         );
     }
-    doc.text(Align::Center, Emphasis::Bold, &localizer.day(&header.day.0));
+    doc.text(
+        Align::Center,
+        Emphasis::Bold,
+        &localizer.day(&header.day.to_string()),
+    );
     doc.text(Align::Center, Emphasis::Plain, &localizer.time(header.at));
     if let Some((by, at)) = header.closed {
         let closed = paper::ClosedBy {

@@ -31,7 +31,7 @@ pub fn suspend_ticket(
     };
     doc.text(Align::Center, Emphasis::Bold, localizer.text(title));
     if let Some((kind, until)) = kind.zip(saved.and_then(|saved| saved.until.as_ref())) {
-        let day = localizer.day(&until.0);
+        let day = localizer.day(&until.to_string());
         let text = match kind {
             DocumentKind::Quote => paper::ValidUntil { day }.localize(language),
             DocumentKind::Order => paper::PickupOn { day }.localize(language),

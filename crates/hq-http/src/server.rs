@@ -419,7 +419,7 @@ async fn stores(State(hq): Hq) -> Result<Response, Problem> {
 #[serde(deny_unknown_fields)]
 struct TotalsQuery {
     store: Option<String>,
-    day: Option<String>,
+    day: Option<BusinessDay>,
 }
 
 async fn totals(
@@ -429,7 +429,7 @@ async fn totals(
     let Query(query) = query.map_err(|rejection| bad_query(&rejection))?;
     let filter = TotalsFilter {
         store: query.store.as_deref().map(id).transpose()?,
-        day: query.day.map(BusinessDay),
+        day: query.day,
     };
     Ok(Json(json!({ "totals": hq.totals(filter).await? })).into_response())
 }

@@ -238,7 +238,7 @@ impl Lane {
 
     /// Looks up the balance of a gift card. Unknown numbers count toward the guess limit.
     pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LookupError> {
-        let number = &entered.trim().to_ascii_uppercase();
+        let number = &model::BearerCode::from(entered);
         let (guesses, now) = (&self.shared.guesses, self.shared.core.clock.monotonic());
         guesses
             .check(now)
@@ -248,7 +248,7 @@ impl Lane {
             |balance: Option<money::Money>| balance.is_none_or(|holds| holds.minor() <= 0);
         let (chain, card) = (
             &self.shared.register.sources.chain,
-            model::LimitedResource::GiftCard(number.to_owned()),
+            model::LimitedResource::GiftCard(number.clone()),
         );
         chain.fetch(card.clone(), is_empty(here()?)).await;
         let balance = here()?;

@@ -48,7 +48,10 @@ pub fn start(
     let reprint_log = Arc::new({
         let state = register.state.borrow();
         let last = state.register.last_receipt.as_ref();
-        ReprintLog::new(state.register.reports_z, last.map(|last| last.id.clone()))
+        ReprintLog::new(
+            state.register.reports_z,
+            last.map(|last| last.id.to_string()),
+        )
     });
     let (actor, print) = PrintSpooler::new(SpoolerDeps {
         core: core.clone(),

@@ -66,7 +66,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         match StoreView::new(self.tables).store_day(day)? {
             Some(_) => Ok(()),
-            None => self.put(Table::StoreDay, day.0.as_bytes(), record),
+            None => self.put(Table::StoreDay, day.to_string().as_bytes(), record),
         }
     }
 
@@ -90,7 +90,7 @@ impl Rules<'_, '_> {
         }
         let late = record.late.entry(entry.lane).or_default();
         late.add(receipt.totals.total.minor());
-        self.put(Table::StoreDay, receipt.day.0.as_bytes(), &record)
+        self.put(Table::StoreDay, receipt.day.to_string().as_bytes(), &record)
     }
 
     /// Updates the lane's day state and returns the business day of `event`. An event without an explicit day
@@ -104,28 +104,28 @@ impl Rules<'_, '_> {
         let before: LaneDayRecord = row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default();
         let mut after = before.clone();
         let day = match event {
-            Event::Sale(SaleEvent::CartOpened { day, .. }) => Some(day.clone()),
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.day.clone()),
+            Event::Sale(SaleEvent::CartOpened { day, .. }) => Some(*day),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.day),
             Event::Drawer(DrawerEvent::DayOpened { day, .. }) => {
-                after.open = Some(day.clone());
-                Some(day.clone())
+                after.open = Some(*day);
+                Some(*day)
             }
             Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
                 after.open = None;
-                after.closed = Some(day.clone());
-                Some(day.clone())
+                after.closed = Some(*day);
+                Some(*day)
             }
             _ => match (&before.open, event_time(event)) {
-                (Some(open), _) => Some(open.clone()),
+                (Some(open), _) => Some(*open),
                 (None, Some(at)) => {
                     let settings = StoreView::new(self.tables).settings();
                     Some(at.business_day_from(settings.day_starts_at_hour))
                 }
-                (None, None) => before.last.clone(),
+                (None, None) => before.last,
             },
         };
         if day.is_some() {
-            after.last.clone_from(&day);
+            after.last = day;
         }
         if after != before {
             self.put(Table::LaneDay, &lane.0, &after)?;
@@ -171,7 +171,7 @@ impl Rules<'_, '_> {
 impl StoreView<'_> {
     /// Returns the closing record of a business day, if the store has closed it.
     pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>, TableError> {
-        row(self.tables, Table::StoreDay, day.0.as_bytes())
+        row(self.tables, Table::StoreDay, day.to_string().as_bytes())
     }
 }
 

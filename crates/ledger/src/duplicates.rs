@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{DuplicateReceipt, LaneId, Receipt, Tender, store_credit_label};
+use model::{DuplicateReceipt, LaneId, Receipt, ReceiptId, Tender};
 
 use crate::apply::Rules;
 use crate::store::row;
@@ -50,7 +50,7 @@ impl Rules<'_, '_> {
     pub(crate) fn report_duplicate(
         &mut self,
         entry: &Entry,
-        (first, second): (String, &Receipt),
+        (first, second): (ReceiptId, &Receipt),
         mut inherited: Vec<Tender>,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
@@ -119,7 +119,7 @@ impl Rules<'_, '_> {
             } = tender
             {
                 let credited = exception::Credited {
-                    number: store_credit_label(note),
+                    number: note.store_credit_label(),
                     amount: -*amount,
                 };
                 self.add_to_exception(number, credited.note())?;

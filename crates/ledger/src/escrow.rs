@@ -141,7 +141,7 @@ impl StoreView<'_> {
             LimitedResource::Coupon(code) => unused(code),
             LimitedResource::Voucher(number) => unused(&voucher_key(number)),
             LimitedResource::GiftCard(number) => credit(&gift_card_key(number)),
-            LimitedResource::StoreCredit(number) => credit(number),
+            LimitedResource::StoreCredit(number) => credit(number.expose()),
             LimitedResource::Points(customer) => credit(&points_key(&merged(customer)?)),
             LimitedResource::Account(customer) => {
                 let limit = self.settings().account_limit_minor.unwrap_or(i64::MAX);

@@ -33,7 +33,7 @@ impl RedemptionRecord {
     /// Adds redemptions on `day`. A day older than the retained days counts only toward the overall total.
     fn add(&mut self, day: &BusinessDay, times: u64) {
         self.times = self.times.saturating_add(times);
-        let on_day = self.days.entry(day.clone()).or_default();
+        let on_day = self.days.entry(*day).or_default();
         *on_day = on_day.saturating_add(times);
         while self.days.len() > REDEMPTION_DAYS_KEPT {
             self.days.pop_first();

@@ -4,8 +4,8 @@ use catalog::Reference;
 use i18n::exception;
 use model::{
     CardEvent, CardOperation, CardResponse, CardTransaction, Cart, CartEvent, CartId, Event,
-    LaneId, OpenSale, Receipt, Register, Reservation, SaleEvent, StrayCharge, TakeoverSource,
-    Tender,
+    LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation, SaleEvent, StrayCharge,
+    TakeoverSource, Tender,
 };
 use money::Money;
 use sale::evolve;
@@ -81,7 +81,7 @@ impl HandoverRecord {
 /// The first outcome recorded for a sale.
 #[derive(Serialize, Deserialize)]
 enum FinishedRecord {
-    Receipt(String),
+    Receipt(ReceiptId),
     /// Recorded only for a sale that was taken over.
     Voided,
 }
@@ -435,7 +435,7 @@ impl StoreView<'_> {
     pub(crate) fn original_of_duplicate(
         &self,
         receipt: &Receipt,
-    ) -> Result<Option<(String, Vec<Tender>)>, TableError> {
+    ) -> Result<Option<(ReceiptId, Vec<Tender>)>, TableError> {
         let Some(FinishedRecord::Receipt(first)) =
             row(self.tables, Table::Finished, &finished_key(receipt.cart))?
         else {

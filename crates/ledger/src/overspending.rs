@@ -5,7 +5,7 @@
 //! reported only after the store has applied every entry that the lane had seen.
 
 use i18n::{Note, exception};
-use model::{Event, LaneId, LimitedResource, Receipt, ReceiptCode, SaleEvent};
+use model::{Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, SaleEvent};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +31,7 @@ pub(crate) struct SerialRecord {
     /// Sales minus returns.
     pub sold: i64,
     /// The last receipt that sold it.
-    receipt: String,
+    receipt: ReceiptId,
     /// Whether the unit was returned against that receipt.
     is_refunded: bool,
 }
@@ -55,7 +55,7 @@ impl StoreView<'_> {
         let is_resold = |piece: &SerialRecord| {
             piece.sold == 1
                 && !piece.is_refunded
-                && receipt.is_some_and(|receipt| receipt != piece.receipt)
+                && receipt.is_some_and(|receipt| piece.receipt != receipt)
         };
         Ok(known.is_some_and(|piece| piece.sold <= 0 || is_resold(&piece)))
     }

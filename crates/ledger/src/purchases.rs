@@ -6,7 +6,7 @@
 use std::cmp::Reverse;
 
 use catalog::CustomerId;
-use model::Receipt;
+use model::{Receipt, ReceiptId};
 
 use crate::apply::Rules;
 use crate::store::decode;
@@ -17,7 +17,7 @@ use crate::{StoreView, Table, TableError};
 pub struct ReceiptPosition {
     /// The time the receipt was priced.
     unix_ms: Reverse<u64>,
-    id: String,
+    id: ReceiptId,
 }
 
 impl ReceiptPosition {
@@ -44,7 +44,7 @@ impl ReceiptPosition {
         let (newest_first, id) = rest.split_first_chunk()?;
         Some(ReceiptPosition {
             unix_ms: Reverse(u64::MAX - u64::from_be_bytes(*newest_first)),
-            id: String::from_utf8(id.to_vec()).ok()?,
+            id: str::from_utf8(id).ok()?.into(),
         })
     }
 }

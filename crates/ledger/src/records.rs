@@ -6,7 +6,7 @@ use catalog::{BookVersion, EmployeeId};
 use i18n::Note;
 use model::{
     BusinessDay, CardTransaction, Cart, LaneAtClose, LaneId, LocalTime, OfflineCardPayment,
-    Receipt, StoreId, Sum,
+    Receipt, ReceiptId, StoreId, Sum,
 };
 use money::Currency;
 use schemars::JsonSchema;
@@ -227,7 +227,7 @@ pub struct ReceiptRecord {
     pub signed: Option<u64>,
     /// The receipt that voided this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub voided_by: Option<String>,
+    pub voided_by: Option<ReceiptId>,
 }
 
 impl ReceiptRecord {

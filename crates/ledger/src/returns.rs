@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
 use model::{
-    LimitedResource, PostVoid, PurchaseHistory, Receipt, SigningEvent, Tender, account_key,
-    customer_of_points, gift_card_of, points_key, voucher_of,
+    LimitedResource, PostVoid, PurchaseHistory, Receipt, ReceiptId, SigningEvent, Tender,
+    account_key, customer_of_points, gift_card_of, points_key, voucher_of,
 };
 use money::Money;
 
@@ -46,18 +46,12 @@ impl Rules<'_, '_> {
             self.report_over_return(entry, (&receipt.id, line), None)?;
         }
         for line in &receipt.lines {
-            let of = line.detail.returned.as_ref();
-            if let Some(of) = of.filter(|of| of.unreceipted.is_none()) {
+            if let Some((of, number, milli)) = line.receipted_return() {
                 let refund = exception::RefundedOn {
                     receipt: &receipt.id,
                     amount: Money::from_minor(line.refund_minor(), receipt.change.currency()),
                 };
-                self.record_return(
-                    entry,
-                    (&of.receipt, of.line),
-                    line.quantity.milli(),
-                    refund.note(),
-                )?;
+                self.record_return(entry, (of, number), milli, refund.note())?;
             }
         }
         for (key, minor) in receipt.unreceipted() {
@@ -97,12 +91,12 @@ impl Rules<'_, '_> {
     }
 
     /// Marks a receipt as voided and makes its single-use coupons and vouchers available again.
-    fn record_void(&mut self, voids: &PostVoid, by: &str) -> Result<(), TableError> {
+    fn record_void(&mut self, voids: &PostVoid, by: &ReceiptId) -> Result<(), TableError> {
         let mut record = self.receipt_record(&voids.receipt)?;
-        record.voided_by.get_or_insert(by.to_owned());
+        record.voided_by.get_or_insert(by.clone());
         self.put(Table::Receipt, voids.receipt.as_bytes(), &record)?;
         for key in &voids.released {
-            let used: Option<String> = row(self.tables, Table::Coupon, key.as_bytes())?;
+            let used: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
             if used.as_ref() == Some(&voids.receipt) {
                 self.tables.set(Table::Coupon, key.as_bytes(), None)?;
             }
@@ -191,7 +185,7 @@ impl Rules<'_, '_> {
         key: &str,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
-        let first: Option<String> = row(self.tables, Table::Coupon, key.as_bytes())?;
+        let first: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
         let Some(first) = first else {
             return self.put(Table::Coupon, key.as_bytes(), &receipt.id);
         };
@@ -199,9 +193,9 @@ impl Rules<'_, '_> {
         if let Some((original, inherited)) =
             StoreView::new(self.tables).original_of_duplicate(receipt)?
         {
-            let was_inherited = |voucher| {
+            let was_inherited = |voucher: &str| {
                 inherited.iter().any(
-                    |tender| matches!(tender, Tender::Voucher { number, .. } if number == voucher),
+                    |tender| matches!(tender, Tender::Voucher { number, .. } if number.expose() == voucher),
                 )
             };
             if original == first && voucher_of(key).is_none_or(was_inherited) {
@@ -417,8 +411,8 @@ impl Rules<'_, '_> {
         let lane = self.lane_number(entry.lane)?;
         let what = match (gift_card_of(key), customer_of_points(key)) {
             (_, Some(customer)) => LimitedResource::Points(customer.into()),
-            (Some(number), None) => LimitedResource::GiftCard(number.to_owned()),
-            (None, None) => LimitedResource::StoreCredit(key.to_owned()),
+            (Some(number), None) => LimitedResource::GiftCard(number.into()),
+            (None, None) => LimitedResource::StoreCredit(key.into()),
         };
         let over = exception::Overspent {
             receipt: &receipt.id,

@@ -39,7 +39,10 @@ pub fn text_to_sign(entry: &Entry, event: &Event, last: Option<&SignatureLink>) 
     let signed = event.signing_input()?;
     let number = last.map_or(1, |last| last.number + 1).to_string();
     let cart = signed.cart.map(|cart| cart.to_string());
-    let id = signed.receipt.map(|receipt| receipt.id.clone()).or(cart);
+    let id = signed
+        .receipt
+        .map(|receipt| receipt.id.to_string())
+        .or(cart);
     let code_before = last.map_or(String::new(), SignatureLink::code);
     let before = blake3::hash(code_before.as_bytes());
     let fields = [

@@ -3,7 +3,7 @@
 
 use catalog::ItemId;
 use i18n::exception;
-use model::{BusinessDay, Line, Receipt, StockMove};
+use model::{BusinessDay, Line, Receipt, ReceiptId, StockMove};
 
 use crate::apply::Rules;
 use crate::store::{lot_key, row};
@@ -60,7 +60,7 @@ impl Rules<'_, '_> {
                 self.put(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
             } else if before == Some(0)
                 && let Some((first, day)) =
-                    row::<(String, BusinessDay)>(self.tables, Table::Meta, &key)?
+                    row::<(ReceiptId, BusinessDay)>(self.tables, Table::Meta, &key)?
                 && first != receipt.id
                 && day == receipt.day
             {

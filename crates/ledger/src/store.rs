@@ -62,7 +62,7 @@ pub(crate) fn counter(tables: &dyn Tables, key: &[u8]) -> Result<u64, TableError
 }
 
 pub(crate) fn day_key(day: &BusinessDay, lane: LaneId) -> Vec<u8> {
-    let mut key = day.0.as_bytes().to_vec();
+    let mut key = day.to_string().into_bytes();
     key.push(b'/');
     key.extend(lane.0);
     key
@@ -70,8 +70,8 @@ pub(crate) fn day_key(day: &BusinessDay, lane: LaneId) -> Vec<u8> {
 
 pub(crate) fn read_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
     let (day, lane) = key.split_at_checked(key.len().checked_sub(17)?)?;
-    let day = String::from_utf8(day.to_vec()).ok()?;
-    Some((BusinessDay(day), LaneId(lane[1..].try_into().ok()?)))
+    let day = str::from_utf8(day).ok()?.parse().ok()?;
+    Some((day, LaneId(lane[1..].try_into().ok()?)))
 }
 
 /// Returns the key of a person's daily total of refunds without a receipt.
@@ -362,7 +362,7 @@ impl<'a> StoreView<'a> {
 
     /// Returns each lane's report tally for a business day.
     pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>, TableError> {
-        let prefix = [day.0.as_bytes(), b"/"].concat();
+        let prefix = format!("{day}/").into_bytes();
         let rows = self.tables.scan(Table::Tally, &prefix, LISTING_MAX)?;
         rows.iter()
             .filter_map(|(key, value)| {

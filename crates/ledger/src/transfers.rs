@@ -89,9 +89,7 @@ impl StoreView<'_> {
             return Ok(None);
         };
         Ok(match (gift_card_of(key), customer_of_points(key)) {
-            (Some(number), _) => {
-                Some((LimitedResource::GiftCard(number.to_owned()), key.to_owned()))
-            }
+            (Some(number), _) => Some((LimitedResource::GiftCard(number.into()), key.to_owned())),
             (_, Some(id)) => {
                 let key = points_key(&resolve_merged(self.tables, &id.into())?);
                 Some((LimitedResource::Points(id.into()), key))

@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::terms::is_default;
-use crate::{CartId, InheritedCardRequest, LocalTime, Receipt, Tender, truncate_text};
+use crate::{CartId, InheritedCardRequest, LocalTime, Receipt, ReceiptId, Tender, truncate_text};
 
 /// The maximum number of deferred requests that are still retried. Older ones are left to manual review.
 pub const DEFERRED_CARDS_MAX: usize = 100;
@@ -28,7 +28,7 @@ pub struct CardTransaction {
 /// A reference to a card tender on a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub struct CardTenderRef {
-    pub receipt: String,
+    pub receipt: ReceiptId,
     /// The 1-based position among the receipt's tenders.
     pub tender: u32,
 }

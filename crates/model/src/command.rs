@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::topics::by_topic;
-use crate::{BusinessDay, CartId, DocumentKind, PaymentMethod, StockOperation};
+use crate::{CartId, DocumentKind, PaymentMethod, StockOperation};
 
 /// A PIN or a badge code. With a badge, the employee number may be empty. Never displayed, logged or
 /// journaled.
@@ -65,7 +65,7 @@ by_topic! {
             AtRisk { command: Box<Command>, reason: String },
             /// Sets the store's local date and time, such as `2026-11-27` and `09:30`. Use this after a
             /// `date-uncertain` refusal.
-            ConfirmDate { day: BusinessDay, time: String },
+            ConfirmDate { day: String, time: String },
             /// Starts training mode, in which transactions have no effect. Requires a supervisor.
             BeginTraining,
             /// Ends training mode and discards its state. Requires a supervisor.
@@ -88,7 +88,7 @@ by_topic! {
             SaveDocument {
                 kind: DocumentKind,
                 #[serde(default)]
-                until: Option<BusinessDay>,
+                until: Option<String>,
             },
             /// Resumes a suspended sale by its ticket number. Scanning the ticket has the same effect.
             Resume { ticket: String },
@@ -289,7 +289,7 @@ by_topic! {
             /// Opens a business day on this lane. The date defaults to today.
             OpenDay {
                 #[serde(default)]
-                day: Option<BusinessDay>,
+                day: Option<String>,
             },
             /// Ends the lane's business day. The drawer must have been counted.
             CloseDay,
@@ -298,7 +298,7 @@ by_topic! {
             /// are marked as late.
             CloseStore {
                 #[serde(default)]
-                day: Option<BusinessDay>,
+                day: Option<String>,
             },
             /// Opens the drawer with a float and assigns it to the cashier who is signed in.
             OpenDrawer { float: String },

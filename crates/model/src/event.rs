@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::terms::is_default;
 use crate::topics::by_topic;
 use crate::{
-    BusinessDay, CardPayment, CardRequest, CardResponse, Cart, CartDiscount, CartId,
+    BearerCode, BusinessDay, CardPayment, CardRequest, CardResponse, Cart, CartDiscount, CartId,
     CustomerSnapshot, Demand, DrawerCount, LocalTime, OfflineCardPayment, PostVoid,
     PresentedCoupon, Receipt, Reservation, ReturnOrigin, Risk, SaleSite, Share, SigningEvent,
     StockOperation, TakeoverSource, Tally,
@@ -109,7 +109,7 @@ impl Line {
     pub fn past_best_before(&self, day: &BusinessDay) -> Option<&str> {
         let best_before = self.detail.marks.best_before.as_deref()?;
         // ISO dates can be compared as strings.
-        (best_before < day.0.as_str()).then_some(best_before)
+        (best_before < day.to_string().as_str()).then_some(best_before)
     }
 }
 
@@ -142,7 +142,7 @@ pub struct LineDetail {
     pub floor: Option<Money>,
     /// The number of the gift card that this line loads.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub gift_card: Option<String>,
+    pub gift_card: Option<BearerCode>,
     /// The item's attributes for promotions.
     #[serde(skip_serializing_if = "Attributes::is_empty")]
     pub attributes: Attributes,
@@ -185,7 +185,7 @@ pub enum Tender {
         amount: Money,
     },
     Voucher {
-        number: String,
+        number: BearerCode,
         /// The face value printed on the voucher.
         face: Money,
         amount: Money,
@@ -196,7 +196,7 @@ pub enum Tender {
     },
     /// Store credit that is spent, or issued if the amount is negative.
     StoreCredit {
-        number: String,
+        number: BearerCode,
         amount: Money,
     },
     Account {
@@ -205,7 +205,7 @@ pub enum Tender {
     },
     /// A gift card that is debited, or credited if the amount is negative.
     GiftCard {
-        number: String,
+        number: BearerCode,
         amount: Money,
         /// The remaining balance, as far as the lane knew.
         balance: Money,

@@ -4,6 +4,7 @@
 //! drivers depend only on these records, so changing a rule does not rebuild them.
 
 mod approval;
+mod bearer_code;
 mod breakdown;
 mod card;
 mod command;
@@ -34,6 +35,7 @@ mod totals;
 mod void;
 
 pub use approval::{ApprovalRequest, Approver};
+pub use bearer_code::BearerCode;
 pub use breakdown::{Breakdown, ReturnTotals, Sales};
 pub use card::{
     CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
@@ -54,7 +56,7 @@ pub use event::{
     OverrideReason, Tender,
 };
 pub use history::{PurchaseHistory, ReturnedQuantities, pieces_kept};
-pub use ids::{CartId, IdError, LaneId, StoreId};
+pub use ids::{CartId, IdError, LaneId, ReceiptId, StoreId};
 pub use pin_attempts::{PinAttempts, WrongPins, placeholder};
 pub use points::{customer_of_points, points_key};
 pub use price::{
@@ -63,7 +65,7 @@ pub use price::{
 };
 pub use promotions::{Hint, PriorRedemptions, PromotionVerdict, Shortfall};
 pub use receipt::{Receipt, ReceiptDetail};
-pub use receipt_code::{ALPHABET, ReceiptCode, STORE_CREDIT, is_bearer_code, store_credit_label};
+pub use receipt_code::{ALPHABET, ReceiptCode, STORE_CREDIT, is_bearer_code};
 pub use refund::{Refund, RefundMethod, RefundableTender};
 pub use refusal::{Reason, Refusal};
 pub use register::{Cart, CartPhase, Cashier, Drawer, LINES_MAX, Register, Training};
@@ -71,7 +73,8 @@ pub use reservation::{
     DayRisk, Demand, LimitedResource, Reservation, Risk, Share, ShareId, Shortage,
 };
 pub use returns::{
-    ReturnOrigin, ReturnedQuantity, Returner, SoldReceipt, UnreceiptedReturn, refund_by_returner,
+    ReturnBasis, ReturnOrigin, ReturnedQuantity, Returner, SoldReceipt, UnreceiptedReturn,
+    refund_by_returner,
 };
 pub use signing::{Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput};
 pub use stock::{StockMove, StockOperation};
@@ -87,6 +90,6 @@ pub use terms::{
     UnavailableReason,
 };
 pub use text::truncate_text;
-pub use time::{BusinessDay, LocalTime};
+pub use time::{BusinessDay, BusinessDayError, LocalTime};
 pub use totals::{DrawerCount, DrawerCountTotals, Sum, Sums, Tally, cash_effect};
 pub use void::{DuplicateReceipt, PostVoid};

@@ -9,14 +9,14 @@ use serde::{Deserialize, Serialize};
 use crate::terms::is_default;
 use crate::{
     BusinessDay, CartId, Line, LocalTime, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
-    Refund, Signature, Tender, Terms, Totals,
+    ReceiptId, Refund, Signature, Tender, Terms, Totals,
 };
 
 /// A self-contained receipt that can be printed without the catalog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Receipt {
     /// `<lane number>-<sequence number>`. Unique in the store, because lane numbers are never reused.
-    pub id: String,
+    pub id: ReceiptId,
     pub cart: CartId,
     pub lane_name: String,
     pub store_name: String,
@@ -78,7 +78,7 @@ pub struct ReceiptDetail {
     pub voids: Option<Box<PostVoid>>,
     /// The number of the receipt that voided this one. Not set in this receipt's own journal entry.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub voided_by: Option<String>,
+    pub voided_by: Option<ReceiptId>,
     /// Whether this is a training receipt rather than a real one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub training: bool,

@@ -26,15 +26,6 @@ const GIFT: char = 'G';
 /// The length of a secret. Each character carries five bits.
 pub(crate) const SECRET_CHARS: usize = 8;
 
-/// Removes the secret from a store credit number or barcode, so that it is safe to display or print.
-pub fn store_credit_label(number: &str) -> String {
-    let mut parts: Vec<&str> = number.split('-').collect();
-    if parts.get(2).is_some_and(|part| part.len() == SECRET_CHARS) {
-        parts.remove(2);
-    }
-    parts.join("-")
-}
-
 impl StoreId {
     /// Returns the four-character mark that identifies this store on printed documents.
     pub fn mark(&self) -> String {
@@ -165,7 +156,7 @@ impl<'a> ReceiptCode<'a> {
         ReceiptCode::parse(text).is_some_and(|code| code.is_gift)
     }
 
-    /// Returns the receipt that issued a store credit, given the credit's [`store_credit_label`].
+    /// Returns the receipt that issued a store credit, given the credit's [`crate::BearerCode::store_credit_label`].
     pub fn from_store_credit(text: &'a str) -> Option<ReceiptCode<'a>> {
         ReceiptCode::parse(text.trim().strip_prefix(STORE_CREDIT)?)
     }

@@ -5,7 +5,7 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Receipt, SoldReceipt, Tender};
+use crate::{Receipt, ReceiptId, SoldReceipt, Tender};
 
 /// The refund methods, in order of precedence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
@@ -55,7 +55,7 @@ impl RefundMethod {
 /// An amount that was refunded to a tender of an earlier receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Refund {
-    pub receipt: String,
+    pub receipt: ReceiptId,
     /// The 1-based position among that receipt's tenders. All cash is attributed to the first cash tender.
     pub tender: u32,
     /// Always positive.
@@ -65,20 +65,16 @@ pub struct Refund {
 impl Receipt {
     /// Returns the refunds to tenders of earlier receipts as (receipt number, tender position, amount in
     /// minor units).
-    pub fn refunds(&self) -> impl Iterator<Item = (&str, u32, i64)> {
+    pub fn refunds(&self) -> impl Iterator<Item = (&ReceiptId, u32, i64)> {
         let cards = self.tenders.iter().filter_map(|tender| match tender {
             Tender::Card { amount, card } => {
                 let of = card.refund_of.as_ref()?;
-                Some((
-                    of.receipt.as_str(),
-                    of.tender,
-                    amount.minor().saturating_neg(),
-                ))
+                Some((&of.receipt, of.tender, amount.minor().saturating_neg()))
             }
             _ => None,
         });
         let others = self.detail.refunds.iter();
-        cards.chain(others.map(|of| (of.receipt.as_str(), of.tender, of.amount.minor())))
+        cards.chain(others.map(|of| (&of.receipt, of.tender, of.amount.minor())))
     }
 }
 
@@ -86,7 +82,7 @@ impl Receipt {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefundableTender {
     /// The receipt's local name. See [`crate::ReceiptCode::name`].
-    pub receipt: String,
+    pub receipt: ReceiptId,
     /// The 1-based position among the receipt's tenders. All cash is attributed to the first cash tender.
     pub number: u32,
     pub tender: Tender,

@@ -142,7 +142,7 @@ worded! {
         DayOpen { day: BusinessDay },
         StoreClosed { day: BusinessDay },
         NoDayOpen,
-        BadDay { day: BusinessDay },
+        BadDay { day: String },
         DrawerOpen,
         NoDrawer,
         DrawerNotAssigned { employee: String },

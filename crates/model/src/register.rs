@@ -214,7 +214,7 @@ impl Training {
             since,
             register: Register {
                 cashier: real.cashier.clone(),
-                day: real.day.clone(),
+                day: real.day,
                 is_training: true,
                 signatures: SignatureChain {
                     key: real.signatures.key.clone(),

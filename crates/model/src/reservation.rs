@@ -6,7 +6,8 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{BusinessDay, LaneId, Line, OverrideReason, store_credit_label};
+use crate::bearer_code::last_four;
+use crate::{BearerCode, BusinessDay, LaneId, Line, OverrideReason, ReceiptId};
 
 /// The id of a share, unique within its lane.
 #[derive(
@@ -86,17 +87,17 @@ pub enum LimitedResource {
         limit: u32,
     },
     Coupon(String),
-    Voucher(String),
+    Voucher(BearerCode),
     /// A gift card balance, in minor units.
-    GiftCard(String),
+    GiftCard(BearerCode),
     /// A store credit balance, in minor units.
-    StoreCredit(String),
+    StoreCredit(BearerCode),
     Points(CustomerId),
     /// A customer's remaining credit limit, in minor units.
     Account(CustomerId),
     /// The refundable remainder of a receipt. Only one sale may refund a receipt at a time, because each
     /// refund depends on the previous ones.
-    Refund(String),
+    Refund(ReceiptId),
     /// A person's daily limit for returns without a receipt, in minor units.
     Unreceipted {
         day: BusinessDay,
@@ -145,16 +146,22 @@ impl LimitedResource {
 
     /// Returns a human-readable name that does not reveal any spendable code.
     pub fn name(&self) -> Note {
-        let end = |code: &str| {
-            String::from_iter(code.chars().skip(code.chars().count().saturating_sub(4)))
-        };
         match self {
             LimitedResource::Offer { promotion, .. } => scarce::Offer { promotion }.note(),
-            LimitedResource::Coupon(code) => scarce::Coupon { end: end(code) }.note(),
-            LimitedResource::Voucher(code) => scarce::Voucher { end: end(code) }.note(),
-            LimitedResource::GiftCard(code) => scarce::GiftCard { end: end(code) }.note(),
+            LimitedResource::Coupon(code) => scarce::Coupon {
+                end: last_four(code),
+            }
+            .note(),
+            LimitedResource::Voucher(code) => scarce::Voucher {
+                end: code.last_four(),
+            }
+            .note(),
+            LimitedResource::GiftCard(code) => scarce::GiftCard {
+                end: code.last_four(),
+            }
+            .note(),
             LimitedResource::StoreCredit(code) => scarce::CreditNote {
-                number: store_credit_label(code),
+                number: code.store_credit_label(),
             }
             .note(),
             LimitedResource::Points(customer) => scarce::Points { customer }.note(),

@@ -6,7 +6,7 @@ use catalog::{CustomerId, EmployeeId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Line, LineTotal, Receipt};
+use crate::{Line, LineTotal, Receipt, ReceiptId};
 
 /// A quantity being returned from one line of a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,9 +43,9 @@ impl SoldReceipt {
     }
 
     /// Returns the receipt's local name. See [`ReceiptCode::name`].
-    pub fn name(&self) -> String {
+    pub fn name(&self) -> ReceiptId {
         if self.is_from_other_store {
-            self.receipt.code()
+            self.receipt.code().into()
         } else {
             self.receipt.id.clone()
         }
@@ -72,10 +72,8 @@ impl SoldReceipt {
 /// The origin of a return line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct ReturnOrigin {
-    /// The receipt's local name in the store that accepts the return.
-    pub receipt: String,
-    pub line: u32,
-    /// The quantity previously returned from that line, in thousandths.
+    pub basis: ReturnBasis,
+    /// The quantity previously returned from the original line, in thousandths.
     pub before_milli: i64,
     /// The refund, which is the original amounts negated.
     pub cost: LineTotal,
@@ -85,18 +83,36 @@ pub struct ReturnOrigin {
     /// Whether a gift receipt was presented, in which case the refund is store credit.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub gift: bool,
-    /// Set for a return without a receipt. In that case `receipt` is empty and `line` is 0.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub unreceipted: Option<Box<UnreceiptedReturn>>,
+}
+
+/// The grounds on which the store accepts a return.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ReturnBasis {
+    Receipted {
+        /// The receipt's local name in the store that accepts the return.
+        receipt: ReceiptId,
+        line: u32,
+    },
+    Unreceipted(UnreceiptedReturn),
+}
+
+impl ReturnOrigin {
+    /// Returns the original receipt's name and line number, or `None` for a return without a receipt.
+    pub fn sold_line(&self) -> Option<(&ReceiptId, u32)> {
+        match &self.basis {
+            ReturnBasis::Receipted { receipt, line } => Some((receipt, *line)),
+            ReturnBasis::Unreceipted(_) => None,
+        }
+    }
 }
 
 impl Line {
     /// For a receipted return, returns the original receipt's name, the line number and the quantity in
     /// thousandths.
-    pub fn receipted_return(&self) -> Option<(&str, u32, i64)> {
-        let origin = self.detail.returned.as_ref()?;
-        let has_receipt = origin.unreceipted.is_none();
-        has_receipt.then_some((origin.receipt.as_str(), origin.line, self.quantity.milli()))
+    pub fn receipted_return(&self) -> Option<(&ReceiptId, u32, i64)> {
+        let (receipt, line) = self.detail.returned.as_ref()?.sold_line()?;
+        Some((receipt, line, self.quantity.milli()))
     }
 }
 
@@ -143,7 +159,10 @@ impl Returner {
 impl Line {
     /// Returns the details of the return if this line is a return without a receipt.
     pub fn unreceipted(&self) -> Option<&UnreceiptedReturn> {
-        self.detail.returned.as_ref()?.unreceipted.as_deref()
+        match &self.detail.returned.as_ref()?.basis {
+            ReturnBasis::Receipted { .. } => None,
+            ReturnBasis::Unreceipted(unreceipted) => Some(unreceipted),
+        }
     }
 
     /// Returns the refund in minor units, or 0 if this line is not a return.

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Event, FiscalEvent, LocalTime, Receipt, SaleEvent, TrainingEvent};
+use crate::{Event, FiscalEvent, LocalTime, Receipt, ReceiptId, SaleEvent, TrainingEvent};
 
 /// The signing status of a receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -23,7 +23,7 @@ pub struct SignatureLink {
     pub entry: u64,
     /// The receipt in that entry, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub receipt: Option<String>,
+    pub receipt: Option<ReceiptId>,
     /// The signed text, in UTF-8.
     pub text: String,
     /// The signature, in base64.

@@ -2,14 +2,14 @@
 
 use money::Money;
 
-use crate::{PresentedCoupon, Receipt, Tender};
+use crate::{BearerCode, PresentedCoupon, Receipt, Tender};
 
 /// A prefix that no store credit number starts with.
 const GIFT_CARD_PREFIX: &str = "gift:";
 
 /// Returns the key of a gift card's balance. See [`crate::StoreQueries::credit_minor`].
-pub fn gift_card_key(number: &str) -> String {
-    format!("{GIFT_CARD_PREFIX}{number}")
+pub fn gift_card_key(number: &BearerCode) -> String {
+    format!("{GIFT_CARD_PREFIX}{}", number.expose())
 }
 
 /// Returns the card number in a key created by [`gift_card_key`], or `None` for any other key.
@@ -24,7 +24,9 @@ impl Receipt {
         // Saturate, because a corrupt receipt can hold any amount and must not block other receipts.
         let negate = |amount: &Money| amount.minor().saturating_neg();
         let tenders = self.tenders.iter().filter_map(|tender| match tender {
-            Tender::StoreCredit { number, amount } => Some((number.clone(), negate(amount))),
+            Tender::StoreCredit { number, amount } => {
+                Some((number.expose().to_owned(), negate(amount)))
+            }
             Tender::GiftCard { number, amount, .. } => {
                 Some((gift_card_key(number), negate(amount)))
             }
@@ -43,8 +45,8 @@ const VOUCHER_PREFIX: &str = ":voucher:";
 
 /// Returns the key under which a used voucher is recorded among single-use coupons. See
 /// [`crate::StoreQueries::coupon_used`].
-pub fn voucher_key(number: &str) -> String {
-    format!("{VOUCHER_PREFIX}{number}")
+pub fn voucher_key(number: &BearerCode) -> String {
+    format!("{VOUCHER_PREFIX}{}", number.expose())
 }
 
 /// Returns the voucher number in a key created by [`voucher_key`], or `None` for a coupon's key.

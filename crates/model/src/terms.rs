@@ -11,7 +11,7 @@ use promotions::{PriorRedemptions, SaleLocation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Line, LocalTime, PurchaseHistory, TaxRules};
+use crate::{BusinessDay, Line, LocalTime, PurchaseHistory, TaxRules};
 
 impl Line {
     pub fn matches_filter(&self, filter: &ItemFilter) -> bool {
@@ -86,7 +86,7 @@ pub struct PrintedCoupon {
     pub code: String,
     pub serial: String,
     /// The last day on which the coupon is valid, such as `2026-05-15`.
-    pub until: Option<String>,
+    pub until: Option<BusinessDay>,
     /// The lines that earned the coupon. It becomes invalid once their refunds exceed `margin_minor`.
     pub lines: Vec<u32>,
     pub margin_minor: i64,
@@ -226,7 +226,9 @@ impl CustomerSnapshot {
             birthday: detail.birthday,
             history,
             bought,
-            exemption: detail.exemption_on(&now.business_day().0).cloned(),
+            exemption: detail
+                .exemption_on(&now.business_day().to_string())
+                .cloned(),
         }
     }
 }

@@ -1,11 +1,13 @@
 //! Local times and business days.
 
 use std::fmt;
+use std::str::FromStr;
 
 use jiff::Timestamp;
+use jiff::civil::Date;
 use jiff::tz::Offset;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 /// The maximum plausible age.
 const YEARS_MAX: u8 = 130;
@@ -37,7 +39,7 @@ impl LocalTime {
 
     /// The calendar day in the store.
     pub fn business_day(self) -> BusinessDay {
-        BusinessDay(self.civil().date().to_string())
+        BusinessDay(self.civil().date())
     }
 
     /// Returns the business day for a store whose days start at `hour`. Earlier times belong to the previous
@@ -73,10 +75,7 @@ impl LocalTime {
     /// or more than [`YEARS_MAX`] years ago. A person born on February 29 turns a year older on March 1 in
     /// non-leap years.
     pub fn years_since(self, day: &str) -> Option<u8> {
-        if !BusinessDay(day.to_owned()).is_date() {
-            return None;
-        }
-        let born: jiff::civil::Date = day.parse().ok()?;
+        let BusinessDay(born) = day.parse().ok()?;
         let today = self.civil().date();
         let birthday_to_come = (today.month(), today.day()) < (born.month(), born.day());
         let years = today.year() - born.year() - i16::from(birthday_to_come);
@@ -105,24 +104,44 @@ impl From<LocalTime> for promotions::Instant {
     }
 }
 
-/// A trading day of the store, as an ISO 8601 date.
-#[derive(
-    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(transparent)]
-pub struct BusinessDay(pub String);
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("'{0}' is not a valid date: use the format 2026-11-27")]
+pub struct BusinessDayError(String);
 
-impl BusinessDay {
-    /// Whether this is a valid ISO 8601 date.
-    pub fn is_date(&self) -> bool {
-        let date: Result<jiff::civil::Date, _> = self.0.parse();
-        date.is_ok_and(|date| date.to_string() == self.0)
+/// A trading day of the store, as an ISO 8601 date.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, JsonSchema)]
+#[schemars(with = "String")]
+pub struct BusinessDay(Date);
+
+impl FromStr for BusinessDay {
+    type Err = BusinessDayError;
+
+    /// Accepts only `YYYY-MM-DD`, so that each day has exactly one spelling in table keys.
+    fn from_str(text: &str) -> Result<BusinessDay, BusinessDayError> {
+        match text.parse::<Date>() {
+            Ok(date) if date.to_string() == text => Ok(BusinessDay(date)),
+            _ => Err(BusinessDayError(text.to_owned())),
+        }
     }
 }
 
 impl fmt::Display for BusinessDay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
+        write!(f, "{}", self.0)
+    }
+}
+
+impl Serialize for BusinessDay {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_str(self)
+    }
+}
+
+impl<'de> Deserialize<'de> for BusinessDay {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<BusinessDay, D::Error> {
+        String::deserialize(deserializer)?
+            .parse()
+            .map_err(de::Error::custom)
     }
 }
 
@@ -158,7 +177,7 @@ mod tests {
                 unix_ms,
                 offset_minutes,
             };
-            assert_eq!(time.business_day().0, day);
+            assert_eq!(time.business_day().to_string(), day);
             assert_eq!(time.to_string(), shown);
         };
         check(0, 0, "1970-01-01", "1970-01-01 00:00");
@@ -166,11 +185,11 @@ mod tests {
             unix_ms: 7_200_000,
             offset_minutes: 0,
         };
-        assert_eq!(at_two.business_day_from(2).0, "1970-01-01");
-        let day = |text: &str| BusinessDay(text.to_owned());
-        assert!(day("2026-02-28").is_date());
-        assert!(!day("2026-02-29").is_date());
-        assert!(!day("20260228").is_date());
+        assert_eq!(at_two.business_day_from(2).to_string(), "1970-01-01");
+        let day = |text: &str| text.parse::<BusinessDay>();
+        assert!(day("2026-02-28").is_ok());
+        assert!(day("2026-02-29").is_err());
+        assert!(day("20260228").is_err());
         check(0, -300, "1969-12-31", "1969-12-31 19:00");
         check(1_795_873_620_000, -300, "2026-11-28", "2026-11-28 08:47");
     }

@@ -3,13 +3,13 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{OverrideReason, PresentedCoupon, Receipt};
+use crate::{OverrideReason, PresentedCoupon, Receipt, ReceiptId};
 
 /// A second receipt for the same sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DuplicateReceipt {
-    pub receipt: String,
-    pub first: String,
+    pub receipt: ReceiptId,
+    pub first: ReceiptId,
     /// The 1-based positions of the tenders that also appear on the first receipt.
     pub posted_twice: Vec<u32>,
 }
@@ -28,7 +28,7 @@ impl Receipt {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PostVoid {
     /// The number of the original receipt.
-    pub receipt: String,
+    pub receipt: ReceiptId,
     pub reason: OverrideReason,
     /// Single-use coupons and vouchers that the original receipt redeemed and that become usable again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -39,5 +39,5 @@ pub struct PostVoid {
     /// If the voided receipt was a duplicate, the receipt that it duplicated. Such a void moves no money. See
     /// [`crate::void_duplicate`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub duplicate_of: Option<String>,
+    pub duplicate_of: Option<ReceiptId>,
 }

@@ -184,7 +184,7 @@ fn decide_cart_command(
         }
         CartCommand::Suspend => suspend::suspend(register, operator, ctx),
         CartCommand::SaveDocument { kind, until } => {
-            suspend::save_document(register, operator, *kind, until.as_ref(), ctx)
+            suspend::save_document(register, operator, *kind, until.as_deref(), ctx)
         }
         CartCommand::Resume { ticket } => suspend::resume(register, operator, ticket, ctx),
     }
@@ -424,10 +424,10 @@ fn decide_drawer_command(
         drawer::move_cash(register, operator, movement, amount, reason, ctx)
     };
     match command {
-        DrawerCommand::OpenDay { day } => drawer::open_day(register, operator, day.as_ref(), ctx),
+        DrawerCommand::OpenDay { day } => drawer::open_day(register, operator, day.as_deref(), ctx),
         DrawerCommand::CloseDay => drawer::close_day(register, operator, ctx),
         DrawerCommand::CloseStore { day } => {
-            drawer::close_store(register, operator, day.as_ref(), ctx)
+            drawer::close_store(register, operator, day.as_deref(), ctx)
         }
         DrawerCommand::OpenDrawer { float } => drawer::open_drawer(register, operator, float, ctx),
         DrawerCommand::AssignDrawer { employee } => {

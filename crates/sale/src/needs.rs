@@ -11,8 +11,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use model::{
-    Cart, CartId, CartPhase, Event, LimitedResource, Line, Receipt, ReceiptCode, Refusal, Register,
-    Reservation, ReturnedQuantity, Shortage,
+    Cart, CartId, CartPhase, Event, LimitedResource, Line, Receipt, ReceiptCode, ReceiptId,
+    Refusal, Register, Reservation, ReturnedQuantity, Shortage,
 };
 use money::Quantity;
 
@@ -226,7 +226,7 @@ impl Context<'_> {
         if self.lookups.is_none() {
             return;
         }
-        let mut returned: BTreeMap<(&str, u32), i64> = BTreeMap::new();
+        let mut returned: BTreeMap<(&ReceiptId, u32), i64> = BTreeMap::new();
         for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
             let sum = returned.entry((receipt, line)).or_default();
             *sum = sum.saturating_add(milli);

@@ -87,7 +87,7 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
             register.cart = Some(Cart {
                 id: *cart,
                 book: *book,
-                day: day.clone(),
+                day: *day,
                 opened_at: *at,
                 reference: reference.clone(),
                 lines: Vec::new(),
@@ -128,7 +128,7 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
 /// Applies business day, drawer and Z report events.
 fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
     match event {
-        DrawerEvent::DayOpened { day, .. } => register.day = Some(day.clone()),
+        DrawerEvent::DayOpened { day, .. } => register.day = Some(*day),
         DrawerEvent::DayClosed { .. } => register.day = None,
         DrawerEvent::DrawerOpened { float, by, at } => {
             register.drawer = Some(Drawer {

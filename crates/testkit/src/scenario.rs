@@ -311,7 +311,7 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
     rows.extend(receipt.tenders.iter().filter_map(|tender| match tender {
         Tender::GiftCard {
             number, balance, ..
-        } => Some(format!("gift card {number} holds {balance}")),
+        } => Some(format!("gift card {} holds {balance}", number.expose())),
         Tender::Points {
             points, balance, ..
         } => Some(format!("points {points}, {balance} left")),
@@ -334,7 +334,7 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
         let best = line.past_best_before(&receipt.day);
         rows.extend(best.map(|day| format!("line {number} past its best of {day}")));
         let loaded = detail.gift_card.iter();
-        rows.extend(loaded.map(|card| format!("line {number} loaded onto {card}")));
+        rows.extend(loaded.map(|card| format!("line {number} loaded onto {}", card.expose())));
         let account = detail.account.iter();
         rows.extend(account.map(|id| format!("line {number} pays the account of {id}")));
         let parts = detail.kit.iter();

@@ -40,12 +40,12 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
 use model::{
-    BusinessDay, CardApproval, CardEvent, CardOperation, CardResponse, CardTransaction,
-    CartCommand, CartEvent, Command, CountedCash, CustomerCommand, CustomerEvent, DiscountValue,
-    DocumentKind, DrawerCommand, DrawerEvent, Event, FiscalEvent, ItemCommand, LineCommand,
-    OfflineCardPayment, PaymentMethod, Pin, PricingCommand, Register, ReturnCommand, SaleEvent,
-    SessionCommand, SessionEvent, SigningEvent, StockCommand, StockEvent, StockOperation,
-    TenderCommand, TrainingEvent,
+    CardApproval, CardEvent, CardOperation, CardResponse, CardTransaction, CartCommand, CartEvent,
+    Command, CountedCash, CustomerCommand, CustomerEvent, DiscountValue, DocumentKind,
+    DrawerCommand, DrawerEvent, Event, FiscalEvent, ItemCommand, LineCommand, OfflineCardPayment,
+    PaymentMethod, Pin, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand,
+    SessionEvent, SigningEvent, StockCommand, StockEvent, StockOperation, TenderCommand,
+    TrainingEvent,
 };
 use money::{Currency, Money};
 
@@ -164,7 +164,7 @@ pub fn command(text: &str) -> Command {
                 "order" => DocumentKind::Order,
                 other => panic!("unknown document kind {other}"),
             },
-            until: rest.first().map(|day| BusinessDay(owned(day))),
+            until: rest.first().map(|day| owned(day)),
         }),
         ["resume", slip] => Command::Cart(CartCommand::Resume {
             ticket: owned(slip),
@@ -188,11 +188,11 @@ fn day_command(words: &[&str]) -> Command {
     match words {
         ["open", "day"] => Command::Drawer(DrawerCommand::OpenDay { day: None }),
         ["open", "day", day] => Command::Drawer(DrawerCommand::OpenDay {
-            day: Some(BusinessDay(owned(day))),
+            day: Some(owned(day)),
         }),
         ["close", "day"] => Command::Drawer(DrawerCommand::CloseDay),
         ["close", "store", day @ ..] => Command::Drawer(DrawerCommand::CloseStore {
-            day: day.first().map(|day| BusinessDay(owned(day))),
+            day: day.first().map(|day| owned(day)),
         }),
         ["drawer", float] => Command::Drawer(DrawerCommand::OpenDrawer {
             float: owned(float),
@@ -280,7 +280,7 @@ fn cart_command(words: &[&str]) -> Command {
     match words {
         ["sell", code, rest @ ..] => sell(code, rest),
         ["date", day, time] => Command::Session(SessionCommand::ConfirmDate {
-            day: BusinessDay(owned(day)),
+            day: owned(day),
             time: owned(time),
         }),
         ["born", day] => Command::Item(ItemCommand::ConfirmBirthDate { born: owned(day) }),

@@ -68,7 +68,9 @@ impl TrackedResource {
     /// The identifiers that an exception message must contain to refer to this resource.
     fn names(&self) -> Vec<String> {
         match self {
-            TrackedResource::StoreCredit(number) => vec![model::store_credit_label(number)],
+            TrackedResource::StoreCredit(number) => {
+                vec![model::BearerCode::from(number.as_str()).store_credit_label()]
+            }
             TrackedResource::GiftCard(number)
             | TrackedResource::Voucher(number)
             | TrackedResource::Coupon(number)

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::CustomerId;
-use model::{Line, LineTotal, Receipt, ReturnOrigin, Tender};
+use model::{Line, LineTotal, Receipt, Tender};
 
 use super::{Change, Inner, ObservedResponse, TrackedResource};
 use crate::checks::EarnedPoints;
@@ -39,16 +39,20 @@ fn refund_minor(line: &Line, total: &LineTotal) -> i64 {
 /// refund.
 fn spent(tender: &Tender) -> Option<(TrackedResource, i64)> {
     match tender {
-        Tender::GiftCard { number, amount, .. } => {
-            Some((TrackedResource::GiftCard(number.clone()), amount.minor()))
-        }
-        Tender::StoreCredit { number, amount } => {
-            Some((TrackedResource::StoreCredit(number.clone()), amount.minor()))
-        }
+        Tender::GiftCard { number, amount, .. } => Some((
+            TrackedResource::GiftCard(number.expose().to_owned()),
+            amount.minor(),
+        )),
+        Tender::StoreCredit { number, amount } => Some((
+            TrackedResource::StoreCredit(number.expose().to_owned()),
+            amount.minor(),
+        )),
         Tender::Points {
             customer, points, ..
         } => Some((TrackedResource::Points(customer.clone()), *points)),
-        Tender::Voucher { number, .. } => Some((TrackedResource::Voucher(number.clone()), 1)),
+        Tender::Voucher { number, .. } => {
+            Some((TrackedResource::Voucher(number.expose().to_owned()), 1))
+        }
         Tender::Account { customer, amount } => {
             Some((TrackedResource::OnAccount(customer.clone()), amount.minor()))
         }
@@ -66,9 +70,9 @@ pub fn resources_spent(receipt: &Receipt) -> Vec<TrackedResource> {
     let lines = receipt
         .lines
         .iter()
-        .map(|line| match &line.detail.returned {
-            Some(of) => TrackedResource::Line((of.receipt.clone(), of.line)),
-            None => TrackedResource::Line((receipt.id.clone(), line.number)),
+        .map(|line| match line.receipted_return() {
+            Some((of, number, _)) => TrackedResource::Line((of.to_string(), number)),
+            None => TrackedResource::Line((receipt.id.to_string(), line.number)),
         });
     let offers = LIMITS
         .iter()
@@ -103,10 +107,12 @@ fn redemptions(promotion: &str, receipt: &Receipt) -> (i64, i64) {
 
 impl Inner {
     pub fn record_receipt(&mut self, receipt: &Receipt, response: Option<&ObservedResponse>) {
-        self.history.receipts.insert(receipt.id.clone());
+        self.history.receipts.insert(receipt.id.to_string());
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
-            match &line.detail.returned {
-                Some(of) => self.record_return(of, line, total, receipt, response),
+            match line.receipted_return() {
+                Some((of, number, _)) => {
+                    self.record_return((of, number), line, total, receipt, response)
+                }
                 None => self.record_sale(line, receipt, response),
             }
         }
@@ -136,7 +142,7 @@ impl Inner {
         if let Some(earned) = EarnedPoints::of(receipt) {
             let points = TrackedResource::Points(earned.customer.clone());
             self.add(points, Change::Added(earned.points), &receipt.id, response);
-            self.history.earned.insert(receipt.id.clone(), earned);
+            self.history.earned.insert(receipt.id.to_string(), earned);
         }
         for coupon in coupons(receipt) {
             let (minor, _) = redemptions(COUPON, receipt);
@@ -149,10 +155,10 @@ impl Inner {
     fn record_sale(&mut self, line: &Line, receipt: &Receipt, response: Option<&ObservedResponse>) {
         let price = line.unit_price.minor();
         let (resource, units) = match (&line.detail.gift_card, &line.detail.account) {
-            (Some(number), _) => (TrackedResource::GiftCard(number.clone()), price),
+            (Some(number), _) => (TrackedResource::GiftCard(number.expose().to_owned()), price),
             (None, Some(customer)) => (TrackedResource::OnAccount(customer.clone()), price),
             (None, None) => {
-                let of = (receipt.id.clone(), line.number);
+                let of = (receipt.id.to_string(), line.number);
                 (TrackedResource::Line(of), line.quantity.milli())
             }
         };
@@ -162,30 +168,30 @@ impl Inner {
     /// Records a return: pays out the refund, forfeits the points earned and releases any limited offers.
     fn record_return(
         &mut self,
-        of: &ReturnOrigin,
+        (of, number): (&str, u32),
         line: &Line,
         total: &LineTotal,
         receipt: &Receipt,
         response: Option<&ObservedResponse>,
     ) {
         let (units, minor) = (line.quantity.milli(), refund_minor(line, total));
-        let sold = TrackedResource::Line((of.receipt.clone(), of.line));
+        let sold = TrackedResource::Line((of.to_owned(), number));
         self.add(
             sold,
             Change::PaidOut { units, minor },
             &receipt.id,
             response,
         );
-        let returned = self.history.returned.entry(of.receipt.clone()).or_default();
-        *returned.entry(of.line).or_default() += units;
-        if let Some(earned) = self.history.earned.get_mut(&of.receipt) {
+        let returned = self.history.returned.entry(of.to_owned()).or_default();
+        *returned.entry(number).or_default() += units;
+        if let Some(earned) = self.history.earned.get_mut(of) {
             let points = earned.reverse(returned);
             let resource = TrackedResource::Points(earned.customer.clone());
             self.add(resource, Change::Forfeited(points), &receipt.id, response);
         }
         for limit in &LIMITS {
             let mut parts = total.promotions.iter();
-            let offer = (of.receipt.clone(), limit.promotion);
+            let offer = (of.to_owned(), limit.promotion);
             let kept = self.history.offers.get_mut(&offer);
             let kept = kept.filter(|_| parts.any(|part| part.promotion == limit.promotion));
             if let Some((times, customer)) = kept {
@@ -208,7 +214,7 @@ impl Inner {
             if units == 0 || (customer.is_none() && !limit.is_store_wide) {
                 continue;
             }
-            let kept = (receipt.id.clone(), limit.promotion);
+            let kept = (receipt.id.to_string(), limit.promotion);
             self.history.offers.insert(kept, (units, customer.clone()));
             let customer = customer.filter(|_| !limit.is_store_wide);
             let resource = TrackedResource::Offer(limit.promotion, customer);
@@ -227,7 +233,8 @@ pub fn resources_touched(receipt: &Receipt) -> Vec<String> {
     let loaded = receipt
         .lines
         .iter()
-        .filter_map(|line| line.detail.gift_card.clone().map(TrackedResource::GiftCard));
+        .filter_map(|line| line.detail.gift_card.as_ref())
+        .map(|number| TrackedResource::GiftCard(number.expose().to_owned()));
     let tendered = receipt
         .tenders
         .iter()

@@ -4,8 +4,7 @@
 //! after the drawer is counted, and the two must match.
 
 use model::{
-    BusinessDay, CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, SaleEvent,
-    Tender,
+    CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, SaleEvent, Tender,
 };
 
 use super::SimCashier;
@@ -205,7 +204,7 @@ impl SimCashier {
                 .await;
         }
         let next = (self.cash.days + 1).min(DAYS_MAX);
-        let day = Some(BusinessDay(format!("2031-01-{next:02}")));
+        let day = Some(format!("2031-01-{next:02}"));
         let opened = self.expect_approved(
             fixtures::SUPERVISOR,
             Command::Drawer(DrawerCommand::OpenDay { day }),

@@ -311,7 +311,8 @@ impl SimCashier {
         }
         let customers = &self.store.customers;
         for line in &receipt.lines {
-            if let Some(number) = line.detail.gift_card.clone() {
+            if let Some(number) = &line.detail.gift_card {
+                let number = number.expose().to_owned();
                 customers.add_credit(PaymentMethod::GiftCard { number }, place);
             }
         }
@@ -319,7 +320,7 @@ impl SimCashier {
             if let Tender::StoreCredit { number, amount } = tender
                 && amount.is_negative()
             {
-                let number = number.clone();
+                let number = number.expose().to_owned();
                 customers.add_credit(PaymentMethod::StoreCredit { number }, place);
             }
         }

@@ -115,6 +115,7 @@ impl SimCashier {
                     refusal: Refusal::DateUncertain { day, time },
                     ..
                 })) => {
+                    let day = day.to_string();
                     let command = Command::Session(SessionCommand::ConfirmDate { day, time });
                     self.attempt(&CommandRequest { id: None, command }).await;
                     sleep(RETRY_DELAY).await;

@@ -15,8 +15,8 @@ use crate::fixtures;
 fn returned(receipt: &Receipt) -> Vec<(String, u32, i64)> {
     let lines = receipt.lines.iter();
     let returned = lines.filter_map(|line| {
-        let of = line.detail.returned.as_ref()?;
-        Some((of.receipt.clone(), of.line, line.quantity.milli()))
+        let (receipt, number, milli) = line.receipted_return()?;
+        Some((receipt.to_string(), number, milli))
     });
     returned.collect()
 }
@@ -38,7 +38,7 @@ impl SimCashier {
         let pieces = line.quantity.pieces().unwrap_or(1);
         let some = self.rng.between(1, pieces.max(1).unsigned_abs());
         let goods = ReturnedItems {
-            receipt: sale.receipt.id.clone(),
+            receipt: sale.receipt.id.to_string(),
             at: JournalPosition {
                 lane: sale.lane,
                 seq: sale.seq,
@@ -177,8 +177,8 @@ impl SimCashier {
     }
 
     fn track_return(&mut self, line: &Line) {
-        if let Some(of) = &line.detail.returned {
-            let source = (of.receipt.clone(), of.line);
+        if let Some((of, number, _)) = line.receipted_return() {
+            let source = (of.to_string(), number);
             self.returns
                 .insert(line.number, (source, line.quantity.milli()));
         }

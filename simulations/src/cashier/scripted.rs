@@ -100,7 +100,7 @@ impl SimCashier {
                 .await;
             self.expect_ok(Command::Cart(CartCommand::Suspend)).await;
         }
-        number.or(self.printed.take().map(|receipt| receipt.id))
+        number.or(self.printed.take().map(|receipt| receipt.id.to_string()))
     }
 
     /// Prepares a sale, then tries to spend the resource at time `at`. Returns whether it succeeded.

@@ -147,7 +147,7 @@ impl SimCashier {
     fn check_resumed_cart(&self, slip: &SimTicket, done: &CommandOutput) {
         let resumed = done.events.iter().find_map(|event| match event {
             Event::Sale(SaleEvent::Resumed { open, .. }) => Some(Cart {
-                day: slip.open.day.clone(),
+                day: slip.open.day,
                 ..Cart::clone(open)
             }),
             _ => None,

@@ -44,7 +44,7 @@ struct Accounts(BTreeMap<String, Account>);
 impl Accounts {
     /// Adds a receipt and returns the number of over-returned lines that it reveals or causes.
     fn count(&mut self, receipt: &Receipt) -> usize {
-        let account = self.0.entry(receipt.id.clone()).or_default();
+        let account = self.0.entry(receipt.id.to_string()).or_default();
         account.is_sold = true;
         for line in &receipt.lines {
             if line.detail.returned.is_none() {
@@ -58,10 +58,10 @@ impl Accounts {
             .filter(|l| account.is_over_returned(*l))
             .count();
         for line in &receipt.lines {
-            if let Some(of) = &line.detail.returned {
-                let account = self.0.entry(of.receipt.clone()).or_default();
-                *account.returned.entry(of.line).or_default() += line.quantity.milli();
-                over += usize::from(account.is_over_returned(of.line));
+            if let Some((of, number, _)) = line.receipted_return() {
+                let account = self.0.entry(of.to_string()).or_default();
+                *account.returned.entry(number).or_default() += line.quantity.milli();
+                over += usize::from(account.is_over_returned(number));
             }
         }
         over
@@ -114,9 +114,10 @@ fn single_use_numbers(receipt: &Receipt) -> Vec<(ExceptionKind, String)> {
     let coupons =
         coupons.filter_map(|c| Some((ExceptionKind::CouponUsedTwice, c.single_use_id()?)));
     let vouchers = receipt.tenders.iter().filter_map(|tender| match tender {
-        Tender::Voucher { number, .. } => {
-            Some((ExceptionKind::VoucherUsedTwice, format!("voucher {number}")))
-        }
+        Tender::Voucher { number, .. } => Some((
+            ExceptionKind::VoucherUsedTwice,
+            format!("voucher {}", number.expose()),
+        )),
         _ => None,
     });
     coupons.chain(vouchers).collect()

@@ -71,17 +71,17 @@ impl Credits {
     /// Applies a receipt to the balances.
     pub fn apply(&mut self, receipt: &Receipt) {
         for line in &receipt.lines {
-            if let Some(of) = &line.detail.returned {
-                let returned = self.returned.entry(of.receipt.clone()).or_default();
-                *returned.entry(of.line).or_default() += line.quantity.milli();
-                self.reverse_points(&of.receipt);
+            if let Some((of, number, _)) = line.receipted_return() {
+                let returned = self.returned.entry(of.to_string()).or_default();
+                *returned.entry(number).or_default() += line.quantity.milli();
+                self.reverse_points(of);
             }
         }
         for (key, added) in balance_changes(receipt).into_iter().chain(owed(receipt)) {
             *self.balances.entry(key).or_default() += added;
         }
         if let Some(earned) = EarnedPoints::of(receipt) {
-            self.earned.insert(receipt.id.clone(), earned);
+            self.earned.insert(receipt.id.to_string(), earned);
             // The returns may have been applied before the sale.
             self.reverse_points(&receipt.id);
         }
@@ -128,7 +128,7 @@ fn balance_changes(receipt: &Receipt) -> Vec<(String, i64)> {
                 balance_changes.push((gift_card_key(number), -amount.minor()));
             }
             Tender::StoreCredit { number, amount } => {
-                balance_changes.push((number.clone(), -amount.minor()));
+                balance_changes.push((number.expose().to_owned(), -amount.minor()));
             }
             Tender::Points {
                 customer,

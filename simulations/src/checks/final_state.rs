@@ -285,7 +285,7 @@ fn reports(tables: &dyn Tables) -> Result<Vec<(LaneId, Report)>, TableError> {
     let days: BTreeSet<BusinessDay> = keys
         .filter_map(|(key, _)| {
             let slash = key.iter().position(|byte| *byte == b'/')?;
-            Some(BusinessDay(String::from_utf8(key[..slash].to_vec()).ok()?))
+            str::from_utf8(&key[..slash]).ok()?.parse().ok()
         })
         .collect();
     let mut reports = Vec::new();
@@ -471,7 +471,7 @@ impl FinalChecker<'_> {
         let mut totals: BTreeMap<(BusinessDay, LaneId), DayTotal> = BTreeMap::new();
         for AcknowledgedSale { lane, receipt, .. } in self.acknowledged {
             let currency = receipt.totals.total.currency();
-            let key = (receipt.day.clone(), *lane);
+            let key = (receipt.day, *lane);
             let total = totals.entry(key).or_insert(DayTotal::zero(currency));
             receipts::add_to_day(total, receipt, &self.sold);
         }

@@ -153,7 +153,7 @@ impl Ledger {
             ));
         }
         self.put_into_drawer(-change);
-        let (tenders, total) = self.days.entry(receipt.day.clone()).or_default();
+        let (tenders, total) = self.days.entry(receipt.day).or_default();
         for tender in &receipt.tenders {
             *tenders.entry(tender.kind().to_owned()).or_default() +=
                 i128::from(tender.amount().minor());
@@ -172,7 +172,7 @@ impl Ledger {
             .map(|((day, _), total)| {
                 let tenders = total.tenders.iter();
                 let tenders = tenders.map(|(kind, sum)| (kind.clone(), i128::from(*sum)));
-                (day.clone(), (tenders.collect(), i128::from(total.total)))
+                (*day, (tenders.collect(), i128::from(total.total)))
             })
             .collect();
         (found != self.days).then(|| {

@@ -73,9 +73,10 @@ impl Cost {
     /// Computes the refund for a return line by prorating each amount of the original line. The cumulative
     /// refund is rounded down at each step.
     fn of_return(line: &Line, of: &ReturnOrigin, sold: &ReceiptsById<'_>) -> Option<Cost> {
-        let receipt = sold.get(of.receipt.as_str())?;
+        let (id, number) = of.sold_line()?;
+        let receipt = sold.get(id.as_str())?;
         let mut lines = receipt.lines.iter().zip(&receipt.totals.lines);
-        let (source, total) = lines.find(|(source, _)| source.number == of.line)?;
+        let (source, total) = lines.find(|(source, _)| source.number == number)?;
         let whole = i128::from(source.quantity.milli());
         let before = i128::from(of.before_milli);
         let after = before + i128::from(line.quantity.milli());

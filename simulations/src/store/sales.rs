@@ -60,7 +60,9 @@ impl Store {
         let sale = sold.find(|sale| sale.receipt.id == receipt)?;
         let mut tenders = sale.receipt.tenders.iter();
         tenders.find_map(|tender| match tender {
-            Tender::GiftCard { number, amount, .. } if amount.minor() > 0 => Some(number.clone()),
+            Tender::GiftCard { number, amount, .. } if amount.minor() > 0 => {
+                Some(number.expose().to_owned())
+            }
             _ => None,
         })
     }

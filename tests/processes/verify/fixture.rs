@@ -11,8 +11,7 @@ use futures::executor::block_on;
 use hq::{HqStore, SqliteStore};
 use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
 use model::{
-    BusinessDay, CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, SaleEvent, Tender,
-    Totals,
+    CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, SaleEvent, Tender, Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 use providers::SharedDisk;
@@ -79,14 +78,14 @@ pub fn receipt(lane: LaneId, id: &str, minor: i64) -> Receipt {
     };
     let zero = usd(0);
     Receipt {
-        id: id.to_owned(),
+        id: id.into(),
         cart: CartId { lane, number: 1 },
         lane_name: "Lane".to_owned(),
         store_name: "Corner shop".to_owned(),
         cashier: EmployeeId::from("101"),
         cashier_name: "Ada".to_owned(),
         customer: None,
-        day: BusinessDay(DAY.to_owned()),
+        day: DAY.parse().unwrap(),
         opened_at: at,
         priced_at: at,
         book: BookVersion(1),

@@ -686,7 +686,7 @@ fn prompt_for(
 fn latest_birth_date(model: &Model, years: u8) -> String {
     let today = model
         .now()
-        .map(|now| now.business_day().0)
+        .map(|now| now.business_day().to_string())
         .unwrap_or_default();
     let year = today
         .get(..4)

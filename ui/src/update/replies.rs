@@ -307,7 +307,7 @@ fn suspended_sale_row(model: &Model, found: SuspendedSaleSummary) -> ListRow {
 }
 
 fn purchase_row(model: &Model, found: PurchaseSummary) -> ListRow {
-    let day = model.language().format_date(&found.day.0);
+    let day = model.language().format_date(&found.day.to_string());
     ListRow {
         title: format!("{day} {}", found.at.hour_minute()),
         detail: format!("{} · {}", found.receipt, found.lane_name),

@@ -113,7 +113,7 @@ fn payment_summary(c: &Canvas<'_>, receipt: &Receipt) -> String {
     if points != 0 {
         parts.push(c.localize_with("points", &[("count", &points.to_string())]));
     }
-    parts.push(receipt.id.clone());
+    parts.push(receipt.id.to_string());
     parts.join(" · ")
 }
 

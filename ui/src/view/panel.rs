@@ -477,7 +477,7 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, row: &ListRow, place: usize, chosen:
 /// Draws a receipt for a return: its selectable lines, the refund tenders and the other receipt actions.
 fn show_receipt(c: &mut Canvas<'_>, rect: Rect, of: &ReturnSelection) {
     let receipt = &of.found.receipt;
-    let day = c.model.language().format_date(&receipt.day.0);
+    let day = c.model.language().format_date(&receipt.day.to_string());
     let words = c.localize_with("receipt-of", &[("receipt", &receipt.id), ("day", &day)]);
     let body = show_title(c, rect, &words);
     let (lines, keys) = split_bottom(body, 58.0);

@@ -293,7 +293,7 @@ impl<W: Write> PosLog<W> {
             self.text("Reason", &[], reason)?;
         }
         self.close("RetailTransaction")?;
-        self.text("BusinessDayDate", &[], &cart.day.0)?;
+        self.text("BusinessDayDate", &[], &cart.day.to_string())?;
         self.text("BeginDateTime", &[], &cart.opened_at.iso())?;
         self.text("EndDateTime", &[], &at.iso())?;
         self.close("Transaction")
@@ -356,7 +356,7 @@ impl<W: Write> PosLog<W> {
             self.text("Reason", &[], &voids.reason.reason)?;
         }
         self.close("RetailTransaction")?;
-        self.text("BusinessDayDate", &[], &receipt.day.0)?;
+        self.text("BusinessDayDate", &[], &receipt.day.to_string())?;
         self.text("BeginDateTime", &[], &receipt.opened_at.iso())?;
         self.text("EndDateTime", &[], &receipt.priced_at.iso())?;
         self.close("Transaction")
@@ -516,10 +516,10 @@ impl<W: Write> PosLog<W> {
         if let Some(serial) = &line.detail.marks.serial {
             self.text("SerialNumber", &[], serial)?;
         }
-        if let Some(of) = returned.filter(|_| line.unreceipted().is_none()) {
+        if let Some((receipt, number, _)) = line.receipted_return() {
             self.open("TransactionLink", &[("ReasonCode", "Return")])?;
-            self.text("TransactionID", &[], &of.receipt)?;
-            self.text("LineItemSequenceNumber", &[], &of.line.to_string())?;
+            self.text("TransactionID", &[], receipt)?;
+            self.text("LineItemSequenceNumber", &[], &number.to_string())?;
             self.close("TransactionLink")?;
         }
         if let Some(with) = line.detail.linked_to {
@@ -669,19 +669,19 @@ impl<W: Write> PosLog<W> {
             Tender::Voucher { number, face, .. } => {
                 self.open("Voucher", &[("TypeCode", "Voucher")])?;
                 self.amount("FaceValueAmount", *face)?;
-                self.text("SerialNumber", &[], number)?;
+                self.text("SerialNumber", &[], number.expose())?;
                 self.close("Voucher")?;
             }
             Tender::StoreCredit { number, .. } => {
                 self.open("Voucher", &[("TypeCode", "Voucher")])?;
-                self.text("SerialNumber", &[], number)?;
+                self.text("SerialNumber", &[], number.expose())?;
                 self.close("Voucher")?;
             }
             Tender::GiftCard {
                 number, balance, ..
             } => {
                 self.open("GiftCard", &[])?;
-                self.text("CardNumber", &[], number)?;
+                self.text("CardNumber", &[], number.expose())?;
                 self.amount("CurrentBalance", *balance)?;
                 self.close("GiftCard")?;
             }

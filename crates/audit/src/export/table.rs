@@ -188,7 +188,9 @@ impl<W: Write> CsvTable<W> {
             common_cells: [
                 receipt.to_owned(),
                 register_event.lane.to_string(),
-                register_event.day().map_or(String::new(), |day| day.0),
+                register_event
+                    .day()
+                    .map_or(String::new(), |day| day.to_string()),
                 at.map_or(String::new(), |(at, _)| at.iso()),
                 by.map_or(String::new(), ToString::to_string),
                 customer.map_or(String::new(), ToString::to_string),

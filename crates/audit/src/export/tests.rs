@@ -79,7 +79,7 @@ fn refund_receipt(events: &[Event]) -> Event {
 fn void(receipt: &mut Receipt) {
     receipt.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
-        receipt: "1-000002".to_owned(),
+        receipt: "1-000002".into(),
         reason: OverrideReason {
             by: "102".into(),
             reason: "rung up twice".to_owned(),

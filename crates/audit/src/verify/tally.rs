@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
 use ledger::{DayTotal, Entry, EntryError, Fact, LaneId};
-use model::{BusinessDay, Event, Receipt, SaleEvent};
+use model::{BusinessDay, Event, Receipt, ReceiptId, SaleEvent};
 use money::Money;
 
 /// Totals by business day and lane.
@@ -38,7 +38,7 @@ pub struct EntryTally {
     pub totals: TotalsByDay,
     /// The net stock movement of each item, in thousandths of its unit. Negative values left stock.
     pub stock_milli: BTreeMap<ItemId, i64>,
-    receipts: BTreeSet<String>,
+    receipts: BTreeSet<ReceiptId>,
     /// Receipts whose amounts could not be added to their day's total.
     pub uncountable: Vec<String>,
     /// Entries that this release cannot read.
@@ -71,16 +71,16 @@ impl EntryTally {
         if self.receipts.insert(receipt.id.clone()) {
             TallyEffect::Sale
         } else {
-            TallyEffect::Duplicate(receipt.id)
+            TallyEffect::Duplicate(receipt.id.to_string())
         }
     }
 
     fn add(&mut self, lane: LaneId, receipt: &Receipt) {
         let zero = || DayTotal::zero(receipt.totals.total.currency());
-        let key = (receipt.day.clone(), lane);
+        let key = (receipt.day, lane);
         let mut total = self.totals.remove(&key).unwrap_or_else(zero);
         if total.add_receipt(receipt).is_err() {
-            self.uncountable.push(receipt.id.clone());
+            self.uncountable.push(receipt.id.to_string());
         }
         // A day on which no receipt could be counted has no total.
         if total.receipts > 0 {

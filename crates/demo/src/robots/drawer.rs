@@ -89,7 +89,8 @@ impl Shift<'_> {
             self.report.add_to_mix(tender.kind());
         }
         let cards = receipt.lines.iter();
-        let cards = cards.filter_map(|line| line.detail.gift_card.clone());
+        let cards =
+            cards.filter_map(|line| Some(line.detail.gift_card.as_ref()?.expose().to_owned()));
         self.gift_cards.extend(cards);
     }
 }

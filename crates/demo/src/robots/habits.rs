@@ -107,7 +107,7 @@ impl Shift<'_> {
             reference: Some(format!("{}-back", basket.id)),
         });
         let back = Command::Return(ReturnCommand::Return {
-            receipt: receipt.id.clone(),
+            receipt: receipt.id.to_string(),
             line: line.number,
             quantity: None,
             reason: RETURN_REASON.to_owned(),

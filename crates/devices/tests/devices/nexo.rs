@@ -221,7 +221,7 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
     let refund = CardOperation::Refund {
         amount: usd(200),
         source: CardTenderRef {
-            receipt: "1-000001".to_owned(),
+            receipt: "1-000001".into(),
             tender: 1,
         },
         original: approval.transaction.clone(),
@@ -271,7 +271,7 @@ fn offline_payment(terminal: &Terminal, number: u64) -> OfflineCardPayment {
     assert!(approval.offline && approval.charge_at.is_some());
     OfflineCardPayment {
         source: CardTenderRef {
-            receipt: format!("1-{number:06}"),
+            receipt: format!("1-{number:06}").into(),
             tender: 1,
         },
         card: CardPayment {

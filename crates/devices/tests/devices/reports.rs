@@ -147,7 +147,7 @@ fn a_report_separates_sales_from_returns_voids_and_liabilities() {
 
 #[test]
 fn a_store_report_shows_lane_status_and_late_receipts() {
-    let day = BusinessDay("2026-11-27".to_owned());
+    let day = "2026-11-27".parse::<BusinessDay>().unwrap();
     let by = "103".into();
     let sum = |count, amount| Sum { count, amount };
     let lane = |name, status, late| StoreReportLane {

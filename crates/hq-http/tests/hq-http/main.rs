@@ -116,16 +116,11 @@ async fn totals_match_the_receipts() {
     }
     let check = async |query: &str, expected: &[(u8, &str, u32, DayTotal)]| {
         let rows = office.totals(query).await;
+        let days: Vec<String> = rows.iter().map(|r| r.day.to_string()).collect();
         let got: Vec<_> = rows
             .iter()
-            .map(|r| {
-                (
-                    r.store.0[0],
-                    r.day.0.as_str(),
-                    r.lane_number,
-                    r.total.clone(),
-                )
-            })
+            .zip(&days)
+            .map(|(r, day)| (r.store.0[0], day.as_str(), r.lane_number, r.total.clone()))
             .collect();
         assert_eq!(got, expected, "{query}");
     };

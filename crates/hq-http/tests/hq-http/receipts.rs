@@ -6,8 +6,8 @@ use catalog::TaxId;
 use hq_http::HttpHqLink;
 use ledger::{CartId, Fact, Seq};
 use model::{
-    Event, Line, LineData, LineTax, LineTotal, LocalTime, ReceiptCode, Refund, ReturnOrigin,
-    SaleEvent,
+    Event, Line, LineData, LineTax, LineTotal, LocalTime, ReceiptCode, Refund, ReturnBasis,
+    ReturnOrigin, SaleEvent,
 };
 use money::{Currency, Money, Quantity, Rate};
 use sync::HqLink;
@@ -26,8 +26,10 @@ fn usd(minor: i64) -> Money {
 fn line(pieces: i64, of: Option<&str>) -> Line {
     let returned = of.map(|receipt| {
         Box::new(ReturnOrigin {
-            receipt: receipt.to_owned(),
-            line: 1,
+            basis: ReturnBasis::Receipted {
+                receipt: receipt.into(),
+                line: 1,
+            },
             before_milli: 0,
             cost: LineTotal {
                 line: 1,
@@ -42,7 +44,6 @@ fn line(pieces: i64, of: Option<&str>) -> Line {
             reason: "does not fit".to_owned(),
             restock: true,
             gift: false,
-            unreceipted: None,
         })
     });
     Line::from(LineData {
@@ -113,10 +114,10 @@ impl Branch {
     async fn complete_sale(&mut self, office: &Office, id: &str, line: Line) {
         let cart = self.cart();
         let mut receipt = receipt(cart.lane, cart.number, DAY, 0);
-        receipt.id = id.to_owned();
+        receipt.id = id.into();
         let of = line.detail.returned.as_ref();
         let refund = of.map(|of| Refund {
-            receipt: of.receipt.clone(),
+            receipt: of.sold_line().unwrap().0.clone(),
             tender: 1,
             amount: -of.cost.extended,
         });

@@ -2,7 +2,7 @@
 
 use catalog::{BookVersion, EmployeeId};
 use ledger::{Entry, EntryBody, Epoch, Fact, Head, Hlc, LaneId, StoreId};
-use model::{BusinessDay, CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
+use model::{CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
 use money::{Currency, Money};
 use wire::{HqBatch, HqEntry, HqLane};
 
@@ -26,14 +26,14 @@ pub fn receipt(lane: LaneId, number: u64, day: &str, minor: i64) -> Receipt {
     };
     let zero = usd(0);
     Receipt {
-        id: format!("1-{number:06}"),
+        id: format!("1-{number:06}").into(),
         cart: CartId { lane, number },
         lane_name: "Lane".to_owned(),
         store_name: "Shop".to_owned(),
         cashier: EmployeeId::from("101"),
         cashier_name: "Ada".to_owned(),
         customer: None,
-        day: BusinessDay(day.to_owned()),
+        day: day.parse().unwrap(),
         opened_at: at,
         priced_at: at,
         book: BookVersion(1),

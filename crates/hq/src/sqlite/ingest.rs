@@ -250,7 +250,7 @@ impl Ingestion<'_> {
         if !reasons.is_empty() {
             self.quarantine(lane, sent, &reasons.join("; "), true)?;
         }
-        let total = match self.totals.entry((lane, receipt.day.clone())) {
+        let total = match self.totals.entry((lane, receipt.day)) {
             btree_map::Entry::Occupied(known) => known.into_mut(),
             btree_map::Entry::Vacant(new) => {
                 let stored = day_total(self.connection, lane, &receipt.day)?;
@@ -311,7 +311,7 @@ impl Ingestion<'_> {
                     "INSERT INTO total (lane, day, total) VALUES (?1, ?2, ?3)
                      ON CONFLICT (lane, day) DO UPDATE SET total = ?3",
                 )?
-                .execute(params![lane, day.0, total])?;
+                .execute(params![lane, day.to_string(), total])?;
         }
         Ok(())
     }

@@ -115,7 +115,7 @@ fn lanes(connection: &Connection, store: i64) -> rusqlite::Result<Vec<LaneSummar
 
 fn totals(connection: &Connection, filter: &TotalsFilter) -> rusqlite::Result<Vec<TotalRow>> {
     let store = filter.store.map(|store| store.0);
-    let day = filter.day.as_ref().map(|day| day.0.as_str());
+    let day = filter.day.map(|day| day.to_string());
     connection
         .prepare_cached(
             "SELECT store.store, total.day, lane.lane, lane.number, total.total
@@ -126,7 +126,16 @@ fn totals(connection: &Connection, filter: &TotalsFilter) -> rusqlite::Result<Ve
         .query_map(params![store, day], |row| {
             Ok(TotalRow {
                 store: StoreId(row.get(0)?),
-                day: BusinessDay(row.get(1)?),
+                day: row
+                    .get::<_, String>(1)?
+                    .parse::<BusinessDay>()
+                    .map_err(|error| {
+                        rusqlite::Error::FromSqlConversionFailure(
+                            1,
+                            rusqlite::types::Type::Text,
+                            error.into(),
+                        )
+                    })?,
                 lane: LaneId(row.get(2)?),
                 lane_number: row.get(3)?,
                 total: decoded(row, 4)?,
@@ -225,7 +234,7 @@ pub fn day_total(
 ) -> rusqlite::Result<Option<DayTotal>> {
     connection
         .prepare_cached("SELECT total FROM total WHERE lane = ?1 AND day = ?2")?
-        .query_row(params![lane, day.0], |row| decoded(row, 0))
+        .query_row(params![lane, day.to_string()], |row| decoded(row, 0))
         .optional()
 }
 

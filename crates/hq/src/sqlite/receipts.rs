@@ -40,7 +40,7 @@ pub fn record(
             "INSERT INTO receipt (store, id, lane, seq) VALUES (?1, ?2, ?3, ?4)
              ON CONFLICT (store, id) DO UPDATE SET lane = ?3, seq = ?4",
         )?
-        .execute(params![row, receipt.id, lane, seq])?;
+        .execute(params![row, receipt.id.as_str(), lane, seq])?;
     let mut add = connection.prepare_cached(
         "INSERT INTO returned (receipt, store, is_tender, number, amount)
          VALUES (?1, ?2, ?3, ?4, ?5)

@@ -59,12 +59,20 @@ pub fn record(
         }));
         let used =
             "INSERT OR REPLACE INTO coupon (code, store, receipt, held_ms) VALUES (?1, ?2, ?3, 0)";
-        run(connection, used, params![code, store.0, receipt.id])?;
+        run(
+            connection,
+            used,
+            params![code, store.0, receipt.id.as_str()],
+        )?;
     }
     if let Some(voids) = &receipt.detail.voids {
         for code in &voids.released {
             let freed = "DELETE FROM coupon WHERE code = ?1 AND store = ?2 AND receipt = ?3";
-            run(connection, freed, params![code, store.0, voids.receipt])?;
+            run(
+                connection,
+                freed,
+                params![code, store.0, voids.receipt.as_str()],
+            )?;
         }
     }
     Ok(twice)

@@ -20,7 +20,7 @@ use super::{ApiError, ServerState, Shared, failure, not_found, unavailable};
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct DayQuery {
     /// The business day. The default is this lane's current one.
-    day: Option<BusinessDay>,
+    day: Option<String>,
 }
 
 /// The store's report for a business day.
@@ -130,7 +130,7 @@ impl StoreDay {
             lanes: closed.lanes.clone(),
         });
         DayReport {
-            day: day.clone(),
+            day: *day,
             closed,
             lanes: lanes.collect(),
             unreplicated_receipts: self.unreplicated_receipts,
@@ -188,8 +188,7 @@ pub(super) async fn report_day(
         .require_permission(Permission::ReportX)
         .map_err(failure)?;
     let day = match query.day {
-        Some(day) if day.is_date() => day,
-        Some(_) => return Err(not_found(&local, missing::DAY)),
+        Some(day) => day.parse().map_err(|_| not_found(&local, missing::DAY))?,
         None => today(&local, &settings),
     };
     let found = StoreDay::read(&local, &day)?;

@@ -74,7 +74,7 @@ impl ReprintLog {
     /// before.
     fn record_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let newest = (day.clone(), closed, tally.clone());
+        let newest = (*day, closed, tally.clone());
         out.day.replace(newest.clone()) == Some(newest)
     }
 }

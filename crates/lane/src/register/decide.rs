@@ -171,8 +171,12 @@ impl RegisterTask {
 fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
     match refusal {
         Refusal::UnknownTicket { slip } => Some(LimitedResource::SuspendedSale(slip.clone())),
-        Refusal::UnknownGiftCard { number } => Some(LimitedResource::GiftCard(number.clone())),
-        Refusal::UnknownCredit { number } => Some(LimitedResource::StoreCredit(number.clone())),
+        Refusal::UnknownGiftCard { number } => {
+            Some(LimitedResource::GiftCard(number.as_str().into()))
+        }
+        Refusal::UnknownCredit { number } => {
+            Some(LimitedResource::StoreCredit(number.as_str().into()))
+        }
         _ => None,
     }
 }

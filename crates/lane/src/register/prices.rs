@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 use api::LaneProblem;
 use catalog::Reference;
 use ledger::StoreView;
-use model::{PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
+use model::{BearerCode, PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
 use money::Money;
 use sale::{Context, Reservations, explain_promotions, price_check};
 
@@ -96,7 +96,7 @@ impl Lane {
     }
 
     /// Returns a gift card's balance as far as this lane knows, or `None` if the card was never loaded.
-    pub fn gift_card(&self, number: &str) -> Result<Option<Money>, LaneError> {
+    pub fn gift_card(&self, number: &BearerCode) -> Result<Option<Money>, LaneError> {
         self.query(|queries| {
             let minor = queries.store.credit_minor(&gift_card_key(number))?;
             let currency = queries.store.settings().currency;

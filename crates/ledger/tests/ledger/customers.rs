@@ -46,7 +46,7 @@ pub fn fact(text: &str, lane_letter: char, number: u64) -> Fact {
                 number,
             };
             let mut sold = receipt(cart, DAY, &[("tv", 2000, 2000)]);
-            sold.id = format!("{lane_letter}-{number}");
+            sold.id = format!("{lane_letter}-{number}").into();
             sold.customer = Some((*id).into());
             sold.priced_at.unix_ms += number;
             sold.detail.terms.remaining_uses = [("tv".to_owned(), 50)].into();
@@ -267,7 +267,7 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
         small(history.receipts),
         history.spent_minor,
         small(given.times),
-        small(given.on(&BusinessDay(DAY.to_owned()))),
+        small(given.on(&DAY.parse::<BusinessDay>().unwrap())),
         view.bought(&customer, &ItemId::from("tv")).unwrap(),
         view.credit_minor(&points_key(&customer))
             .unwrap()

@@ -26,7 +26,7 @@ fn cart(lane: LaneId) -> Cart {
         takeovers: 0,
         id: CartId { lane, number: 1 },
         book: catalog::BookVersion(1),
-        day: BusinessDay(DAY.to_owned()),
+        day: DAY.parse().unwrap(),
         opened_at: at(),
         reference: None,
         lines: Vec::new(),
@@ -102,10 +102,10 @@ fn resuming_a_sale_on_two_lanes_raises_an_exception() {
 fn tracks_days_and_tallies_per_lane() {
     let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    let day = BusinessDay("2026-11-26".to_owned());
+    let day = "2026-11-26".parse::<BusinessDay>().unwrap();
     let by = || "103".into();
     let opened = a.write(fact(Event::Drawer(DrawerEvent::DayOpened {
-        day: day.clone(),
+        day,
         by: by(),
         at: at(),
     })));
@@ -134,15 +134,15 @@ fn tracks_days_and_tallies_per_lane() {
     assert_eq!(tallies.len(), 1);
     assert_eq!(tallies[0].0, lane('a'));
     assert_eq!(tallies[0].1.cash(), 10_000 - 2_000 + 199);
-    let today = BusinessDay(DAY.to_owned());
+    let today = DAY.parse::<BusinessDay>().unwrap();
     let tallies = store.view().tallies(&today).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!((tallies[0].0, tallies[0].1.no_sales), (lane('b'), 1));
 
     let state = store.view().lane_day(lane('a')).unwrap();
-    assert_eq!((state.open, state.closed), (Some(day.clone()), None));
+    assert_eq!((state.open, state.closed), (Some(day), None));
     let closed = a.write(fact(Event::Drawer(DrawerEvent::DayClosed {
-        day: day.clone(),
+        day,
         unreplicated_receipts: 1,
         by: by(),
         at: at(),
@@ -154,7 +154,7 @@ fn tracks_days_and_tallies_per_lane() {
 
 pub fn store_closed(by: &str) -> Fact {
     fact(Event::Drawer(DrawerEvent::StoreClosed {
-        day: BusinessDay(DAY.to_owned()),
+        day: DAY.parse().unwrap(),
         lanes: vec![LaneAtClose {
             number: 2,
             name: "Lane 2".to_owned(),
@@ -170,7 +170,7 @@ pub fn store_closed(by: &str) -> Fact {
 fn receipts_after_the_store_close_are_counted_and_marked_late() {
     let mut store = TestStore::with_lanes("ab");
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
-    let day = BusinessDay(DAY.to_owned());
+    let day = DAY.parse::<BusinessDay>().unwrap();
     let known = |store: &TestStore| store.view().store_day(&day).unwrap();
     let receipts = |store: &TestStore| -> Vec<u64> {
         let tallies = store.view().tallies(&day).unwrap();

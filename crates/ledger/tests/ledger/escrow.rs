@@ -103,7 +103,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
 
 #[test]
 fn a_lease_ends_before_the_fence_despite_late_grants_and_clock_drift() {
-    for resource in [offer(), LimitedResource::GiftCard("G".to_owned())] {
+    for resource in [offer(), LimitedResource::GiftCard("G".into())] {
         // The leader's clock is 5% fast and the holder's 5% slow.
         let fence_at_holder_ms = fence_ms(resource.kind()) * 95 / 105;
         for answered_ms in [0, fence_at_holder_ms - 1] {

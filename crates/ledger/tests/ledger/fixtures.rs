@@ -6,8 +6,8 @@ use ledger::{
     Outcome, Proposal, StoreId, StoreView, apply, computed_hash, stored_hash,
 };
 use model::{
-    BusinessDay, CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, SaleEvent,
-    Tender, Totals,
+    CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, SaleEvent, Tender,
+    Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 
@@ -263,14 +263,14 @@ pub fn receipt(cart: CartId, day: &str, lines: &[(&str, i64, i64)]) -> Receipt {
     let total = usd(lines.iter().map(|(_, _, minor)| minor).sum());
     let zero = usd(0);
     Receipt {
-        id: format!("1-{:06}", cart.number),
+        id: format!("1-{:06}", cart.number).into(),
         cart,
         lane_name: "Lane 1".to_owned(),
         store_name: "Corner shop".to_owned(),
         cashier: EmployeeId::from("101"),
         cashier_name: "Ada".to_owned(),
         customer: None,
-        day: BusinessDay(day.to_owned()),
+        day: day.parse().unwrap(),
         opened_at: at(),
         priced_at: at(),
         book: BookVersion(1),

@@ -3,8 +3,8 @@
 use catalog::{Record, Settings, UnreceiptedReturns};
 use ledger::{Entry, ExceptionKind, Proposal};
 use model::{
-    CartId, Event, Line, Receipt, ReturnOrigin, Returner, SaleEvent, StockEvent, StockOperation,
-    TrainingEvent, UnreceiptedReturn,
+    CartId, Event, Line, Receipt, ReturnBasis, ReturnOrigin, Returner, SaleEvent, StockEvent,
+    StockOperation, TrainingEvent, UnreceiptedReturn,
 };
 use money::Money;
 
@@ -16,17 +16,15 @@ use crate::fixtures::{
 fn unreceipted(from: Returner, amount: Money, restock: bool) -> Line {
     let mut line = line(1, "milk", 1000, amount);
     line.detail.returned = Some(Box::new(ReturnOrigin {
-        receipt: String::new(),
-        line: 0,
+        basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
+            from,
+            by: "103".into(),
+        }),
         before_milli: 0,
         cost: line_total(1, -amount),
         reason: "sour".to_owned(),
         restock,
         gift: false,
-        unreceipted: Some(Box::new(UnreceiptedReturn {
-            from,
-            by: "103".into(),
-        })),
     }));
     line
 }
@@ -77,7 +75,7 @@ fn counts_returns_without_a_receipt_by_person_and_day() {
         ingest(&mut store, vec![entry]);
     }
     let check = |day: &str, from: Returner, expected: i64| {
-        let day = model::BusinessDay(day.to_owned());
+        let day = day.parse::<model::BusinessDay>().unwrap();
         let sum = store.view().unreceipted_minor(&day, &from.key());
         assert_eq!(sum.unwrap(), expected, "{day} {from:?}");
     };
@@ -195,7 +193,7 @@ fn training() -> Vec<Event> {
         number: 1,
     };
     let mut receipt = receipt(cart, DAY, &[("milk", 1000, 99)]);
-    receipt.id = "T1-000001".to_owned();
+    receipt.id = "T1-000001".into();
     receipt.detail.training = true;
     let receipt = Box::new(receipt);
     let event = Box::new(Event::Sale(SaleEvent::Completed { cart, receipt }));
@@ -213,7 +211,7 @@ fn training_does_not_change_the_ledger() {
     ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 99)])]);
     let summary = |store: &TestStore| {
         let view = store.view();
-        let day = model::BusinessDay(DAY.to_owned());
+        let day = DAY.parse::<model::BusinessDay>().unwrap();
         (
             view.totals().unwrap(),
             view.tallies(&day).unwrap(),
@@ -300,7 +298,7 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
         DAY,
         &[("milk", 1000, 100)],
     );
-    (sold.id, sold.lines[0].detail.marks.serial) = ("1-000002".to_owned(), Some("U1".to_owned()));
+    (sold.id, sold.lines[0].detail.marks.serial) = ("1-000002".into(), Some("U1".to_owned()));
     ingest(&mut store, vec![a.write(completed(sold))]);
     assert!(is_back(&store, Some("1-000000")) && !is_back(&store, Some("1-000002")));
 }

@@ -162,7 +162,7 @@ fn totals_and_stock_match_the_receipts() {
         tenders: [("cash".to_owned(), minor)].into(),
         ..DayTotal::zero(Currency::USD)
     };
-    let day = |text: &str| BusinessDay(text.to_owned());
+    let day = |text: &str| text.parse::<BusinessDay>().unwrap();
     assert_eq!(
         store.view().totals().unwrap(),
         [

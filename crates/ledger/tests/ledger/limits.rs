@@ -1,7 +1,7 @@
 //! Tests for redemption counts of limited promotions by store, business day and customer, net of returns.
 
 use ledger::{Proposal, REDEMPTION_DAYS_KEPT};
-use model::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnOrigin};
+use model::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnBasis, ReturnOrigin};
 
 use crate::fixtures::{self, Journal, TestStore, completed, lane, receipt, usd};
 
@@ -44,18 +44,19 @@ pub fn parse_receipt(id: &str, text: &str) -> Receipt {
     let first = usize::from(free || words[0] == "back");
     let pieces: i64 = words[first].parse().unwrap();
     let mut receipt = receipt(cart, day, &[("tv", pieces * 1000, 1000)]);
-    receipt.id = id.to_owned();
+    receipt.id = id.into();
     receipt.customer = after("for").map(Into::into);
     if let Some(source) = after("of") {
         receipt.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-            receipt: source.to_owned(),
-            line: 1,
+            basis: ReturnBasis::Receipted {
+                receipt: source.into(),
+                line: 1,
+            },
             before_milli: 0,
             cost: line_total(1, Some("tv")),
             reason: "broken".to_owned(),
             restock: true,
             gift: false,
-            unreceipted: None,
         }));
         receipt.totals.lines = vec![line_total(1, Some("tv"))];
         receipt.totals.promotions = vec![part("tv", 0)];
@@ -100,7 +101,10 @@ impl Fixture {
     /// Returns the redemption counts for the store, the store on 2026-11-27, customer 700, that customer on
     /// that day, and that customer's purchase history.
     fn counts(&self) -> [u64; 5] {
-        let (view, day) = (self.store.view(), BusinessDay("2026-11-27".to_owned()));
+        let (view, day) = (
+            self.store.view(),
+            "2026-11-27".parse::<BusinessDay>().unwrap(),
+        );
         let customer = "700".into();
         let of_store = view.redemptions("tv", None).unwrap();
         let of_customer = view.redemptions("tv", Some(&customer)).unwrap();
@@ -182,5 +186,5 @@ fn retains_counts_only_for_recent_days() {
     assert_eq!(given.times, days as u64 + 1);
     assert_eq!(given.days.len(), REDEMPTION_DAYS_KEPT);
     let first = given.days.first_key_value().unwrap();
-    assert_eq!(first, (&BusinessDay("2026-11-04".to_owned()), &1));
+    assert_eq!(first, (&"2026-11-04".parse::<BusinessDay>().unwrap(), &1));
 }

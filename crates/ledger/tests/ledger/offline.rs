@@ -35,7 +35,7 @@ pub fn paid_offline() -> Receipt {
         number: 1,
     };
     let mut receipt = receipt(cart, DAY, &[("milk", 2000, 198)]);
-    receipt.id = "1-000001".to_owned();
+    receipt.id = "1-000001".into();
     receipt.tenders = vec![Tender::Card {
         amount: usd(198),
         card: Box::new(CardPayment {

@@ -4,7 +4,7 @@ use ledger::{Entry, ExceptionKind, Fact};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
     CardTransaction, CartId, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Refund,
-    ReturnOrigin, Tender, gift_card_key, points_key, voucher_key,
+    ReturnBasis, ReturnOrigin, Tender, gift_card_key, points_key, voucher_key,
 };
 
 use crate::fixtures::{DAY, Journal, TestStore, at, completed, lane, line_total, receipt, usd};
@@ -16,7 +16,7 @@ fn sold(id: &str) -> Receipt {
         number: 1,
     };
     let mut receipt = receipt(cart, DAY, &[("milk", 2000, 198)]);
-    receipt.id = id.to_owned();
+    receipt.id = id.into();
     receipt
 }
 
@@ -27,16 +27,17 @@ fn back(id: &str, milli: i64, restock: bool) -> Receipt {
         number: 1,
     };
     let mut receipt = receipt(cart, DAY, &[("milk", milli, 99)]);
-    receipt.id = id.to_owned();
+    receipt.id = id.into();
     receipt.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-        receipt: "1-000001".to_owned(),
-        line: 1,
+        basis: ReturnBasis::Receipted {
+            receipt: "1-000001".into(),
+            line: 1,
+        },
         before_milli: 0,
         cost: line_total(1, usd(-99)),
         reason: "does not fit".to_owned(),
         restock,
         gift: false,
-        unreceipted: None,
     }));
     receipt
 }
@@ -143,7 +144,7 @@ fn store_credit_is_issued_and_spent() {
     let mut credit = |store: &mut TestStore, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::StoreCredit {
-            number: "C1-1".to_owned(),
+            number: "C1-1".into(),
             amount: usd(minor),
         }];
         ingest(store, vec![a.write(completed(receipt))]);
@@ -167,16 +168,16 @@ fn gift_cards_are_loaded_and_spent() {
     let mut pay = |store: &mut TestStore, number: &str, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::GiftCard {
-            number: number.to_owned(),
+            number: number.into(),
             amount: usd(minor),
             balance: usd(0),
         }];
         ingest(store, vec![a.write(completed(receipt))]);
-        let key = gift_card_key(number);
+        let key = gift_card_key(&number.into());
         store.view().credit_minor(&key).unwrap()
     };
     let mut receipt = sold("1-000001");
-    receipt.lines[0].detail.gift_card = Some("G-1".to_owned());
+    receipt.lines[0].detail.gift_card = Some("G-1".into());
     let loaded = receipt.lines[0].unit_price.minor();
     let mut b = Journal::of('b');
     ingest(&mut store, vec![b.write(completed(receipt))]);
@@ -219,7 +220,7 @@ fn refunded(id: &str, tender: u32, minor: i64) -> Receipt {
                 signature: false,
             },
             refund_of: Some(CardTenderRef {
-                receipt: "1-000001".to_owned(),
+                receipt: "1-000001".into(),
                 tender,
             }),
         }),
@@ -240,7 +241,7 @@ fn counts_refunds_by_tender() {
     let (mut a, mut b) = (Journal::of('a'), Journal::of('b'));
     let mut otherwise = back("2-000004", 500, true);
     let refund = |tender, minor| Refund {
-        receipt: "1-000001".to_owned(),
+        receipt: "1-000001".into(),
         tender,
         amount: usd(minor),
     };
@@ -271,7 +272,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     let refund = CardOperation::Refund {
         amount: usd(1200),
         source: CardTenderRef {
-            receipt: "1-000001".to_owned(),
+            receipt: "1-000001".into(),
             tender: 1,
         },
         original: transaction(),
@@ -421,14 +422,17 @@ fn a_voucher_can_be_used_only_once() {
     );
     let expected = [(ExceptionKind::VoucherUsedTwice, Some((lane('b'), 2)))];
     assert_eq!(store.exceptions(), expected);
-    let first = store.view().coupon_used(&voucher_key("V-1")).unwrap();
+    let first = store
+        .view()
+        .coupon_used(&voucher_key(&"V-1".into()))
+        .unwrap();
     assert_eq!(first.as_deref(), Some("1-000001"));
 }
 
 fn paid_by_voucher(id: &str, number: &str) -> Fact {
     let mut receipt = sold(id);
     receipt.tenders = vec![Tender::Voucher {
-        number: number.to_owned(),
+        number: number.into(),
         face: usd(500),
         amount: usd(198),
     }];
@@ -509,7 +513,7 @@ fn points_are_earned_spent_and_reversed() {
         points: 10,
     }];
     let mut spends = earns.clone();
-    spends.id = "1-000009".to_owned();
+    spends.id = "1-000009".into();
     spends.totals.points.clear();
     spends.tenders = vec![Tender::Points {
         customer: "700".into(),
@@ -519,19 +523,20 @@ fn points_are_earned_spent_and_reversed() {
     }];
     let back = |milli: i64| {
         let mut back = spends.clone();
-        back.id = format!("1-00001{milli}");
+        back.id = format!("1-00001{milli}").into();
         back.tenders.clear();
         back.customer = None;
         back.lines[0].quantity = money::Quantity::each(milli / 1000);
         back.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-            receipt: earns.id.clone(),
-            line: 1,
+            basis: ReturnBasis::Receipted {
+                receipt: earns.id.clone(),
+                line: 1,
+            },
             before_milli: 0,
             cost: total(1),
             reason: "broken".to_owned(),
             restock: true,
             gift: false,
-            unreceipted: None,
         }));
         back
     };

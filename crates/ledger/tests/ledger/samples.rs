@@ -11,9 +11,9 @@ use model::{
     CustomerEvent, CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event,
     FiscalEvent, LaneAtClose, LaneDayStatus, Line, LineDetail, LineTotal, OfflineCardPayment,
     OverrideReason, PointsTotal, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory,
-    Receipt, Refund, ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument, SessionEvent,
-    Signature, SignatureLink, SigningEvent, StockEvent, StockOperation, Tally, TaxDetail,
-    TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, TrainingEvent, UnreceiptedReturn,
+    Receipt, Refund, ReturnBasis, ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument,
+    SessionEvent, Signature, SignatureLink, SigningEvent, StockEvent, StockOperation, Tally,
+    TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, TrainingEvent, UnreceiptedReturn,
 };
 use money::{Money, Quantity, Rate, Unit};
 use promotions::PricedUnits;
@@ -32,7 +32,7 @@ fn by() -> EmployeeId {
 }
 
 fn day() -> BusinessDay {
-    BusinessDay(DAY.to_owned())
+    DAY.parse::<BusinessDay>().unwrap()
 }
 
 fn eur(minor: i64) -> Money {
@@ -57,12 +57,12 @@ pub fn limited_resources() -> Vec<model::LimitedResource> {
             limit: 50,
         },
         LimitedResource::Coupon(text("SAVE:17")),
-        LimitedResource::Voucher(text("V-1")),
-        LimitedResource::GiftCard(text("G-1")),
-        LimitedResource::StoreCredit(text("C1-1")),
+        LimitedResource::Voucher("V-1".into()),
+        LimitedResource::GiftCard("G-1".into()),
+        LimitedResource::StoreCredit("C1-1".into()),
         LimitedResource::Points("700".into()),
         LimitedResource::Account("700".into()),
-        LimitedResource::Refund(text("1-000042")),
+        LimitedResource::Refund("1-000042".into()),
         LimitedResource::Unreceipted {
             day: day(),
             person: text("700"),
@@ -256,21 +256,25 @@ fn special_lines() -> Vec<Line> {
     let back = |number, gift: bool, from: Option<Returner>| {
         let mut line = line(number, "tea", 1000, usd(400));
         line.detail.returned = Some(Box::new(ReturnOrigin {
-            receipt: from.as_ref().map_or("1-000001", |_| "").to_owned(),
-            line: 2,
+            basis: match from {
+                Some(from) => ReturnBasis::Unreceipted(UnreceiptedReturn { from, by: by() }),
+                None => ReturnBasis::Receipted {
+                    receipt: "1-000001".into(),
+                    line: 2,
+                },
+            },
             before_milli: 1000,
             cost: line_total(number, usd(-400)),
             reason: "does not fit".to_owned(),
             restock: !gift,
             gift,
-            unreceipted: from.map(|from| Box::new(UnreceiptedReturn { from, by: by() })),
         }));
         line
     };
     let mut grapes = line(3, "grapes", 1000, usd(299));
     grapes.quantity = Quantity::thousandths(1230, Unit::Pound);
     let mut lines = vec![
-        with(1, |detail| detail.gift_card = Some("G-1".to_owned())),
+        with(1, |detail| detail.gift_card = Some("G-1".into())),
         with(2, |detail| detail.account = Some("700".into())),
         grapes,
         back(4, false, None),
@@ -292,7 +296,7 @@ pub fn returners() -> [Returner; 3] {
 }
 
 pub fn tenders() -> Vec<Tender> {
-    let (number, amount) = (|| "V-1".to_owned(), usd(500));
+    let (number, amount) = ("V-1", usd(500));
     vec![
         Tender::Cash { amount },
         Tender::Rounding { amount: usd(-2) },
@@ -302,16 +306,16 @@ pub fn tenders() -> Vec<Tender> {
             amount,
         },
         Tender::Voucher {
-            number: number(),
+            number: number.into(),
             face: usd(1000),
             amount,
         },
         Tender::Check {
-            number: number(),
+            number: number.into(),
             amount,
         },
         Tender::StoreCredit {
-            number: number(),
+            number: number.into(),
             amount,
         },
         Tender::Account {
@@ -319,7 +323,7 @@ pub fn tenders() -> Vec<Tender> {
             amount,
         },
         Tender::GiftCard {
-            number: number(),
+            number: number.into(),
             amount,
             balance: usd(2104),
         },
@@ -352,7 +356,7 @@ fn card_payment() -> CardPayment {
 
 fn card_source() -> CardTenderRef {
     CardTenderRef {
-        receipt: "1-000001".to_owned(),
+        receipt: "1-000001".into(),
         tender: 1,
     }
 }
@@ -503,8 +507,8 @@ pub fn full_cart(phase: CartPhase) -> Cart {
 
 fn voids() -> PostVoid {
     PostVoid {
-        duplicate_of: Some("2-000007".to_owned()),
-        receipt: "1-000001".to_owned(),
+        duplicate_of: Some("2-000007".into()),
+        receipt: "1-000001".into(),
         reason: reason("the wrong customer"),
         released: vec!["SPRING:7".to_owned()],
         coupons: coupons().into_iter().take(1).collect(),
@@ -575,7 +579,7 @@ fn full_receipt() -> Receipt {
     detail.terms = terms();
     detail.coupons_used = coupons();
     detail.refunds = vec![Refund {
-        receipt: "1-000001".to_owned(),
+        receipt: "1-000001".into(),
         tender: 2,
         amount: usd(470),
     }];
@@ -893,7 +897,7 @@ pub fn signings() -> [SigningEvent; 3] {
     let link = SignatureLink {
         number: 1,
         entry: 7,
-        receipt: Some("1-000003".to_owned()),
+        receipt: Some("1-000003".into()),
         text: "LM1_1_receipt".to_owned(),
         signature: "c2lnbmVk".to_owned(),
     };

@@ -94,7 +94,7 @@ fn records_which_entry_holds_a_signature() {
         let link = Box::new(SignatureLink {
             number,
             entry: 1,
-            receipt: Some(receipt.to_owned()),
+            receipt: Some(receipt.into()),
             text: "text".to_owned(),
             signature: "s".to_owned(),
         });

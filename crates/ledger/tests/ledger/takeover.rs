@@ -279,7 +279,7 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
 
 #[test]
 fn a_sale_finished_twice_is_not_reported_as_overspending() {
-    let (amount, number) = (usd(500), "7".to_owned());
+    let (amount, number) = (usd(500), model::BearerCode::from("7"));
     let paid = vec![
         Tender::GiftCard {
             number: number.clone(),
@@ -333,7 +333,7 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     );
     for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
         let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);
-        (one.id, one.tenders) = (id.to_owned(), paid.clone());
+        (one.id, one.tenders) = (id.into(), paid.clone());
         finish(&mut sale, lane, one);
     }
     let kinds = Vec::from_iter(sale.open().into_iter().map(|(kind, _)| kind));

@@ -71,12 +71,12 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             );
         }
         8 => {
-            let number = format!("C1-{which}");
+            let number = format!("C1-{which}").into();
             let amount = usd(100 - 75 * (seq % 3) as i64);
             return completed(paid(Tender::StoreCredit { number, amount }));
         }
         9 => {
-            let (number, amount) = ("G-1".to_owned(), usd(100 - 75 * which as i64));
+            let (number, amount) = ("G-1".into(), usd(100 - 75 * which as i64));
             let balance = usd(0);
             let tender = Tender::GiftCard {
                 number,
@@ -117,7 +117,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
         17 => return day::resumed(letter),
         18 => return day::store_closed("103"),
         19 => Event::Drawer(DrawerEvent::DayOpened {
-            day: BusinessDay(format!("2026-11-2{}", 6 + which)),
+            day: format!("2026-11-2{}", 6 + which).parse().unwrap(),
             by: "103".into(),
             at: at(),
         }),
@@ -135,7 +135,7 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             let link = Box::new(SignatureLink {
                 number: seq,
                 entry: seq - 1,
-                receipt: Some(format!("{letter}-{}", seq - 1)),
+                receipt: Some(format!("{letter}-{}", seq - 1).into()),
                 text: "text".to_owned(),
                 signature: id,
             });
@@ -157,7 +157,7 @@ fn query_results(store: &StoreView<'_>) -> String {
     let mut record = |what: &str, answer: &dyn std::fmt::Debug| {
         writeln!(output, "{what}: {answer:?}").unwrap();
     };
-    let days = ["2026-11-26", DAY, "2026-11-28"].map(|day| BusinessDay(day.to_owned()));
+    let days = ["2026-11-26", DAY, "2026-11-28"].map(|day| day.parse::<BusinessDay>().unwrap());
     let customers = ["700", "701", "702"].map(CustomerId::from);
     let receipts = LANES.iter().flat_map(|letter| {
         let of_lane = (1..20).map(move |seq| format!("{letter}-{seq}"));
@@ -189,10 +189,15 @@ fn query_results(store: &StoreView<'_>) -> String {
         record("newest", &newest);
     }
     record("customers", &store.customers_after(None, 9).unwrap());
-    for number in ["C1-0", "C1-1", "C1-2", &gift_card_key("G-1")] {
+    for number in ["C1-0", "C1-1", "C1-2", &gift_card_key(&"G-1".into())] {
         record(number, &queries.credit_minor(number));
     }
-    for once in ["SPRING:0", "SPRING:1", "SPRING:2", &voucher_key("V-1")] {
+    for once in [
+        "SPRING:0",
+        "SPRING:1",
+        "SPRING:2",
+        &voucher_key(&"V-1".into()),
+    ] {
         record(once, &queries.coupon_used(once));
     }
     record("S1-1", &queries.suspended("S1-1"));
@@ -234,7 +239,7 @@ fn unreplicated(tables: &TentativeTables<'_>) -> u64 {
 
 /// Formats the balances, stock and totals, which do not depend on the order of entries.
 fn totals(store: &StoreView<'_>) -> String {
-    let credit = ["C1-0", "C1-1", "C1-2", &gift_card_key("G-1")];
+    let credit = ["C1-0", "C1-1", "C1-2", &gift_card_key(&"G-1".into())];
     let credit = credit.map(|number| store.credit_minor(number).unwrap());
     let stock = (
         store.stock_known(&"tv".into()).unwrap(),

@@ -2,8 +2,8 @@
 
 use ledger::{Entry, Proposal};
 use model::{
-    BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnOrigin, Sales, Sum, Tender,
-    voucher_key,
+    BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnBasis, ReturnOrigin, Sales, Sum,
+    Tender, voucher_key,
 };
 
 use crate::fixtures::{DAY, Journal, TestStore, completed, lane, line_total, receipt, usd};
@@ -15,7 +15,7 @@ pub fn sold() -> Receipt {
         number: 1,
     };
     let mut receipt = receipt(cart, DAY, &[("milk", 2000, 198)]);
-    receipt.id = "1-000001".to_owned();
+    receipt.id = "1-000001".into();
     receipt.totals.lines = vec![line_total(1, usd(198))];
     receipt.tenders = vec![voucher(198)];
     receipt.change = usd(0);
@@ -24,7 +24,7 @@ pub fn sold() -> Receipt {
 
 fn voucher(minor: i64) -> Tender {
     Tender::Voucher {
-        number: "V-1".to_owned(),
+        number: "V-1".into(),
         face: usd(minor),
         amount: usd(minor),
     }
@@ -33,17 +33,18 @@ fn voucher(minor: i64) -> Tender {
 /// Returns a receipt from another lane that voids [`sold`].
 pub fn void() -> Receipt {
     let mut void = sold();
-    void.id = "2-000001".to_owned();
+    void.id = "2-000001".into();
     void.cart.lane = lane('b');
     void.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-        receipt: "1-000001".to_owned(),
-        line: 1,
+        basis: ReturnBasis::Receipted {
+            receipt: "1-000001".into(),
+            line: 1,
+        },
         before_milli: 0,
         cost: line_total(1, usd(-198)),
         reason: "wrong".to_owned(),
         restock: true,
         gift: false,
-        unreceipted: None,
     }));
     void.totals.lines = vec![line_total(1, usd(-198))];
     void.totals.gross = usd(-198);
@@ -51,12 +52,12 @@ pub fn void() -> Receipt {
     void.tenders = vec![voucher(-198)];
     void.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
-        receipt: "1-000001".to_owned(),
+        receipt: "1-000001".into(),
         reason: OverrideReason {
             by: "102".into(),
             reason: "wrong".to_owned(),
         },
-        released: vec![voucher_key("V-1")],
+        released: vec![voucher_key(&"V-1".into())],
         coupons: Vec::new(),
     }));
     void
@@ -76,7 +77,7 @@ fn a_void_fully_reverses_its_receipt_in_either_order() {
         let record = view.receipt("1-000001").unwrap().unwrap();
         assert_eq!(record.voided_by.as_deref(), Some("2-000001"));
         assert_eq!(view.stock_milli(&"milk".into()).unwrap(), 0);
-        assert_eq!(view.coupon_used(&voucher_key("V-1")).unwrap(), None);
+        assert_eq!(view.coupon_used(&voucher_key(&"V-1".into())).unwrap(), None);
         assert_eq!(store.exceptions(), []);
     };
     check([&sold, &void]);
@@ -93,7 +94,7 @@ fn reports_list_voids_separately_from_sales() {
         let entries = vec![a.write(completed(receipt))];
         store.apply(&Proposal::Ingest { entries });
     }
-    let day = BusinessDay(DAY.to_owned());
+    let day = DAY.parse::<BusinessDay>().unwrap();
     let (_, tally) = &store.view().tallies(&day).unwrap()[0];
     let voids = Sum {
         count: 1,

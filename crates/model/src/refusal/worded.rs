@@ -129,7 +129,7 @@ impl MessageArgument for Quantity {
 
 impl MessageArgument for BusinessDay {
     fn format_argument(&self, _: &str, language: Language) -> String {
-        language.format_date(&self.0)
+        language.format_date(&self.to_string())
     }
 }
 

@@ -82,13 +82,6 @@ fn serial(
         (None, None) => None,
     };
     let is_gift_card = found.item.selling.gift_card;
-    let serial = serial.map(|serial| {
-        if is_gift_card {
-            serial.to_ascii_uppercase()
-        } else {
-            serial
-        }
-    });
     found.marks.serial.clone_from(&serial);
     if !found.item.selling.ask_serial && !is_gift_card {
         return Ok(());

@@ -298,7 +298,7 @@ fn display_code(code: &str) -> String {
 pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(), Refusal> {
     let description = || found.item.description.clone();
     // ISO dates can be compared as strings.
-    let is_past = |day: &&String| **day < ctx.now.business_day().0;
+    let is_past = |day: &&String| **day < ctx.now.business_day().to_string();
     if let Some(expires) = found.marks.expires.as_ref().filter(is_past) {
         return Err(Refusal::Expired {
             description: description(),
@@ -364,7 +364,7 @@ pub(crate) fn line_for(
     let deposit = item.deposit.map(|deposit| deposit.times(pieces));
     check_line_cost(quantity, unit_price, deposit).map_err(Refusal::quantity)?;
     let gift_card = if item.selling.gift_card {
-        marks.serial.take()
+        marks.serial.take().map(Into::into)
     } else {
         None
     };

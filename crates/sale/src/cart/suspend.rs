@@ -60,7 +60,7 @@ pub(crate) fn save_document(
     register: &Register,
     operator: &Operator<'_>,
     kind: DocumentKind,
-    until: Option<&BusinessDay>,
+    until: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
@@ -74,12 +74,11 @@ pub(crate) fn save_document(
         (DocumentKind::Order, _) if cart.customer.is_none() => return Err(Refusal::CustomerNeeded),
         _ => {}
     }
-    let until = until.map(|day| {
-        if day.is_date() && *day >= cart.day {
-            Ok(day.clone())
-        } else {
-            Err(Refusal::BadDay { day: day.clone() })
-        }
+    let until = until.map(|day| match day.parse::<BusinessDay>() {
+        Ok(day) if day >= cart.day => Ok(day),
+        _ => Err(Refusal::BadDay {
+            day: day.to_owned(),
+        }),
     });
     let currency = ctx.reference.settings().currency;
     let totals = price(cart, ctx.book, ctx.now, currency);

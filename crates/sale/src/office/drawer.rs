@@ -18,10 +18,17 @@ pub(crate) fn movement_max_minor(currency: money::Currency) -> i64 {
     currency.roughly_dollars(100_000_000).min(1_000_000_000_000)
 }
 
+/// Parses a date from a command.
+fn parse_day(text: &str) -> Result<BusinessDay, Refusal> {
+    text.parse().map_err(|_| Refusal::BadDay {
+        day: text.to_owned(),
+    })
+}
+
 /// The current business day.
 pub(crate) fn day(register: &Register, ctx: &Context<'_>) -> BusinessDay {
     match &register.day {
-        Some(open) => open.clone(),
+        Some(open) => *open,
         None => ctx
             .now
             .business_day_from(ctx.reference.settings().day_starts_at_hour),
@@ -48,16 +55,15 @@ pub(crate) fn check_assigned(
 pub(crate) fn open_day(
     register: &Register,
     operator: &Operator<'_>,
-    day: Option<&BusinessDay>,
+    day: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::OpenDay, ctx)?;
     if let Some(open) = &register.day {
-        return Err(Refusal::DayOpen { day: open.clone() });
+        return Err(Refusal::DayOpen { day: *open });
     }
     let day = match day {
-        Some(day) if day.is_date() => day.clone(),
-        Some(day) => return Err(Refusal::BadDay { day: day.clone() }),
+        Some(day) => parse_day(day)?,
         None => self::day(register, ctx),
     };
     Ok(vec![Event::Drawer(DrawerEvent::DayOpened {
@@ -73,7 +79,7 @@ pub(crate) fn close_day(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::CloseDay, ctx)?;
-    let day = register.day.clone().ok_or(Refusal::NoDayOpen)?;
+    let day = register.day.ok_or(Refusal::NoDayOpen)?;
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
@@ -92,7 +98,7 @@ pub(crate) fn close_day(
 pub(crate) fn close_store(
     register: &Register,
     operator: &Operator<'_>,
-    day: Option<&BusinessDay>,
+    day: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::CloseStore, ctx)?;
@@ -100,8 +106,7 @@ pub(crate) fn close_store(
         return Err(Refusal::SaleOpen);
     }
     let day = match day {
-        Some(day) if day.is_date() => day.clone(),
-        Some(day) => return Err(Refusal::BadDay { day: day.clone() }),
+        Some(day) => parse_day(day)?,
         None => self::day(register, ctx),
     };
     if ctx.queries.store_closed(&day) {

@@ -4,17 +4,17 @@
 //! so the balance always equals the amount paid. Balances are stored alongside store credit balances, under a
 //! distinct key prefix.
 
-use model::{Cart, LimitedResource, Line, Refusal, Tender, gift_card_key};
+use model::{BearerCode, Cart, LimitedResource, Line, Refusal, Tender, gift_card_key};
 use money::Money;
 
 use crate::Context;
 use crate::payment::tender::{bearer_number, min_amount};
 
 /// Returns a card's balance as far as this lane knows, minus what the open sale has spent.
-fn card_balance(cart: &Cart, number: &str, ctx: &Context<'_>) -> Result<Money, Refusal> {
+fn card_balance(cart: &Cart, number: &BearerCode, ctx: &Context<'_>) -> Result<Money, Refusal> {
     let known = ctx.queries.credit_minor(&gift_card_key(number));
     let known = known.ok_or_else(|| Refusal::UnknownGiftCard {
-        number: number.to_owned(),
+        number: number.expose().to_owned(),
     })?;
     let here = cart.tenders.iter().map(|tender| match tender {
         Tender::GiftCard {

@@ -8,8 +8,9 @@ use std::sync::Arc;
 
 use catalog::{Permission, Settings};
 use model::{
-    Cart, CartEvent, CartPhase, EBT, Event, LocalTime, PaymentMethod, Reason, Receipt,
-    ReceiptDetail, RefundMethod, RefundableTender, Refusal, Register, SaleEvent, Tender, Totals,
+    BearerCode, Cart, CartEvent, CartPhase, EBT, Event, LocalTime, PaymentMethod, Reason, Receipt,
+    ReceiptDetail, ReceiptId, RefundMethod, RefundableTender, Refusal, Register, SaleEvent, Tender,
+    Totals,
 };
 use money::{Money, Rounding};
 use promotions::CompiledBook;
@@ -335,7 +336,7 @@ impl<'a> PaymentState<'a> {
             cashier: operator.cashier.employee.clone(),
             cashier_name: operator.cashier.name.clone(),
             customer: cart.customer.as_ref().map(|(id, _, _)| id.clone()),
-            day: cart.day.clone(),
+            day: cart.day,
             opened_at: cart.opened_at,
             priced_at: self.at,
             book: cart.book,
@@ -373,10 +374,10 @@ fn not_eligible(tender: &str, left: Money) -> Refusal {
     Refusal::TenderNotEligible { tender, left }
 }
 
-pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> String {
+pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> ReceiptId {
     // The prefix distinguishes training receipts from real ones.
     let mark = if register.is_training { "T" } else { "" };
-    format!("{mark}{}-{:06}", ctx.lane_number, receipt_number(register))
+    format!("{mark}{}-{:06}", ctx.lane_number, receipt_number(register)).into()
 }
 
 fn receipt_number(register: &Register) -> u64 {
@@ -649,9 +650,9 @@ fn foreign_cash_tender(
     })
 }
 
-/// Validates a gift card, voucher or store credit number and converts it to uppercase.
-pub(crate) fn bearer_number(text: &str) -> Result<String, Refusal> {
-    parse_number(text).map(|number| number.to_ascii_uppercase())
+/// Validates a gift card, voucher or store credit number.
+pub(crate) fn bearer_number(text: &str) -> Result<BearerCode, Refusal> {
+    parse_number(text).map(BearerCode::from)
 }
 
 pub(crate) fn parse_number(text: &str) -> Result<String, Refusal> {

@@ -3,7 +3,7 @@
 //! Store credit is a debt of the store to the bearer and can be spent in parts. A voucher can be used once.
 //! The store did not issue it and cannot verify its value.
 
-use model::{Cart, ReceiptCode, Refusal, Tender, store_credit_label, voucher_key};
+use model::{BearerCode, Cart, ReceiptCode, Refusal, Tender, voucher_key};
 use money::Money;
 
 use crate::Context;
@@ -21,10 +21,15 @@ pub(crate) fn spend_voucher(
     let is_it =
         |tender: &Tender| matches!(tender, Tender::Voucher { number: n, .. } if *n == number);
     if cart.tenders.iter().any(is_it) {
-        return Err(Refusal::DuplicateVoucher { number });
+        return Err(Refusal::DuplicateVoucher {
+            number: number.expose().to_owned(),
+        });
     }
     if let Some(receipt) = ctx.queries.coupon_used(&voucher_key(&number)) {
-        return Err(Refusal::VoucherUsed { number, receipt });
+        return Err(Refusal::VoucherUsed {
+            number: number.expose().to_owned(),
+            receipt,
+        });
     }
     Ok(Tender::Voucher {
         number,
@@ -35,13 +40,14 @@ pub(crate) fn spend_voucher(
 
 /// Parses a store credit number or barcode. Refuses store credit from another store, because its balance is
 /// in that store's ledger.
-fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> {
+fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refusal> {
     let code = bearer_number(text)?;
-    let label = store_credit_label(&code);
+    let label = code.store_credit_label();
     let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
         return Ok(code);
     };
-    let note = code[..code.len() - issuer.mark.map_or(0, |mark| mark.len() + 1)].to_owned();
+    let full = code.expose();
+    let note = BearerCode::from(&full[..full.len() - issuer.mark.map_or(0, |mark| mark.len() + 1)]);
     let Some(receipt) = issuer.other_store_code(ctx.store) else {
         return Ok(note);
     };
@@ -49,9 +55,9 @@ fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<String, Refusal> 
     // If the receipt is unknown, identify the store by its mark.
     let store_name = ctx.queries.receipt(&receipt);
     let store_name = store_name.map(|sold| sold.receipt.store_name);
-    let mark = || issuer.mark.unwrap_or_default().to_ascii_uppercase();
+    let mark = || issuer.mark.unwrap_or_default().to_owned();
     Err(Refusal::OtherStoreCredit {
-        number: store_credit_label(&note),
+        number: note.store_credit_label(),
         store: store_name
             .filter(|name| !name.is_empty())
             .unwrap_or_else(mark),
@@ -67,9 +73,9 @@ pub(crate) fn spend_credit(
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
     let number = parse_store_credit(number, ctx)?;
-    let known = ctx.queries.credit_minor(&number);
+    let known = ctx.queries.credit_minor(number.expose());
     let known = known.ok_or_else(|| Refusal::UnknownCredit {
-        number: number.clone(),
+        number: number.expose().to_owned(),
     })?;
     let here = cart.tenders.iter().map(|tender| match tender {
         Tender::StoreCredit { number: n, amount } if *n == number => amount.minor(),

@@ -218,7 +218,7 @@ fn uses(cart: &Cart, pricing: &Pricing, id: &PromotionId, limits: &PromotionLimi
             let resource = LimitedResource::Offer {
                 limit: limit?,
                 promotion: id.0.clone(),
-                day: day.cloned(),
+                day: day.copied(),
                 customer: customer.cloned(),
             };
             Some(Demand::new(resource, times, worth))

@@ -27,14 +27,14 @@ pub(crate) fn issue(
     for earned in evaluate(book, &basket, &shopper_of(cart), at.into()).next_coupons {
         let until = earned.valid_days.map(|days| {
             let unix_ms = ctx.now.unix_ms + u64::from(days) * DAY_MS;
-            LocalTime { unix_ms, ..ctx.now }.business_day().0
+            LocalTime { unix_ms, ..ctx.now }.business_day()
         });
         for margin_minor in earned.margins_minor {
             let secret = lookup::secret(&format!("coupon {receipt} {}", printed.len()), ctx);
             printed.push(PrintedCoupon {
                 code: earned.code.clone(),
                 serial: format!("{receipt}-{secret}"),
-                until: until.clone(),
+                until,
                 lines: earned.lines.clone(),
                 margin_minor,
             });
@@ -82,11 +82,10 @@ pub(crate) fn verify(
         }
         return Ok(());
     };
-    // ISO dates can be compared as strings.
-    if let Some(day) = printed.until.filter(|day| *day < ctx.now.business_day().0) {
+    if let Some(day) = printed.until.filter(|day| *day < ctx.now.business_day()) {
         return Err(Refusal::CouponOutsideValidity {
             coupon,
-            good: Box::new(Reason::ValidUntil(day)),
+            good: Box::new(Reason::ValidUntil(day.to_string())),
         });
     }
     let here = cart.and_then(|cart| history::returns_in(cart).remove(sold.receipt.id.as_str()));

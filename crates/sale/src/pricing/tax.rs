@@ -29,7 +29,7 @@ struct Share<'a> {
 pub(crate) fn assess(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: LocalTime) {
     let rules = cart.terms.place.tax;
     let certified = cart.terms.customer_snapshot.exemption.is_some();
-    let day = at.business_day().0;
+    let day = at.business_day().to_string();
     let mut shares: Vec<Share<'_>> = Vec::with_capacity(lines.len());
     for (index, (line, total)) in lines.iter_mut().enumerate() {
         total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);

@@ -96,7 +96,7 @@ pub(crate) fn add_standard_coupon(
         });
     }
     // ISO dates can be compared as strings.
-    let today = ctx.now.business_day().0;
+    let today = ctx.now.business_day().to_string();
     let starts = coupon.starts.as_ref().filter(|day| **day > today);
     let expires = coupon.expires.as_ref().filter(|day| **day < today);
     let good = match (starts, expires) {

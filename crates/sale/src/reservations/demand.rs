@@ -128,17 +128,14 @@ fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
         && !failpoints::is("refund-skips-reservation")
     {
         all.push(Demand::new(
-            LimitedResource::Refund(receipt.to_owned()),
+            LimitedResource::Refund(receipt.clone()),
             1,
             line.refund_minor(),
         ));
     }
     if let Some((person, minor)) = refund_by_returner(line) {
         all.push(Demand::new(
-            LimitedResource::Unreceipted {
-                day: day.clone(),
-                person,
-            },
+            LimitedResource::Unreceipted { day: *day, person },
             minor,
             minor,
         ));

@@ -34,7 +34,7 @@ pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
     {
         let today = risked.take().filter(|risked| risked.day == risk.day);
         let new = || DayRisk {
-            day: risk.day.clone(),
+            day: risk.day,
             minor: 0,
             open: Vec::new(),
         };

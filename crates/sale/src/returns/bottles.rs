@@ -5,7 +5,8 @@
 
 use catalog::{Item, ItemId, Permission, SellingOptions};
 use model::{
-    CartEvent, Event, LINES_MAX, Line, Refusal, Register, ReturnOrigin, Returner, UnreceiptedReturn,
+    CartEvent, Event, LINES_MAX, Line, Refusal, Register, ReturnBasis, ReturnOrigin, Returner,
+    UnreceiptedReturn,
 };
 use money::Money;
 use promotions::CompiledBook;
@@ -85,17 +86,15 @@ fn deposit_refund_line(
     let costs = price(&cart, &CompiledBook::empty(), ctx.now, currency);
     let whole = line.quantity.milli();
     line.detail.returned = Some(Box::new(ReturnOrigin {
-        receipt: String::new(),
-        line: 0,
+        basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
+            from: Returner::BottleReturn,
+            by: operator.id(),
+        }),
         before_milli: 0,
         cost: uniform_refund(&costs.lines[0], line.number, (0, whole), whole),
         reason: REASON.to_owned(),
         restock: false,
         gift: false,
-        unreceipted: Some(Box::new(UnreceiptedReturn {
-            from: Returner::BottleReturn,
-            by: operator.id(),
-        })),
     }));
     line
 }

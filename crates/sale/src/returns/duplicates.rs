@@ -36,7 +36,7 @@ pub fn void_duplicate(
         .queries
         .receipt(&duplicate.receipt)
         .ok_or_else(|| Refusal::UnknownReceipt {
-            receipt: duplicate.receipt.clone(),
+            receipt: duplicate.receipt.to_string(),
         })?;
     let receipt = &sold.receipt;
     voids::check_voidable(&receipt.day, &sold, ctx)?;

@@ -171,7 +171,11 @@ pub(crate) fn refreshed_snapshot(
 pub(crate) fn returns_in(cart: &Cart) -> BTreeMap<&str, ReturnedQuantities> {
     let mut returns: BTreeMap<&str, ReturnedQuantities> = BTreeMap::new();
     for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
-        *returns.entry(receipt).or_default().entry(line).or_default() += milli;
+        *returns
+            .entry(receipt.as_str())
+            .or_default()
+            .entry(line)
+            .or_default() += milli;
     }
     returns
 }

@@ -11,12 +11,12 @@
 //! A store credit number consists of `C`, the issuing receipt's number and a separate secret:
 //! `C1-000042-9XW2M4TB`. Its barcode also has the store mark at the end.
 
-use model::{ALPHABET, Cart, ReceiptCode, Refusal, STORE_CREDIT, SoldReceipt, Tender};
+use model::{ALPHABET, BearerCode, Cart, ReceiptCode, Refusal, STORE_CREDIT, SoldReceipt, Tender};
 
 use crate::Context;
 
 /// Returns the number of the store credit issued by a receipt.
-pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> String {
+pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'_>) -> BearerCode {
     // A receipt issues only one store credit number, even if the lane restarts between two refunds.
     let issued = cart.tenders.iter().find_map(|tender| match tender {
         Tender::StoreCredit { number, amount } if amount.is_negative() => Some(number.clone()),
@@ -24,7 +24,7 @@ pub(crate) fn store_credit_number(receipt_id: &str, cart: &Cart, ctx: &Context<'
     });
     issued.unwrap_or_else(|| {
         let secret = secret(&format!("credit note {receipt_id} {}", cart.id.number), ctx);
-        format!("{STORE_CREDIT}{receipt_id}-{secret}")
+        format!("{STORE_CREDIT}{receipt_id}-{secret}").into()
     })
 }
 

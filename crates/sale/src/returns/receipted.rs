@@ -15,8 +15,8 @@
 use catalog::Permission;
 use model::{
     Cart, CartEvent, CartPhase, Event, LINES_MAX, Line, LineData, LineDetail, LineTotal,
-    PromotionTotal, ReceiptCode, Refusal, Register, ReturnOrigin, TaxDetail, TaxPartTotal,
-    truncate_text,
+    PromotionTotal, ReceiptCode, ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin,
+    TaxDetail, TaxPartTotal, truncate_text,
 };
 use money::{Money, Quantity, Rounding, Unit, apportion};
 
@@ -74,7 +74,7 @@ pub(crate) fn add_return(
 fn refund_amount(line: &Line) -> Money {
     let zero = Money::zero(line.unit_price.currency());
     match &line.detail.returned {
-        Some(origin) if origin.unreceipted.is_none() => {
+        Some(origin) if origin.sold_line().is_some() => {
             // The amounts of returns are negative.
             zero - origin.cost.net() - origin.cost.deposit - origin.cost.added_tax(&line.tax)
         }
@@ -94,7 +94,7 @@ fn return_line(
     if let Some(by) = &sold.receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {
             receipt: name,
-            by: by.clone(),
+            by: by.to_string(),
         });
     }
     let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
@@ -132,14 +132,15 @@ fn return_line(
     let part = (before, before + quantity.milli());
     let cost = refund_of(total, number, part, whole);
     let origin = ReturnOrigin {
-        receipt: id.to_owned(),
-        line: args.line,
+        basis: ReturnBasis::Receipted {
+            receipt: id.into(),
+            line: args.line,
+        },
         before_milli: before,
         cost,
         reason: truncate_text(&reason),
         restock: args.restock,
         gift: ReceiptCode::is_gift(args.receipt),
-        unreceipted: None,
     };
     Ok(build_return_line(source, number, quantity, origin))
 }
@@ -186,32 +187,31 @@ fn quantity_text(milli: i64, unit: Unit) -> String {
 /// Refuses a return whose refund is out of date, either because another lane has since returned some of the
 /// same items or because an earlier return line was removed from this cart.
 pub(crate) fn check_still_returnable(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
-    let mut seen: Vec<(&str, u32)> = Vec::new();
+    let mut seen: Vec<(&ReceiptId, u32)> = Vec::new();
     if failpoints::is("items-refunded-twice") {
         return Ok(());
     }
     for line in cart.live_lines() {
-        let returned = line.detail.returned.as_ref();
-        let Some(origin) = returned.filter(|origin| origin.unreceipted.is_none()) else {
+        let Some(origin) = &line.detail.returned else {
+            continue;
+        };
+        let Some((receipt, number)) = origin.sold_line() else {
             continue;
         };
         // When several lines return the same original line, only the first depends on returns outside this
         // cart.
-        if seen.contains(&(&origin.receipt, origin.line)) {
+        if seen.contains(&(receipt, number)) {
             continue;
         }
-        seen.push((&origin.receipt, origin.line));
-        let sold = ctx.queries.receipt(&origin.receipt);
-        let known = sold
-            .as_ref()
-            .map_or(0, |sold| sold.returned_milli(origin.line));
-        let differ = sold.iter().any(|sold| sold.units_differ(origin.line));
+        seen.push((receipt, number));
+        let sold = ctx.queries.receipt(receipt);
+        let known = sold.as_ref().map_or(0, |sold| sold.returned_milli(number));
+        let differ = sold.iter().any(|sold| sold.units_differ(number));
         let mut source = sold.iter().flat_map(|sold| &sold.receipt.lines);
-        let source = source.find(|source| source.number == origin.line);
+        let source = source.find(|source| source.number == number);
         let left = source.map(|source| source.quantity.milli() - known);
         // A voided line leaves a gap, so check the total quantity as well as the first line's offset.
-        let fits = left
-            .is_none_or(|left| returned_in_cart(Some(cart), &origin.receipt, origin.line) <= left);
+        let fits = left.is_none_or(|left| returned_in_cart(Some(cart), receipt, number) <= left);
         if fits && known <= origin.before_milli && (!differ || are_contiguous(cart, origin, known))
         {
             continue;
@@ -245,7 +245,8 @@ pub(crate) fn check_serial_not_returned(
     if is_twice
         || is_serial_returned(
             line,
-            line.receipted_return().map(|(receipt, ..)| receipt),
+            line.receipted_return()
+                .map(|(receipt, ..)| receipt.as_str()),
             ctx,
         )
     {
@@ -276,7 +277,7 @@ fn are_contiguous(cart: &Cart, line: &ReturnOrigin, known_milli: i64) -> bool {
     let lines = cart.live_lines();
     let mut of_line = lines.filter_map(|own| {
         let origin = own.detail.returned.as_ref()?;
-        let is_same = origin.receipt == line.receipt && origin.line == line.line;
+        let is_same = origin.sold_line() == line.sold_line();
         is_same.then_some((origin.before_milli, own.quantity.milli()))
     });
     of_line.all(|(before, milli)| before == std::mem::replace(&mut next, before + milli))
@@ -307,7 +308,7 @@ pub(crate) fn check_reserved(
                 });
             }
             None if ReceiptCode::is_from_other_store(receipt) => {
-                let receipt = receipt.to_owned();
+                let receipt = receipt.to_string();
                 return Err(Refusal::HeadOfficeUnreachable { receipt });
             }
             None => {}
@@ -320,11 +321,9 @@ pub(crate) fn check_reserved(
 fn returned_in_cart(cart: Option<&Cart>, receipt: &str, line: u32) -> i64 {
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     lines
-        .filter(|own| {
-            let returned = own.detail.returned.as_ref();
-            returned.is_some_and(|origin| origin.receipt == receipt && origin.line == line)
-        })
-        .map(|own| own.quantity.milli())
+        .filter_map(Line::receipted_return)
+        .filter(|(of, number, _)| *of == receipt && *number == line)
+        .map(|(.., milli)| milli)
         .sum()
 }
 

@@ -324,12 +324,11 @@ impl PaymentTrail {
         for of in lines.filter_map(|line| line.detail.returned.as_ref()) {
             let covered = of.cost.tax_detail.ebt_paid.map_or(0, Money::minor);
             self.ebt = self.ebt.saturating_sub(covered);
-            let name = local_name(&of.receipt);
-            if of.unreceipted.is_none()
-                && !of.gift
-                && receipts.len() < RECEIPTS_MAX
-                && !receipts.contains(&name)
-            {
+            let Some((receipt, _)) = of.sold_line() else {
+                continue;
+            };
+            let name = local_name(receipt);
+            if !of.gift && receipts.len() < RECEIPTS_MAX && !receipts.contains(&name) {
                 receipts.push(name);
             }
         }

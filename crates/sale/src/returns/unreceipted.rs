@@ -7,8 +7,8 @@
 
 use catalog::{Permission, UnreceiptedReturns};
 use model::{
-    BusinessDay, Cart, CartEvent, Event, LINES_MAX, Line, Reason, Refusal, Register, ReturnOrigin,
-    Returner, UnreceiptedReturn, refund_by_returner, truncate_text,
+    BusinessDay, Cart, CartEvent, Event, LINES_MAX, Line, Reason, Refusal, Register, ReturnBasis,
+    ReturnOrigin, Returner, UnreceiptedReturn, refund_by_returner, truncate_text,
 };
 use money::Money;
 
@@ -65,17 +65,15 @@ pub(crate) fn add_return(
     );
     let whole = line.quantity.milli();
     line.detail.returned = Some(Box::new(ReturnOrigin {
-        receipt: String::new(),
-        line: 0,
+        basis: ReturnBasis::Unreceipted(unreceipted),
         before_milli: 0,
         cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
         reason,
         restock: args.restock,
         gift: false,
-        unreceipted: Some(Box::new(unreceipted)),
     }));
     let day = match cart {
-        Some(cart) => cart.day.clone(),
+        Some(cart) => cart.day,
         None => drawer::day(register, ctx),
     };
     check_limits(cart, &line, &day, ctx)?;

@@ -15,8 +15,8 @@ use catalog::Permission;
 use model::{
     BusinessDay, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart, CartEvent, CartId,
     CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, PresentedCoupon, PrintedCoupon,
-    Reason, Receipt, Refusal, Register, ReturnOrigin, Returner, SaleEvent, SoldReceipt, Tender,
-    gift_card_of, truncate_text,
+    Reason, Receipt, Refusal, Register, ReturnBasis, ReturnOrigin, Returner, SaleEvent,
+    SoldReceipt, Tender, gift_card_of, truncate_text,
 };
 use money::Money;
 
@@ -100,7 +100,7 @@ pub(crate) fn void(
             .is_some_and(|kept| kept < line.quantity.milli())
     };
     if sold_lines().any(is_reserved_elsewhere) {
-        let (receipt, cause) = (sold.name(), Box::new(Reason::PartlyReturned));
+        let (receipt, cause) = (sold.name().to_string(), Box::new(Reason::PartlyReturned));
         return Err(Refusal::NotVoidable {
             receipt,
             why: cause,
@@ -156,14 +156,14 @@ pub(crate) fn check_voidable(
     let receipt = &sold.receipt;
     if let Some(by) = &receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {
-            receipt: receipt.id.clone(),
-            by: by.clone(),
+            receipt: receipt.id.to_string(),
+            by: by.to_string(),
         });
     }
     match reason_not_voidable(day, sold, ctx) {
         None => Ok(()),
         Some(reason) => Err(Refusal::NotVoidable {
-            receipt: sold.name(),
+            receipt: sold.name().to_string(),
             why: Box::new(reason),
         }),
     }
@@ -178,7 +178,7 @@ fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>)
     } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(is_return) {
         Some(Reason::ContainsReturns)
     } else if receipt.day != *day {
-        Some(Reason::DifferentDay(receipt.day.0.clone()))
+        Some(Reason::DifferentDay(receipt.day.to_string()))
     } else if sold.returned_milli.values().any(|milli| *milli > 0)
         || receipt
             .lines
@@ -225,14 +225,15 @@ fn reversal_line(receipt: &str, line: &Line, total: &LineTotal, reason: &str) ->
             ..empties.as_ref().clone()
         },
         None => ReturnOrigin {
-            receipt: receipt.to_owned(),
-            line: line.number,
+            basis: ReturnBasis::Receipted {
+                receipt: receipt.into(),
+                line: line.number,
+            },
             before_milli: 0,
             cost,
             reason: truncate_text(reason),
             restock: true,
             gift: false,
-            unreceipted: None,
         },
     };
     build_return_line(line, line.number, line.quantity, of)
@@ -258,7 +259,7 @@ pub(crate) fn next_step(
     let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
     let sold = ctx.queries.receipt(&voids.receipt);
     let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
-        receipt: voids.receipt.clone(),
+        receipt: voids.receipt.to_string(),
     })?;
     // Recheck, because the void may have been open or suspended for a while.
     if cart.tenders.is_empty() {
@@ -407,7 +408,7 @@ pub(crate) fn reversed_tenders(
                 amount: -amount,
             },
             Tender::GiftCard { number, amount, .. } => {
-                gift_cards::refund(&after, &number, -amount, ctx)?
+                gift_cards::refund(&after, number.expose(), -amount, ctx)?
             }
             Tender::Points {
                 customer,

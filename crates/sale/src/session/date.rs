@@ -4,7 +4,7 @@
 use catalog::Permission;
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
-use model::{BusinessDay, DrawerEvent, Event, LocalTime, Refusal, SaleEvent, SessionEvent};
+use model::{DrawerEvent, Event, LocalTime, Refusal, SaleEvent, SessionEvent};
 
 use crate::Context;
 use crate::context::Decision;
@@ -40,7 +40,7 @@ pub(crate) fn check(events: &[Event], ctx: &Context<'_>) -> Result<(), Refusal> 
 /// requires permission to set the clock.
 pub(crate) fn confirm(
     operator: &Operator<'_>,
-    day: &BusinessDay,
+    day: &str,
     time: &str,
     ctx: &Context<'_>,
 ) -> Decision {
@@ -57,7 +57,7 @@ pub(crate) fn confirm(
     })])
 }
 
-fn parse(day: &BusinessDay, time: &str, offset_minutes: i32) -> Option<LocalTime> {
+fn parse(day: &str, time: &str, offset_minutes: i32) -> Option<LocalTime> {
     let civil = DateTime::strptime("%Y-%m-%d %H:%M", format!("{day} {}", time.trim())).ok()?;
     let moment = Offset::from_seconds(offset_minutes * 60)
         .ok()?

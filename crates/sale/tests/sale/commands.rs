@@ -457,7 +457,7 @@ fn receipt_records_the_sale_details() {
     );
     assert_eq!(receipt.customer, Some("700".into()));
     assert_eq!(receipt.reference.as_deref(), Some("b-9"));
-    assert_eq!(receipt.day.0, "2026-11-27");
+    assert_eq!(receipt.day.to_string(), "2026-11-27");
     assert_eq!(receipt.lines.len(), 1, "voided lines are left out");
     let line = &receipt.lines[0];
     assert_eq!((line.number, line.unit_price.minor()), (2, 100));

@@ -278,12 +278,18 @@ fn closes_the_store_despite_missing_lanes() {
 #[test]
 fn sales_belong_to_the_day_that_is_open() {
     let lane = Lane::after("in 103 1111 / open day 2026-11-26 / scan yogurt / cash");
-    assert_eq!(lane.register.last_receipt.unwrap().day.0, "2026-11-26");
+    assert_eq!(
+        lane.register.last_receipt.unwrap().day.to_string(),
+        "2026-11-26"
+    );
     let mut lane = Lane::after("in 103 1111");
     lane.reference.settings.day_starts_at_hour = 6;
     lane.run("scan yogurt / cash");
     // It is five in the morning.
-    assert_eq!(lane.register.last_receipt.unwrap().day.0, "2026-11-26");
+    assert_eq!(
+        lane.register.last_receipt.unwrap().day.to_string(),
+        "2026-11-26"
+    );
 }
 
 #[test]

@@ -7,8 +7,8 @@ use crate::fixture::Lane;
 
 fn second(posted_twice: &[u32]) -> DuplicateReceipt {
     DuplicateReceipt {
-        receipt: "3-000001".to_owned(),
-        first: "1-000007".to_owned(),
+        receipt: "3-000001".into(),
+        first: "1-000007".into(),
         posted_twice: posted_twice.to_vec(),
     }
 }

@@ -379,7 +379,7 @@ impl FakeStoreState {
             }
             Event::Sale(SaleEvent::Completed { receipt, .. }) => self.apply_receipt(receipt),
             Event::Drawer(DrawerEvent::StoreClosed { day, .. }) => {
-                self.closed.insert(day.clone());
+                self.closed.insert(*day);
             }
             Event::Customer(CustomerEvent::CustomerSaved {
                 customer, fields, ..
@@ -406,11 +406,10 @@ impl FakeStoreState {
     fn apply_receipt(&mut self, receipt: &Receipt) {
         self.unreplicated_receipts += 1;
         for line in &receipt.lines {
-            let of = line.detail.returned.as_ref();
-            if let Some(of) = of.filter(|of| of.unreceipted.is_none()) {
-                let source = self.receipts.get_mut(&of.receipt).unwrap();
+            if let Some((of, number, milli)) = line.receipted_return() {
+                let source = self.receipts.get_mut(of.as_str()).unwrap();
                 let before = source.receipt.points_to_deduct(&source.returned_milli);
-                *source.returned_milli.entry(of.line).or_default() += line.quantity.milli();
+                *source.returned_milli.entry(number).or_default() += milli;
                 let back = source.receipt.points_to_deduct(&source.returned_milli) - before;
                 if let Some(customer) = &source.receipt.customer {
                     let points = self.credit_minor.entry(points_key(customer));
@@ -419,7 +418,7 @@ impl FakeStoreState {
             }
         }
         for (key, minor) in receipt.unreceipted() {
-            let sum = self.unreceipted_minor.entry((receipt.day.clone(), key));
+            let sum = self.unreceipted_minor.entry((receipt.day, key));
             *sum.or_default() += minor;
         }
         for (key, added) in receipt.credit_changes() {
@@ -429,14 +428,14 @@ impl FakeStoreState {
             *self.credit_minor.entry(account_key(customer)).or_default() += added;
         }
         for (of, tender, minor) in receipt.refunds() {
-            let source = self.receipts.get_mut(of).unwrap();
+            let source = self.receipts.get_mut(of.as_str()).unwrap();
             *source.refunded_minor.entry(tender).or_default() += minor;
         }
         for key in receipt.single_use_ids() {
-            self.coupons.insert(key, receipt.id.clone());
+            self.coupons.insert(key, receipt.id.to_string());
         }
         if let Some(voids) = &receipt.detail.voids {
-            let voided = self.receipts.get_mut(&voids.receipt).unwrap();
+            let voided = self.receipts.get_mut(voids.receipt.as_str()).unwrap();
             voided.receipt.detail.voided_by = Some(receipt.id.clone());
             self.coupons.retain(|key, _| !voids.released.contains(key));
         }
@@ -450,7 +449,7 @@ impl FakeStoreState {
             *self.credit_minor.entry(points_key(customer)).or_default() -= spent;
         }
         let sold = SoldReceipt::new(receipt.clone());
-        self.receipts.insert(receipt.id.clone(), sold);
+        self.receipts.insert(receipt.id.to_string(), sold);
     }
 }
 
@@ -542,7 +541,7 @@ impl StoreQueries for FakeStoreState {
     }
 
     fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64 {
-        let sum = self.unreceipted_minor.get(&(day.clone(), key.to_owned()));
+        let sum = self.unreceipted_minor.get(&(*day, key.to_owned()));
         sum.copied().unwrap_or(0)
     }
 

@@ -96,7 +96,7 @@ fn refunds_another_stores_gift_card_as_store_credit() {
     let mut lane = lane_with_remote_receipt(Some(1_000));
     let sold = lane.shared.receipts.get_mut(OTHER_STORE_RECEIPT).unwrap();
     sold.receipt.tenders = vec![Tender::GiftCard {
-        number: "G-1".to_owned(),
+        number: "G-1".into(),
         amount: sold.receipt.totals.total,
         balance: usd(0),
     }];
@@ -152,7 +152,7 @@ fn exchange_at_another_store_cannot_turn_a_gift_card_into_cash() {
         (sold.is_from_other_store, sold.receipt.detail.store) = (true, "K7QG".to_owned());
         sold
     });
-    let (number, amount) = ("G-1".to_owned(), first.receipt.totals.total);
+    let (number, amount) = ("G-1".into(), first.receipt.totals.total);
     first.receipt.tenders = vec![Tender::GiftCard {
         number,
         amount,

@@ -141,7 +141,7 @@ fn price_can_be_recomputed_from_the_receipt() {
         takeovers: 0,
         id: receipt.cart,
         book: receipt.book,
-        day: receipt.day.clone(),
+        day: receipt.day,
         opened_at: receipt.opened_at,
         reference: None,
         lines: receipt.lines.clone(),

@@ -262,5 +262,8 @@ fn order_is_booked_on_the_day_it_is_picked_up() {
     let mut lane = lane_with("");
     lane.run("scan pen / customer 701 / keep order");
     lane.now = at(3 * 24 * 3600);
-    assert_eq!(paid(&mut lane, "resume S3-1 / cash").day.0, "2026-11-30");
+    assert_eq!(
+        paid(&mut lane, "resume S3-1 / cash").day.to_string(),
+        "2026-11-30"
+    );
 }

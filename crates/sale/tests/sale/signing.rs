@@ -19,7 +19,7 @@ fn signed(number: u64, entry: u64, receipt: Option<&str>) -> SigningEvent {
     let link = Box::new(SignatureLink {
         number,
         entry,
-        receipt: receipt.map(str::to_owned),
+        receipt: receipt.map(Into::into),
         text: format!("text {number}"),
         signature: "s".to_owned(),
     });

@@ -177,7 +177,7 @@ fn issues_and_spends_store_credit() {
     else {
         panic!("{events:?}");
     };
-    assert_eq!(number, "C3-000002-00000000");
+    assert_eq!(number.expose(), "C3-000002-00000000");
     lane.run("scan yogurt / with credit C3-000002-00000000");
     paid(&lane, "store-credit 1.00; change 0.00");
     lane.run("scan yogurt x 2");

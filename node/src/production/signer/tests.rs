@@ -129,7 +129,7 @@ async fn sell(lane: &RunningLane) -> String {
     )
     .await;
     let last = lane.lane.working_register().last_receipt;
-    last.expect("a receipt").id
+    last.expect("a receipt").id.to_string()
 }
 
 async fn wait_until(what: &str, condition: impl Fn() -> bool) {

@@ -12,8 +12,8 @@ use devices::{
     render_text,
 };
 use model::{
-    BusinessDay, CardApproval, CardPayment, CardTransaction, Cart, CartId, CartPhase, DocumentKind,
-    LaneId, Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid,
+    CardApproval, CardPayment, CardTransaction, Cart, CartId, CartPhase, DocumentKind, LaneId,
+    Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid,
     PromotionTotal, Receipt, SavedDocument, Signature, SignatureLink, TaxDetail, TaxPartTotal,
     TaxTotal, Tender, Terms, Totals,
 };
@@ -151,7 +151,7 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
         offset_minutes: -300,
     };
     Receipt {
-        id: "1-000042".to_owned(),
+        id: "1-000042".into(),
         cart: CartId {
             lane: LaneId([7; 16]),
             number: 42,
@@ -372,7 +372,7 @@ fn a_void_receipt_is_marked_and_has_a_signature_line() {
     let mut void = receipt(&[plain("Milk 1 l", "1.09")], &[], &["1.11"]);
     void.detail.voids = Some(Box::new(PostVoid {
         duplicate_of: None,
-        receipt: "1-000041".to_owned(),
+        receipt: "1-000041".into(),
         reason: OverrideReason {
             by: "102".into(),
             reason: "the wrong customer".to_owned(),
@@ -382,7 +382,7 @@ fn a_void_receipt_is_marked_and_has_a_signature_line() {
     }));
     check("void", &void, &style());
     void.detail.voids = None;
-    void.detail.voided_by = Some("1-000043".to_owned());
+    void.detail.voided_by = Some("1-000043".into());
     let text = render_text(&receipt_document(&void, &style()));
     assert!(text.contains("voided by receipt 1-000043"), "{text}");
 }
@@ -456,7 +456,7 @@ fn saved_cart(sold: Receipt, kind: DocumentKind) -> Cart {
         voids: None,
         document: Some(Box::new(SavedDocument {
             kind,
-            until: Some(BusinessDay("2026-12-24".to_owned())),
+            until: Some("2026-12-24".parse().unwrap()),
             due: sold.totals.total,
             totals: Box::new(sold.totals),
         })),
@@ -493,11 +493,11 @@ fn receipt_attachments_are_laid_out() {
         card("1.00", "1.20", Some("0.20"), true),
         card("-0.01", "0.01", None, false),
         Tender::StoreCredit {
-            number: "C1-000007".to_owned(),
+            number: "C1-000007".into(),
             amount: money("2.00"),
         },
         Tender::StoreCredit {
-            number: "C1-000042".to_owned(),
+            number: "C1-000042".into(),
             amount: money("-12.50"),
         },
     ];
@@ -535,11 +535,11 @@ fn a_reprint_is_marked() {
 #[test]
 fn a_training_receipt_is_marked_and_has_no_barcodes() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
-    receipt.id = "T3-000042".to_owned();
+    receipt.id = "T3-000042".into();
     receipt.detail.coupons_printed = vec![model::PrintedCoupon {
         code: "SPRING".to_owned(),
         serial: "1-000042-9XW2M4TB".to_owned(),
-        until: Some("2026-12-11".to_owned()),
+        until: Some("2026-12-11".parse().unwrap()),
         ..model::PrintedCoupon::default()
     }];
     receipt.detail.training = true;
@@ -633,7 +633,7 @@ fn each_line_lists_its_discounts() {
     receipt.detail.coupons_printed = vec![model::PrintedCoupon {
         code: "AUTUMN".to_owned(),
         serial: "1-000042-9XW2M4TB".to_owned(),
-        until: Some("2026-12-11".to_owned()),
+        until: Some("2026-12-11".parse().unwrap()),
         ..model::PrintedCoupon::default()
     }];
     check("promotions", &receipt, &style());

@@ -292,7 +292,7 @@ fn the_drawer_opens_for_tenders_that_are_kept_in_it() {
     };
     check(&tendered(&cheque), true);
     let credit = Tender::StoreCredit {
-        number,
+        number: number.into(),
         amount: money,
     };
     check(&tendered(&credit), false);
