@@ -149,7 +149,7 @@ pub fn run() -> ExitCode {
         Command::Export(args) => commands::export::run(&args),
         Command::Price(args) => commands::promotions::price(&args),
         Command::Promotions { command } => commands::promotions::run(&command),
-        Command::Schema { file } => commands::schema::run(file),
+        Command::Schema { file } => Ok(commands::schema::run(file)),
     };
     finish(done, json)
 }

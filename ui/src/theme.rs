@@ -142,8 +142,6 @@ pub fn palette(scheme: ColorScheme) -> &'static Palette {
     }
 }
 
-/// The minimum size of a touch target, in points.
-pub const TOUCH_MIN: f32 = 44.0;
 pub const SPACE_XS: f32 = 4.0;
 pub const SPACE_S: f32 = 8.0;
 pub const SPACE_M: f32 = 12.0;
@@ -161,7 +159,6 @@ pub const SIZE_NAME: f32 = 20.0;
 pub const SIZE_LARGE: f32 = 30.0;
 pub const SIZE_PRICE: f32 = 42.0;
 pub const SIZE_TOTAL: f32 = 78.0;
-pub const SIZE_DUE: f32 = 120.0;
 pub const SIZE_CHANGE: f32 = 260.0;
 
 const STRONG: &str = "strong";

@@ -19,6 +19,3 @@ pub use query::{
 };
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
 pub use view::LaneView;
-
-/// The version of the HTTP API, which is the first segment of every path.
-pub const API_VERSION: &str = "v1";

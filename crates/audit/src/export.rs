@@ -573,11 +573,7 @@ fn line(entry: &Entry, number: Option<u32>) -> (Value, bool) {
             (line, true)
         }
         Err(reason) => {
-            let bytes: String = entry
-                .bytes
-                .iter()
-                .map(|byte| format!("{byte:02x}"))
-                .collect();
+            let bytes = hex::encode(&entry.bytes);
             let line = json!({
                 "lane": entry.lane,
                 "number": number,

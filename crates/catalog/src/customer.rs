@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
-use crate::gs1::days_in_month;
+use crate::dates::{is_date, month_and_day};
 use crate::item::text_id;
 
 text_id!(
@@ -21,8 +21,6 @@ const WORDS_MAX: usize = 20;
 const TEXT_CHARS_MAX: usize = 200;
 /// The maximum length of a phone number, in characters.
 const PHONE_CHARS_MAX: usize = 32;
-/// The year used to validate birthdays, so that February 29 is accepted.
-const A_LEAP_YEAR: i32 = 2000;
 
 /// A loyalty tier, lowest first.
 #[derive(
@@ -329,28 +327,6 @@ fn yes(text: &str) -> Result<bool, &'static str> {
         "yes" | "true" => Ok(true),
         _ => Err("write yes or no"),
     }
-}
-
-/// Returns whether `text` is a date such as `2027-12-31`.
-fn is_date(text: &str) -> bool {
-    let parts: Vec<&str> = text.split('-').collect();
-    let [year, month, day] = parts.as_slice() else {
-        return false;
-    };
-    let is_whole = (year.len(), month.len(), day.len()) == (4, 2, 2);
-    let (Ok(year), Ok(month), Ok(day)) = (year.parse(), month.parse(), day.parse::<i32>()) else {
-        return false;
-    };
-    let longest = days_in_month(year, month).filter(|_| is_whole);
-    longest.is_some_and(|longest| (1..=longest).contains(&day))
-}
-
-/// Parses a month and day such as `04-27`.
-fn month_and_day(text: &str) -> Option<(u8, u8)> {
-    let (month, day) = text.split_once('-')?;
-    let (month, day): (u8, u8) = (month.parse().ok()?, day.parse().ok()?);
-    let longest = days_in_month(A_LEAP_YEAR, month.into())?;
-    (1..=longest).contains(&day.into()).then_some((month, day))
 }
 
 #[cfg(test)]

@@ -11,6 +11,8 @@
 
 use std::cmp::Reverse;
 
+use jiff::civil::Date;
+
 use crate::{CodeError, Gtin};
 
 /// The maximum length of a scan, in characters. A DataMatrix can hold more than a lane ever needs.
@@ -432,9 +434,7 @@ fn percent_decoded(text: &str) -> Option<String> {
             bytes.push(byte);
             continue;
         }
-        let pair = [rest.next()?, rest.next()?];
-        let pair = std::str::from_utf8(&pair).ok()?;
-        bytes.push(u8::from_str_radix(pair, 16).ok()?);
+        bytes.extend(hex::decode([rest.next()?, rest.next()?]).ok()?);
     }
     String::from_utf8(bytes).ok()
 }
@@ -494,18 +494,6 @@ pub(crate) fn without_symbology(text: &str) -> &str {
     }
 }
 
-/// Returns the number of days in a month, or `None` if the month is invalid.
-pub(crate) fn days_in_month(year: i32, month: i32) -> Option<i32> {
-    let leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
-    match month {
-        1 | 3 | 5 | 7 | 8 | 10 | 12 => Some(31),
-        4 | 6 | 9 | 11 => Some(30),
-        2 if leap => Some(29),
-        2 => Some(28),
-        _ => None,
-    }
-}
-
 /// Converts a YYMMDD date to ISO 8601. The century is chosen so that the date lies between 49 years before
 /// and 50 years after `this_year`. Day 00 means the last day of the month. Source: GS1 General
 /// Specifications, sections 3.4.2 and 7.12.
@@ -523,13 +511,10 @@ pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
         ..=-50 => century + 100 + short,
         _ => century + short,
     };
-    let days = days_in_month(year, month).ok_or(())?;
-    let day = if day == 0 { days } else { day };
-    if day <= days {
-        Ok(format!("{year:04}-{month:02}-{day:02}"))
-    } else {
-        Err(())
-    }
+    let year = i16::try_from(year).map_err(|_| ())?;
+    let date = Date::new(year, month as i8, day.max(1) as i8).map_err(|_| ())?;
+    let date = if day == 0 { date.last_of_month() } else { date };
+    Ok(date.to_string())
 }
 
 #[cfg(test)]

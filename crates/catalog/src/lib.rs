@@ -10,6 +10,7 @@ mod code;
 mod conflicts;
 mod coupon;
 mod customer;
+mod dates;
 mod gs1;
 mod import;
 mod item;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::gs1::days_in_month;
+use crate::dates::{A_LEAP_YEAR, is_date};
 use crate::{Attributes, DepartmentId, Item, ItemId};
 
 /// Selects the items that match any of these criteria.
@@ -71,13 +71,10 @@ impl SalesBan {
         let is_time = |text: &String| {
             text.len() == 5 && matches!(numbers(text, ':')[..], [0..24, 0..60] | [24, 0])
         };
-        let exists = |year, month, day| {
-            days_in_month(year, month).is_some_and(|last| (1..=last).contains(&day))
-        };
-        let is_day = |text: &String| match (text.len(), &numbers(text, '-')[..]) {
-            (5, &[month, day]) => exists(2000, month, day),
-            (10, &[year, month, day]) => exists(year, month, day),
-            _ => Self::WEEKDAYS.contains(&text.as_str()),
+        let is_day = |text: &String| {
+            is_date(text)
+                || is_date(&format!("{A_LEAP_YEAR}-{text}"))
+                || Self::WEEKDAYS.contains(&text.as_str())
         };
         self.goods != ItemFilter::default()
             && self.days.iter().all(is_day)

@@ -51,18 +51,9 @@ mod tests {
     #[test]
     fn signatures_match_the_rfc_test_vectors() {
         let check = |secret: &str, text: &str, key: &str, expected: &str| {
-            let bytes: Vec<u8> = (0..secret.len())
-                .step_by(2)
-                .map(|i| u8::from_str_radix(&secret[i..i + 2], 16).unwrap())
-                .collect();
+            let bytes = hex::decode(secret).unwrap();
             let signer = SoftwareSigner::new(&bytes.try_into().unwrap());
-            let hex = |text: &str| {
-                let bytes = STANDARD_NO_PAD.decode(text).unwrap();
-                bytes
-                    .iter()
-                    .map(|byte| format!("{byte:02x}"))
-                    .collect::<String>()
-            };
+            let hex = |text: &str| hex::encode(STANDARD_NO_PAD.decode(text).unwrap());
             assert_eq!(hex(&signer.public_key()), key);
             assert_eq!(hex(&signer.sign(text)), expected);
         };

@@ -17,10 +17,7 @@ pub fn load_or_create(disk: &dyn Disk) -> Result<String, ServeError> {
         let mut random = [0; TOKEN_BYTES];
         getrandom::fill(&mut random)
             .map_err(|error| ServeError::NoRandomness(error.to_string()))?;
-        let token = random
-            .iter()
-            .map(|byte| format!("{byte:02x}"))
-            .collect::<String>();
+        let token = hex::encode(random);
         disk.write(TOKEN_FILE, token.as_bytes())?;
         return Ok(token);
     };

@@ -14,8 +14,8 @@
 //!
 //! `HqStore` abstracts the database, and the server (`hq-http`) depends only on that trait.
 
+mod as_hex;
 mod error;
-mod hex;
 mod offline;
 mod sqlite;
 mod store;

@@ -9,7 +9,7 @@ use wire::{
     HqReservationRequest, HqReservationResponse,
 };
 
-use crate::{HqError, hex};
+use crate::{HqError, as_hex};
 
 /// The maximum number of entries in one page of a lane's journal.
 pub const ENTRIES_PAGE_MAX: usize = 1_000;
@@ -145,7 +145,7 @@ pub struct LaneSummary {
     /// The number of stored entries. Their sequence numbers run from 1 to this value without gaps.
     pub entries: u64,
     /// The hash of the last stored entry.
-    #[serde(with = "hex::hash")]
+    #[serde(with = "as_hex::hash")]
     pub hash: EntryHash,
 }
 
@@ -173,9 +173,9 @@ pub struct StoredEntry {
     /// The entry's global sequence number when it was first ingested.
     pub global: u64,
     /// The BLAKE3 hash of `bytes`, computed when the entry was ingested.
-    #[serde(with = "hex::hash")]
+    #[serde(with = "as_hex::hash")]
     pub hash: EntryHash,
-    #[serde(with = "hex")]
+    #[serde(with = "as_hex")]
     pub bytes: Vec<u8>,
 }
 

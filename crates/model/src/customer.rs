@@ -15,11 +15,6 @@ pub fn account_key(customer: &CustomerId) -> String {
     format!("{KEY_PREFIX}{customer}")
 }
 
-/// Returns the customer id in a key created by [`account_key`].
-pub fn customer_of_account(key: &str) -> Option<&str> {
-    key.strip_prefix(KEY_PREFIX)
-}
-
 impl Receipt {
     /// Returns the changes this receipt makes to customers' debts, in minor units. Payments are negative.
     pub fn account_changes(&self) -> impl Iterator<Item = (&CustomerId, i64)> {

@@ -46,7 +46,7 @@ pub use command::{
     ReturnCommand, SessionCommand, StockCommand, TenderCommand,
 };
 pub use command::{Command, CountedCash, Pin};
-pub use customer::{ACCOUNT_LINE, account_key, customer_of_account};
+pub use customer::{ACCOUNT_LINE, account_key};
 pub use event::{
     CardEvent, CartEvent, CustomerEvent, DrawerEvent, FiscalEvent, SaleEvent, SessionEvent,
     StockEvent, TrainingEvent,

@@ -1,6 +1,7 @@
 //! Checks a promotion's conditions (time, customer, location, coupon, tender and limits) and its basket
 //! requirements.
 
+use jiff::civil::Date;
 use money::Unit;
 
 use crate::book::{CompiledAudience, CompiledMeasure, CompiledPromotion, CompiledRequirement};
@@ -137,12 +138,12 @@ fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
         return false;
     };
     let today = at.day();
-    let (year, _, _) = today.date();
+    let year = today.date().year();
     let near = (year - 1..=year + 1).filter_map(|year| {
-        let year = u16::try_from(year).ok()?;
-        let before = day.checked_sub(1);
-        let before = before.and_then(|day| crate::Day::new(year, month, day));
-        crate::Day::new(year, month, day).or(before)
+        let on = |day: u8| Date::new(year, month.cast_signed(), day.cast_signed()).ok();
+        on(day)
+            .or_else(|| on(day.checked_sub(1)?))
+            .map(crate::Day::from)
     });
     near.map(|birthday| birthday.days_until(today).abs())
         .any(|distance| distance <= i64::from(days))

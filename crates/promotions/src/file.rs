@@ -1,4 +1,4 @@
-//! Parses promotion files, which merchandisers write in TOML or JSON.
+//! Parses promotion files, which merchandisers write in TOML.
 //!
 //! `node/docs/reference/promotions.md` shows the format by example, and `lanemesh schema promotions` prints
 //! its JSON Schema.
@@ -11,6 +11,7 @@ mod conditions;
 mod matching;
 mod promotion;
 mod reader;
+mod schema;
 mod selectors;
 
 use std::fmt;
@@ -21,14 +22,12 @@ use crate::PromotionFile;
 use crate::tree::{self, Node};
 pub(crate) use reader::edit_distance;
 use reader::{Keys, Reader};
+pub use schema::json_schema;
 
 /// The supported value of the `schema` key.
 const SCHEMA: &str = "1";
 /// The maximum number of promotions in a file.
 const PROMOTIONS_MAX: usize = 20_000;
-
-/// The JSON Schema of the format, for editors.
-pub const JSON_SCHEMA: &str = include_str!("../promotions.schema.json");
 
 /// An error in a promotion file, with a hint for fixing it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,19 +50,19 @@ impl PromotionFile {
     /// Parses a promotion file. On failure, returns all errors in file order.
     pub fn parse(text: &str) -> Result<PromotionFile, Vec<PromotionFileProblem>> {
         let mut reader = Reader::new(text);
+        if text.trim_start().starts_with('{') {
+            let hint = "convert the file to TOML";
+            reader.problem(0, "JSON promotion files are not supported", hint);
+            return reader.finish(PromotionFile::default());
+        }
         let file = match tree::read(text) {
             Ok(root) => document(&mut reader, &root),
             Err(problems) => {
-                let hint = if text.trim_start().starts_with('{') {
-                    "this is not valid JSON"
-                } else {
-                    "this is not valid TOML"
-                };
                 let mut quoted = None;
                 for (at, message) in problems {
                     let line = reader.line(at);
                     if !reader.has_typographic_quotes(line) {
-                        reader.problem(at, message, hint);
+                        reader.problem(at, message, "this is not valid TOML");
                     } else if quoted.replace(line) != Some(line) {
                         reader.problem(
                             at,

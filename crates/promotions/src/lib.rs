@@ -46,7 +46,7 @@ pub use explain::{
     DiscountedLine, ExplainedPricing, Explanation, Hint, PromotionVerdict, Shortfall, explain,
     hints, refused_manual_discounts,
 };
-pub use file::{JSON_SCHEMA, PromotionFileProblem};
+pub use file::{PromotionFileProblem, json_schema};
 pub use limits::{PriorRedemptions, exhausted_promotions, limited_promotions};
 pub use loyalty::{MonthlyTotals, Period, TrackedPromotions, month_of, tracked_promotions};
 pub use manual_discounts::RefusedManualDiscount;
@@ -57,4 +57,4 @@ pub use model::{
     RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
 pub use refund::{ReturnPolicy, reprice};
-pub use time::{DailyHours, Day, Validity, WallTime, Weekday, Window};
+pub use time::{DailyHours, Day, Validity, WallTime, Window};

@@ -99,8 +99,8 @@ pub fn month_of(at: Instant) -> String {
 }
 
 fn month_number(at: Instant) -> i64 {
-    let (year, month, _) = at.day().date();
-    year * 12 + i64::from(month) - 1
+    let date = at.day().date();
+    i64::from(date.year()) * 12 + i64::from(date.month()) - 1
 }
 
 fn month_name(number: i64) -> String {

@@ -170,7 +170,7 @@ fn best_plan(
     if !offers.is_empty() {
         let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
         add_tokens(input, &owners, &mut kinds, &mut members);
-        let chosen = solver::choose(kinds, &offers, (state.search, 0), work);
+        let chosen = solver::choose(kinds, &offers, state.search, 0, work);
         plan.proven = chosen.proven;
         plan.add(input, &chosen.sets, &owners, members);
     }

@@ -6,17 +6,18 @@
 
 use std::fmt;
 
-use jiff::Timestamp;
+use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
-use strum::VariantArray;
+use jiff::{SignedDuration, Timestamp};
 
 use crate::Instant;
 
+const EPOCH: Date = Date::constant(1970, 1, 1);
 const SECONDS_PER_DAY: i64 = 24 * 60 * 60;
 /// The number of days to search ahead for a promotion's next start.
 const DAYS_AHEAD_MAX: i64 = 800;
 
-/// A calendar day (Gregorian), as days since 1970-01-01.
+/// A calendar day (Gregorian), as days since 1970-01-01, so that comparing and counting days is cheap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Day(i64);
 
@@ -28,46 +29,18 @@ impl Instant {
     }
 }
 
-impl Day {
-    /// Creates a day from a date. Returns `None` if the date does not exist.
-    pub fn new(year: u16, month: u8, day: u8) -> Option<Day> {
-        let leap =
-            year.is_multiple_of(4) && (!year.is_multiple_of(100) || year.is_multiple_of(400));
-        let days_in_month = match month {
-            1 | 3 | 5 | 7 | 8 | 10 | 12 => 31,
-            4 | 6 | 9 | 11 => 30,
-            2 if leap => 29,
-            2 => 28,
-            _ => return None,
-        };
-        if !(1..=days_in_month).contains(&day) {
-            return None;
-        }
-        // Years are counted from March, so that the leap day comes last. Source: Hinnant,
-        // "chrono-Compatible Low-Level Date Algorithms", days_from_civil.
-        let (month, day) = (i64::from(month), i64::from(day));
-        let year = i64::from(year) - i64::from(month <= 2);
-        let era = year.div_euclid(400);
-        let year_of_era = year - era * 400;
-        let day_of_year = (153 * ((month + 9) % 12) + 2) / 5 + day - 1;
-        let day_of_era = year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year;
-        Some(Day(era * 146_097 + day_of_era - 719_468))
+impl From<Date> for Day {
+    fn from(date: Date) -> Day {
+        Day(date.duration_since(EPOCH).as_secs() / SECONDS_PER_DAY)
     }
+}
 
+impl Day {
     /// Parses a date such as `2026-05-01`.
     pub fn parse(text: &str) -> Option<Day> {
-        let mut parts = text.split('-');
-        let (year, month, day) = (parts.next()?, parts.next()?, parts.next()?);
-        let lengths = (year.len(), month.len(), day.len());
-        if lengths != (4, 2, 2) || parts.next().is_some() {
-            return None;
-        }
-        Day::new(year.parse().ok()?, month.parse().ok()?, day.parse().ok()?)
-    }
-
-    /// Returns the day that is `days` days after 1970-01-01.
-    pub fn since_epoch(days: i64) -> Day {
-        Day(days)
+        // The length rules out the other ISO 8601 forms, such as a date with a time.
+        let date = text.parse::<Date>().ok().filter(|_| text.len() == 10)?;
+        Some(date.into())
     }
 
     /// Returns the number of days until `other`, which is negative if `other` is earlier.
@@ -75,50 +48,26 @@ impl Day {
         other.0 - self.0
     }
 
-    /// Year, month and day. Source: Hinnant, "chrono-Compatible Low-Level Date Algorithms",
-    /// civil_from_days.
-    pub fn date(self) -> (i64, u8, u8) {
-        let days = self.0 + 719_468;
-        let era = days.div_euclid(146_097);
-        let day_of_era = days.rem_euclid(146_097);
-        let year_of_era =
-            (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-        let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        let month = (5 * day_of_year + 2) / 153;
-        let day = day_of_year - (153 * month + 2) / 5 + 1;
-        let month = if month < 10 { month + 3 } else { month - 9 };
-        let year = year_of_era + era * 400 + i64::from(month <= 2);
-        (year, month as u8, day as u8)
+    /// Returns the date, or the last day of the year 9999 for any later day.
+    pub fn date(self) -> Date {
+        EPOCH.saturating_add(SignedDuration::from_secs(
+            self.0.saturating_mul(SECONDS_PER_DAY),
+        ))
     }
 
     pub fn weekday(self) -> Weekday {
-        // 1970-01-01 was a Thursday, the fourth day of `Weekday::ALL`.
-        Weekday::ALL[(self.0 + 3).rem_euclid(7) as usize]
+        // 1970-01-01 was a Thursday.
+        Weekday::Thursday.wrapping_add(self.0)
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, VariantArray)]
-pub enum Weekday {
-    Monday,
-    Tuesday,
-    Wednesday,
-    Thursday,
-    Friday,
-    Saturday,
-    Sunday,
-}
-
-impl Weekday {
-    pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
-
-    /// Parses a weekday such as `mon` or `Monday`.
-    pub fn parse(text: &str) -> Option<Weekday> {
-        let text = text.to_lowercase();
-        Weekday::ALL.into_iter().find(|day| {
-            let name = format!("{day:?}").to_lowercase();
-            text == name || text == name[..3]
-        })
-    }
+/// Parses a weekday such as `mon` or `Monday`.
+pub(crate) fn parse_weekday(text: &str) -> Option<Weekday> {
+    let text = text.to_lowercase();
+    Weekday::Monday.cycle_forward().take(7).find(|day| {
+        let name = format!("{day:?}").to_lowercase();
+        text == name || text == name[..3]
+    })
 }
 
 /// A daily time range from `from` (inclusive) to `until` (exclusive), in seconds after midnight. If `until`
@@ -197,10 +146,10 @@ impl WallTime {
 
 impl fmt::Display for WallTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (year, month, day) = Day(self.0.div_euclid(SECONDS_PER_DAY)).date();
+        let date = Day(self.0.div_euclid(SECONDS_PER_DAY)).date();
         let second = self.0.rem_euclid(SECONDS_PER_DAY);
         let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
-        write!(f, "{year}-{month:02}-{day:02} {hour:02}:{minute:02}")?;
+        write!(f, "{date} {hour:02}:{minute:02}")?;
         match second {
             0 => Ok(()),
             second => write!(f, ":{second:02}"),
@@ -322,12 +271,8 @@ impl Validity {
         if self.month_days.is_empty() && self.weeks.is_empty() {
             return true;
         }
-        let (year, month, number) = day.date();
-        let number = i64::from(number);
-        let last = (28..=31)
-            .rev()
-            .find(|n| Day::new(year as u16, month, *n).is_some())
-            .map_or(28, i64::from);
+        let date = day.date();
+        let (number, last) = (i64::from(date.day()), i64::from(date.days_in_month()));
         let named = |list: &[i8], first: i64, back: i64| {
             list.is_empty() || list.iter().any(|n| [first, -back].contains(&i64::from(*n)))
         };
@@ -357,12 +302,6 @@ impl Validity {
     }
 }
 
-impl fmt::Display for Weekday {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Debug::fmt(self, f)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -370,19 +309,22 @@ mod tests {
     #[test]
     fn parses_dates_and_computes_weekdays() {
         let check = |text: &str, expected: Option<(i64, &str)>| {
-            let got = Day::parse(text).map(|day| (day.0, day.weekday().to_string()));
+            let got = Day::parse(text).map(|day| (day.0, format!("{:?}", day.weekday())));
             assert_eq!(got, expected.map(|(n, w)| (n, w.to_owned())), "{text}");
         };
         check("1970-01-01", Some((0, "Thursday")));
         check("1969-12-31", Some((-1, "Wednesday")));
         check("2000-02-29", Some((11_016, "Tuesday")));
         check("2026-05-01", Some((20_574, "Friday")));
+        check("9999-12-31", Some((2_932_896, "Friday")));
         for bad in [
             "2026-02-29",
             "2026-13-01",
             "2026-04-31",
             "2026-5-1",
             "2026-05-01-1",
+            "20260501",
+            "2026-05-01T10:00",
             "x",
         ] {
             check(bad, None);
@@ -391,18 +333,14 @@ mod tests {
 
     #[test]
     fn consecutive_dates_have_consecutive_numbers() {
-        let mut expected = Day::new(1999, 1, 1).unwrap().0;
-        for year in 1999..2030 {
-            for month in 1..=12 {
-                for day in (1..=31).filter_map(|day| Day::new(year, month, day)) {
-                    assert_eq!(day.0, expected);
-                    assert_eq!(
-                        Day::new(day.date().0 as u16, day.date().1, day.date().2),
-                        Some(day)
-                    );
-                    expected += 1;
-                }
-            }
+        let first = Date::constant(1999, 1, 1);
+        let dates = first.series(jiff::Span::new().days(1)).take(31 * 366);
+        for (date, expected) in dates.zip(Day::from(first).0..) {
+            let day = Day::from(date);
+            assert_eq!(
+                (day.0, day.date(), day.weekday()),
+                (expected, date, date.weekday())
+            );
         }
     }
 
@@ -572,8 +510,8 @@ mod tests {
         ] {
             assert!(DailyHours::parse(bad).is_none(), "{bad}");
         }
-        assert_eq!(Weekday::parse("Fri"), Some(Weekday::Friday));
-        assert_eq!(Weekday::parse("sunday"), Some(Weekday::Sunday));
-        assert_eq!(Weekday::parse("f"), None);
+        assert_eq!(parse_weekday("Fri"), Some(Weekday::Friday));
+        assert_eq!(parse_weekday("sunday"), Some(Weekday::Sunday));
+        assert_eq!(parse_weekday("f"), None);
     }
 }

@@ -74,8 +74,7 @@ pub(crate) fn bytes<'a>(row: &'a Row<'_>, column: usize) -> rusqlite::Result<&'a
 /// Formats a row's table and key for an error message, truncating long keys.
 fn describe_key(table: u8, key: &[u8]) -> String {
     const BYTES_SHOWN_MAX: usize = 16;
-    let shown = key.iter().take(BYTES_SHOWN_MAX);
-    let shown: String = shown.map(|byte| format!("{byte:02x}")).collect();
+    let shown = hex::encode(&key[..key.len().min(BYTES_SHOWN_MAX)]);
     let rest = if key.len() > BYTES_SHOWN_MAX {
         "…"
     } else {

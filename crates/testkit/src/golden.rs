@@ -1,18 +1,11 @@
 //! Helpers for golden files, which record the exact bytes that this release stores or sends.
 
 use std::collections::BTreeSet;
-use std::fmt::{Debug, Write};
+use std::fmt::Debug;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |mut text, byte| {
-        write!(text, "{byte:02x}").expect("writing to a String cannot fail");
-        text
-    })
-}
 
 /// Formats a sample as a golden file line, `name hex`. Panics if the sample does not round-trip.
 #[track_caller]
@@ -24,7 +17,7 @@ pub fn line<T: PartialEq + Debug>(
 ) -> String {
     let bytes = encode(sample);
     assert_eq!(decode(&bytes), *sample, "{name}");
-    format!("{name} {}\n", hex(&bytes))
+    format!("{name} {}\n", hex::encode(bytes))
 }
 
 /// Returns the serialized name of an enum value's variant.

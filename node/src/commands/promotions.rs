@@ -43,7 +43,7 @@ pub enum PromotionsCommand {
 
 #[derive(Debug, Args)]
 pub struct PromotionsCheckArgs {
-    /// The promotion file (TOML or JSON).
+    /// The promotion file (TOML).
     pub file: PathBuf,
     /// The items to check the promotions against (plain or gzipped CSV).
     #[arg(long)]

@@ -1,9 +1,8 @@
 //! `lanemesh schema`: prints the JSON Schema of a file format, for editors and other programs.
 
-use anyhow::Context;
 use catalog::Settings;
 use clap::ValueEnum;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::report::Report;
 
@@ -14,18 +13,11 @@ pub enum SchemaKind {
     Settings,
 }
 
-pub fn run(file: SchemaKind) -> anyhow::Result<Report> {
-    let (text, schema) = match file {
-        SchemaKind::Promotions => {
-            let text = promotions::JSON_SCHEMA.trim_end();
-            let schema: Value =
-                serde_json::from_str(text).context("the built-in schema is not valid JSON")?;
-            (text.to_owned(), schema)
-        }
-        SchemaKind::Settings => {
-            let schema = Settings::schema();
-            (format!("{schema:#}"), schema)
-        }
+pub fn run(file: SchemaKind) -> Report {
+    let schema = match file {
+        SchemaKind::Promotions => promotions::json_schema(),
+        SchemaKind::Settings => Settings::schema(),
     };
-    Ok(Report::done(text, json!({ "ok": true, "schema": schema })))
+    let text = format!("{schema:#}");
+    Report::done(text, json!({ "ok": true, "schema": schema }))
 }

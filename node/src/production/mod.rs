@@ -375,11 +375,7 @@ fn api_token(disk: &SharedDisk) -> Result<String, DiskError> {
     {
         return Ok(token.trim().to_owned());
     }
-    let token: String = [SystemRandom.id(), SystemRandom.id()]
-        .concat()
-        .iter()
-        .map(|byte| format!("{byte:02x}"))
-        .collect();
+    let token = hex::encode([SystemRandom.id(), SystemRandom.id()].concat());
     disk.write(TOKEN_FILE, token.as_bytes())?;
     Ok(token)
 }

@@ -108,7 +108,6 @@ enum Delivery {
 
 struct Cut {
     faults: u32,
-    since: Instant,
     noticed_at: Instant,
 }
 
@@ -209,7 +208,6 @@ impl Fabric {
         let direction = (from.clone(), to.clone());
         let cut = inner.cuts.entry(direction).or_insert(Cut {
             faults: 0,
-            since: Instant::now(),
             noticed_at,
         });
         cut.faults += 1;
@@ -258,13 +256,6 @@ impl Fabric {
                 inner.busy_until.remove(&direction);
             }
         }
-    }
-
-    /// Returns when a direction was cut, or `None` if it is not cut.
-    pub fn cut_since(&self, from: &PeerId, to: &PeerId) -> Option<Instant> {
-        let inner = self.lock();
-        let cut = inner.cuts.get(&(from.clone(), to.clone()))?;
-        Some(cut.since)
     }
 
     /// Returns whether a direction currently delivers frames.

@@ -85,8 +85,7 @@ fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
     let lines = lines(&output.stdout);
     let last = lines.last().unwrap();
     let own = store.entries_of(0);
-    let hex: String = own[4].bytes.iter().map(|b| format!("{b:02x}")).collect();
-    assert_eq!(last["bytes"], hex.as_str());
+    assert_eq!(last["bytes"], hex::encode(&own[4].bytes));
     assert!(
         last["unreadable"]
             .as_str()

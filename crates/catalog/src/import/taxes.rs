@@ -10,7 +10,7 @@ use super::RowPatch;
 use super::reference::NO_TAX;
 use super::words::{display_name, slug};
 use super::{ImportProblem, Problems, Seen, both};
-use crate::gs1::days_in_month;
+use crate::dates::is_date;
 use crate::{Record, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold};
 
 /// The maximum number of authorities per tax, and of holidays per authority.
@@ -124,21 +124,6 @@ fn clause<'w, 't>(
         }
         _ => None,
     }
-}
-
-/// Returns whether `text` is an ISO 8601 date. Such dates sort correctly as strings.
-fn is_date(text: &str) -> bool {
-    let mut fields = text.split('-').map(|field| {
-        let digits = field.bytes().all(|b| b.is_ascii_digit());
-        digits.then(|| (field.len(), field.parse::<i32>().unwrap_or(0)))
-    });
-    let (year, month, day) = match (fields.next(), fields.next(), fields.next(), fields.next()) {
-        (Some(Some((4, year))), Some(Some((2, month))), Some(Some((2, day))), None) => {
-            (year, month, day)
-        }
-        _ => return false,
-    };
-    days_in_month(year, month).is_some_and(|longest| (1..=longest).contains(&day))
 }
 
 #[cfg(test)]

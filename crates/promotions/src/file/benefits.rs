@@ -11,7 +11,7 @@ use crate::tree::{Node, Value};
 use crate::{Benefit, BenefitKind, FileReward, PointsBasis, RewardedUnits, Selector, SetPart};
 
 /// The maximum number of units in a set, or in one part of a set.
-const SET_UNITS_MAX: u32 = 1000;
+pub(super) const SET_UNITS_MAX: u32 = 1000;
 /// The maximum number of parts in a set, and of tiers or steps in a promotion.
 pub(super) const PARTS_MAX: usize = 12;
 /// The maximum number of benefits in a promotion.
@@ -36,6 +36,10 @@ const BENEFIT_KEYS: [&str; 17] = [
     "points_per",
     "points_times",
     "next_coupon",
+];
+pub(super) const AMONG: &[(&str, RewardedUnits)] = &[
+    ("set", RewardedUnits::Cheapest),
+    ("all", RewardedUnits::CheapestOfAll),
 ];
 
 impl Reader<'_> {
@@ -220,11 +224,7 @@ impl Reader<'_> {
         let rewarded = match kind {
             "dearest" => RewardedUnits::MostExpensive,
             _ => {
-                let words = [
-                    ("set", RewardedUnits::Cheapest),
-                    ("all", RewardedUnits::CheapestOfAll),
-                ];
-                let among = self.keyword(&mut keys, "among", &words);
+                let among = self.keyword(&mut keys, "among", AMONG);
                 among.unwrap_or(RewardedUnits::Cheapest)
             }
         };

@@ -4,18 +4,21 @@ use catalog::{CustomerId, ItemId, Tier};
 
 use super::promotion::{COUNT_MAX, ID_CHARS_MAX};
 use super::reader::{Keys, Reader};
+use crate::time::parse_weekday;
 use crate::tree::{Node, Value};
-use crate::{Audience, DailyHours, Day, LocationFilter, Period, Validity, Weekday, Window};
+use crate::{Audience, DailyHours, Day, LocationFilter, Period, Validity, Window};
 
-const TIERS: &str = "write basic, silver or gold";
+pub(super) const TIERS: &[(&str, Tier)] = &[
+    ("basic", Tier::Basic),
+    ("silver", Tier::Silver),
+    ("gold", Tier::Gold),
+];
 
 impl Reader<'_> {
     pub(super) fn tiers(&mut self, keys: &mut Keys<'_>) -> Vec<Tier> {
-        self.list(keys, "tiers", TIERS, |text| match text {
-            "basic" => Some(Tier::Basic),
-            "silver" => Some(Tier::Silver),
-            "gold" => Some(Tier::Gold),
-            _ => None,
+        self.list(keys, "tiers", "write basic, silver or gold", |text| {
+            let found = TIERS.iter().find(|(word, _)| *word == text);
+            found.map(|(_, tier)| *tier)
         })
     }
 
@@ -98,7 +101,7 @@ impl Reader<'_> {
             );
         }
         let hint = "write mon, tue, wed, thu, fri, sat or sun";
-        let weekdays = self.list(keys, "weekdays", hint, Weekday::parse);
+        let weekdays = self.list(keys, "weekdays", hint, parse_weekday);
         let hint = "write \"16:00-18:00\"";
         let times = self.list(keys, "times", hint, DailyHours::parse);
         let mut when = Validity {

@@ -16,12 +16,39 @@ pub(super) const ID_CHARS_MAX: usize = 48;
 pub(super) const NAME_CHARS_MAX: usize = 80;
 pub(super) const COUNT_MAX: u32 = 1_000_000_000;
 
-const PHASES: &[(&str, PricingPhase)] = &[
+pub(super) const PHASES: &[(&str, PricingPhase)] = &[
     ("base", PricingPhase::Base),
     ("line", PricingPhase::Line),
     ("multi-buy", PricingPhase::MultiBuy),
     ("threshold", PricingPhase::Threshold),
     ("coupon", PricingPhase::Coupon),
+];
+pub(super) const EXCLUSIVE: &[(&str, Exclusivity)] = &[
+    ("always", Exclusivity::Always),
+    ("if-better", Exclusivity::IfBetter),
+];
+pub(super) const REMAINDERS: &[(&str, RemainderRule)] = &[
+    ("largest", RemainderRule::LargestRemainder),
+    ("last", RemainderRule::Last),
+    ("first", RemainderRule::First),
+];
+pub(super) const SPREAD_OVER: &[(&str, SpreadOver)] =
+    &[("set", SpreadOver::Set), ("reward", SpreadOver::Reward)];
+pub(super) const PRICE_BASES: &[(&str, PriceBasis)] =
+    &[("list", PriceBasis::List), ("running", PriceBasis::Running)];
+pub(super) const CHOOSE: &[(&str, SelectionPolicy)] = &[
+    ("best", SelectionPolicy::Best),
+    ("priority", SelectionPolicy::Priority),
+];
+pub(super) const WITHIN: &[(&str, GroupStacking)] = &[
+    ("best", GroupStacking::Best),
+    ("chain", GroupStacking::Chain),
+    ("add", GroupStacking::Add),
+    ("first", GroupStacking::First),
+];
+pub(super) const ACROSS: &[(&str, CrossGroupStacking)] = &[
+    ("combine", CrossGroupStacking::Combine),
+    ("compete", CrossGroupStacking::Compete),
 ];
 
 impl Reader<'_> {
@@ -91,11 +118,7 @@ impl Reader<'_> {
         let priority = keys.take("priority");
         let priority = priority.and_then(|node| self.integer(node, "priority", (-9999, 9999)));
         promotion.priority = priority.map_or(0, |priority| priority as i32);
-        let exclusive = [
-            ("always", Exclusivity::Always),
-            ("if-better", Exclusivity::IfBetter),
-        ];
-        promotion.exclusive = self.keyword(keys, "exclusive", &exclusive);
+        promotion.exclusive = self.keyword(keys, "exclusive", EXCLUSIVE);
         promotion.price_basis = self.price_basis(keys);
         if promotion.coupon.is_some() && promotion.benefits.iter().any(is_once_per_coupon) {
             promotion.limits.basket = Some(1);
@@ -104,16 +127,10 @@ impl Reader<'_> {
             promotion.limits = self.limits(node, promotion.limits.basket);
         }
         promotion.cap = keys.take("cap").and_then(|node| self.amount(node));
-        let spreads = [
-            ("largest", RemainderRule::LargestRemainder),
-            ("last", RemainderRule::Last),
-            ("first", RemainderRule::First),
-        ];
         promotion.remainder_rule = self
-            .keyword(keys, "remainder", &spreads)
+            .keyword(keys, "remainder", REMAINDERS)
             .unwrap_or_default();
-        let overs = [("set", SpreadOver::Set), ("reward", SpreadOver::Reward)];
-        let over = self.keyword(keys, "spread_over", &overs);
+        let over = self.keyword(keys, "spread_over", SPREAD_OVER);
         let priced = promotion.benefits.iter().any(has_priced_part);
         promotion.spread_over = over.unwrap_or(if priced {
             SpreadOver::Reward
@@ -184,8 +201,7 @@ impl Reader<'_> {
     }
 
     pub(super) fn price_basis(&mut self, keys: &mut Keys<'_>) -> Option<PriceBasis> {
-        let words = [("list", PriceBasis::List), ("running", PriceBasis::Running)];
-        self.keyword(keys, "of", &words)
+        self.keyword(keys, "of", PRICE_BASES)
     }
 
     /// Parses a `limit` table. `basket` is the default per-basket limit.
@@ -218,11 +234,7 @@ impl Reader<'_> {
 
     /// Parses the file-wide settings.
     pub fn file_settings(&mut self, keys: &mut Keys<'_>, file: &mut PromotionFile) {
-        let words = [
-            ("best", SelectionPolicy::Best),
-            ("priority", SelectionPolicy::Priority),
-        ];
-        file.choose = self.keyword(keys, "choose", &words).unwrap_or_default();
+        file.choose = self.keyword(keys, "choose", CHOOSE).unwrap_or_default();
         if let Some(node) = keys.take("manual_max") {
             let hint = "write manual_max = { cashier = 5, supervisor = 15, manager = 100 }";
             if let Some(mut keys) = self.table(node, "manual_max must be a table", hint) {
@@ -249,21 +261,11 @@ impl Reader<'_> {
 
     fn group(&mut self, mut keys: Keys<'_>, before: &[Group]) -> Option<Group> {
         let id = self.required_text(&mut keys, "id", ID_CHARS_MAX);
-        let within = [
-            ("best", GroupStacking::Best),
-            ("chain", GroupStacking::Chain),
-            ("add", GroupStacking::Add),
-            ("first", GroupStacking::First),
-        ];
         let within = self
-            .keyword(&mut keys, "within", &within)
+            .keyword(&mut keys, "within", WITHIN)
             .unwrap_or_default();
-        let across = [
-            ("combine", CrossGroupStacking::Combine),
-            ("compete", CrossGroupStacking::Compete),
-        ];
         let across = self
-            .keyword(&mut keys, "across", &across)
+            .keyword(&mut keys, "across", ACROSS)
             .unwrap_or_default();
         let at = keys.at;
         keys.finish(self);

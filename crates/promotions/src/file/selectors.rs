@@ -15,6 +15,10 @@ pub(super) enum EmptySelector {
     SelectsEverything,
 }
 
+pub(super) const MATCH: &[(&str, bool)] = &[("any", false), ("all", true)];
+pub(super) const TAX_BASES: &[(&str, TaxBasis)] =
+    &[("net", TaxBasis::Net), ("gross", TaxBasis::Gross)];
+
 impl Reader<'_> {
     pub(super) fn required_selector(&mut self, keys: &mut Keys<'_>) -> Option<Selector> {
         let at = keys.at;
@@ -46,8 +50,7 @@ impl Reader<'_> {
                 ..Selector::default()
             }));
         }
-        let words = [("any", false), ("all", true)];
-        selector.all = self.keyword(keys, "match", &words).unwrap_or_default();
+        selector.all = self.keyword(keys, "match", MATCH).unwrap_or_default();
         selector.everything = self.boolean(keys, "everything");
         selector.fees = self.boolean(keys, "fees");
         selector.full_price = self.boolean(keys, "full_price");
@@ -162,8 +165,7 @@ impl Reader<'_> {
 
     /// Parses whether amounts include tax. By default, they follow the items' prices.
     pub(super) fn tax_basis(&mut self, keys: &mut Keys<'_>) -> TaxBasis {
-        let words = [("net", TaxBasis::Net), ("gross", TaxBasis::Gross)];
-        self.keyword(keys, "tax", &words).unwrap_or_default()
+        self.keyword(keys, "tax", TAX_BASES).unwrap_or_default()
     }
 
     fn weight(&mut self, node: &Node, unit: Unit) -> Option<Quantity> {

@@ -764,12 +764,7 @@ impl<'v> BranchAndBound<'_, 'v> {
         }
         plan.sets.retain(|set| !self.region[set.units[0].0]);
         let cutoff = self.best.value + bonuses - plan.value(state, input);
-        let chosen = solver::choose(
-            kinds,
-            &offers,
-            (SearchStrategy::Best, cutoff),
-            &mut self.work,
-        );
+        let chosen = solver::choose(kinds, &offers, SearchStrategy::Best, cutoff, &mut self.work);
         self.exact &= chosen.proven;
         plan.add(input, &chosen.sets, &owners, members);
         plan

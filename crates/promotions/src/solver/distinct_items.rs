@@ -16,8 +16,10 @@ const VISITS_PER_WORK: usize = 4;
 /// gain. Returns no sets for other offers. Tries each set size that the tiers suggest and keeps the best.
 /// Sets are smaller only when titles run out.
 pub(super) fn greedy_sets(
-    (kinds, left): (&[UnitKind], &[u32]),
-    (offer, offers): (usize, &[SetOffer]),
+    kinds: &[UnitKind],
+    left: &[u32],
+    offer: usize,
+    offers: &[SetOffer],
     eligible: &[usize],
     work: &mut WorkBudget,
 ) -> ScoredSets {
@@ -42,7 +44,7 @@ pub(super) fn greedy_sets(
     for size in sizes {
         let mut sets: Vec<(i64, ChosenSet)> = Vec::new();
         let mut left = left.to_vec();
-        while let Some(set) = next_set((&titles, &left), (offer, tiers), size) {
+        while let Some(set) = next_set(&titles, &left, offer, tiers, size) {
             let gain = gain_of(&set, kinds, offers);
             work.spend((titles.len() / VISITS_PER_WORK) as u64 + 1);
             if gain <= 0 || sets.len() == SETS_MAX || work.left() == 0 {
@@ -66,7 +68,8 @@ pub(super) fn greedy_sets(
 /// Whether the sets contain every unit, each at the highest percentage available. If so, only rounding can
 /// improve the result.
 pub(super) fn is_optimal_up_to_rounding(
-    (kinds, left): (&[UnitKind], &[u32]),
+    kinds: &[UnitKind],
+    left: &[u32],
     offer: &SetOffer,
     eligible: &[usize],
     sets: &[ChosenSet],
@@ -100,8 +103,10 @@ fn units_of(kinds: &[usize], left: &[u32]) -> u32 {
 /// Builds a set from the most expensive unit of each of `size` titles, or of fewer titles if only those
 /// remain and they still form a valid set.
 fn next_set(
-    (titles, left): (&BTreeMap<u32, Vec<usize>>, &[u32]),
-    (offer, tiers): (usize, &[(u32, Reward)]),
+    titles: &BTreeMap<u32, Vec<usize>>,
+    left: &[u32],
+    offer: usize,
+    tiers: &[(u32, Reward)],
     size: usize,
 ) -> Option<ChosenSet> {
     let open = titles.values().filter_map(|of_title| {

@@ -3,11 +3,10 @@
 //! A set is built unit by unit, and is pruned once no further units can make its gain positive. A unit's gain
 //! is exact, except in distinct-item sets, where it is an upper bound.
 
-use super::presolve::OfferBounds;
 use super::set_packing::CandidateSets;
 use super::{
-    Placement, Reward, SetOffer, Shape, UnitKind, WorkBudget, distinct_set_discount, has_title,
-    has_unit_left, percent_of, title_discount_bound,
+    OfferComponent, Placement, Reward, SetOffer, Shape, UnitKind, WorkBudget,
+    distinct_set_discount, has_title, has_unit_left, percent_of, title_discount_bound,
 };
 
 /// The maximum number of sets to enumerate.
@@ -21,18 +20,19 @@ type OfferWithLimit = (usize, Option<usize>);
 
 /// Enumerates the sets with a positive gain for a component's offers. Returns `None` if there are too many,
 /// or if one set's gain depends on the others, as it does under a cap.
-pub(super) fn sets(
-    (kinds, bounds): (&[UnitKind], &OfferBounds),
-    offers: &[SetOffer],
-    component: &[usize],
-    work: &mut WorkBudget,
-) -> Option<CandidateSets> {
-    let of_these = |place: &Placement| component.binary_search(&place.offer).is_ok();
+pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Option<CandidateSets> {
+    let OfferComponent {
+        kinds,
+        offers,
+        bounds,
+        members,
+    } = component;
+    let of_these = |place: &Placement| members.binary_search(&place.offer).is_ok();
     let there = kinds
         .iter()
         .filter(|kind| kind.placements.iter().any(of_these));
     let units: u64 = there.map(|kind| u64::from(kind.count)).sum();
-    if units > UNITS_MAX || component.iter().any(|at| offers[*at].cap.is_some()) {
+    if units > UNITS_MAX || members.iter().any(|at| offers[*at].cap.is_some()) {
         return None;
     }
     let mut enumerator = Enumerator {
@@ -42,7 +42,7 @@ pub(super) fn sets(
         steps: 0,
         steps_max: STEPS_MAX.min(work.left()),
     };
-    let mut all = component.iter();
+    let mut all = members.iter();
     let whole = all.all(|&at| enumerator.offer(&offers[at], at, &bounds.eligible[at]));
     work.spend(enumerator.steps);
     whole.then_some(enumerator.sets)
@@ -87,7 +87,7 @@ impl Enumerator<'_> {
                         Reward::Percent(rate) => percent_of(kind.value, *rate) - kind.standalone,
                         Reward::Nothing => wanted.reward.discount_on(kind.value) - kind.standalone,
                     };
-                    let slot = self.slot((at, part), eligible, gains);
+                    let slot = self.slot(at, part, eligible, gains);
                     std::iter::repeat_n(slot, wanted.units as usize)
                 });
                 let slots = slots.collect();
@@ -95,9 +95,9 @@ impl Enumerator<'_> {
             }
             Shape::Cheapest { of, units, reward } => {
                 // Kinds are sorted most expensive first, so the paid units come first.
-                let paid = self.slot((at, 0), eligible, |kind| -kind.standalone);
+                let paid = self.slot(at, 0, eligible, |kind| -kind.standalone);
                 let free = |kind: &UnitKind| reward.discount_on(kind.value) - kind.standalone;
-                let free = self.slot((at, 0), eligible, free);
+                let free = self.slot(at, 0, eligible, free);
                 let mut slots = vec![paid; (of - units) as usize];
                 slots.resize(*of as usize, free);
                 self.fill((at, limit), slots, 0)
@@ -105,7 +105,7 @@ impl Enumerator<'_> {
             Shape::Different { tiers } => {
                 let most =
                     |kind: &UnitKind| title_discount_bound(tiers, kind.value) - kind.standalone;
-                let gains = self.slot((at, 0), eligible, most).gains;
+                let gains = self.slot(at, 0, eligible, most).gains;
                 self.titles((at, limit), tiers, &gains, (0, 0, 0))
             }
         }
@@ -113,7 +113,8 @@ impl Enumerator<'_> {
 
     fn slot(
         &self,
-        (offer, part): (usize, usize),
+        offer: usize,
+        part: usize,
         eligible: &[usize],
         gains: impl Fn(&UnitKind) -> i64,
     ) -> Slot {

@@ -26,12 +26,12 @@ mod instance;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::presolve::{OfferBounds, reduce};
+use super::presolve::reduce;
 use super::set_packing::{self, PackingResult};
 use super::single_offer::{self, Supply};
 use super::{
-    ChosenSet, Placement, Placements, SetOffer, UnitKind, WorkBudget, as_n_for_price, components,
-    enumerate, is_plain_n_for_price,
+    ChosenSet, OfferComponent, Placement, Placements, SetOffer, UnitKind, WorkBudget,
+    as_n_for_price, components, enumerate, is_plain_n_for_price,
 };
 use super::{distinct_items, lagrangian};
 use instance::{Choice, Digest, Instance, SCALE};
@@ -80,80 +80,78 @@ const FIXING_ROUNDS_MAX: u32 = 3;
 /// `work` and the greedy heuristic from `greedy_work`. Solutions with a gain of `cutoff` or less may be
 /// ignored.
 pub(super) fn solve(
-    (kinds, offer_bounds): (&[UnitKind], &OfferBounds),
-    offers: &[SetOffer],
-    (component, cutoff): (&[usize], i64),
-    [work, greedy_work]: [&mut WorkBudget; 2],
+    component: OfferComponent<'_>,
+    cutoff: i64,
+    work: &mut WorkBudget,
+    greedy_work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
+    let OfferComponent {
+        kinds,
+        offers,
+        bounds,
+        members,
+    } = component;
     if work.left() == 0 {
-        return (
-            greedy((kinds, offer_bounds), offers, component, greedy_work).1,
-            false,
-        );
+        return (greedy(component, greedy_work).1, false);
     }
     let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-    if let [only] = component {
-        let eligible = &offer_bounds.eligible[*only];
-        let (_, sets) =
-            distinct_items::greedy_sets((kinds, &counts), (*only, offers), eligible, work);
+    if let [only] = members {
+        let eligible = &bounds.eligible[*only];
+        let (_, sets) = distinct_items::greedy_sets(kinds, &counts, *only, offers, eligible, work);
         if distinct_items::is_optimal_up_to_rounding(
-            (kinds, &counts),
+            kinds,
+            &counts,
             &offers[*only],
             eligible,
             &sets,
         ) {
             let mut little = work.sub_budget(ROUNDING_WORK_MAX);
-            let units = (kinds, &counts[..], offer_bounds);
-            let found = solve_by_labels(
-                units,
-                offers,
-                (component, cutoff),
-                [&mut little, greedy_work],
-            );
+            let found = solve_by_labels(component, &counts, cutoff, &mut little, greedy_work);
             work.spend(little.spent());
             return found;
         }
         let supply = Supply::new(kinds, &counts);
-        let found = single_offer::best(supply, (*only, &offers[*only]), eligible, work);
+        let found = single_offer::best(supply, *only, &offers[*only], eligible, work);
         if let Some((_, sets)) = found {
             return (sets, true);
         }
     }
-    if component.len() >= ENUMERATION_OFFERS_MIN
-        && let Some(packed) =
-            solve_by_enumeration((kinds, offer_bounds), offers, (component, cutoff), work)
+    if members.len() >= ENUMERATION_OFFERS_MIN
+        && let Some(packed) = solve_by_enumeration(component, cutoff, work)
     {
         if packed.proven {
             return (packed.sets, true);
         }
-        let greedy = greedy((kinds, offer_bounds), offers, component, greedy_work);
+        let greedy = greedy(component, greedy_work);
         let better = greedy.0 > packed.gain;
         return (if better { greedy.1 } else { packed.sets }, false);
     }
-    solve_by_labels(
-        (kinds, &counts, offer_bounds),
-        offers,
-        (component, cutoff),
-        [work, greedy_work],
-    )
+    solve_by_labels(component, &counts, cutoff, work, greedy_work)
 }
 
 /// The general case of `solve`, used when no faster method applies.
 fn solve_by_labels(
-    (kinds, counts, offer_bounds): (&[UnitKind], &[u32], &OfferBounds),
-    offers: &[SetOffer],
-    (component, cutoff): (&[usize], i64),
-    [work, greedy_work]: [&mut WorkBudget; 2],
+    component: OfferComponent<'_>,
+    counts: &[u32],
+    cutoff: i64,
+    work: &mut WorkBudget,
+    greedy_work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
+    let OfferComponent {
+        kinds,
+        offers,
+        bounds,
+        members,
+    } = component;
     let every: Vec<usize>;
-    let among = match component {
-        [only] => &offer_bounds.eligible[*only],
+    let among = match members {
+        [only] => &bounds.eligible[*only],
         _ => {
             every = (0..kinds.len()).collect();
             &every
         }
     };
-    let new_instance = || Instance::new(kinds, counts, offers, (component, among));
+    let new_instance = || Instance::new(kinds, counts, offers, members, among);
     let mut instance = new_instance();
     let mut labels = Labels::default();
     if instance.work_from(0) <= DIRECT_SEARCH_WORK_MAX {
@@ -163,16 +161,10 @@ fn solve_by_labels(
         }
     }
     // An incumbent yields good dual prices, which guide the search and often prove optimality right away.
-    let (mut incumbent, mut sets) = greedy((kinds, offer_bounds), offers, component, greedy_work);
+    let (mut incumbent, mut sets) = greedy(component, greedy_work);
     incumbent = incumbent.max(cutoff);
-    if component.len() < ENUMERATION_OFFERS_MIN
-        && let Some(found) = lagrangian::best(
-            (kinds, counts, offer_bounds),
-            offers,
-            component,
-            incumbent,
-            work,
-        )
+    if members.len() < ENUMERATION_OFFERS_MIN
+        && let Some(found) = lagrangian::best(component, counts, incumbent, work)
     {
         if let Some((gain, better)) = found.better {
             (incumbent, sets) = (gain, better);
@@ -209,26 +201,20 @@ fn solve_by_labels(
             break;
         }
     }
-    iterative_widening(
-        &instance,
-        (kinds, component),
-        offers,
-        (incumbent, sets),
-        work,
-    )
+    iterative_widening(&instance, component, incumbent, sets, work)
 }
 
 /// Repeats the search with increasing beam widths on a shrinking problem. `sets` is the best solution so far,
 /// and `incumbent` is its gain.
 fn iterative_widening(
     instance: &Instance,
-    (kinds, component): (&[UnitKind], &[usize]),
-    offers: &[SetOffer],
-    (mut incumbent, mut sets): (i64, Vec<ChosenSet>),
+    component: OfferComponent<'_>,
+    mut incumbent: i64,
+    mut sets: Vec<ChosenSet>,
     work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
-    let mut left = kinds.to_vec();
-    let of_instance = |place: &Placement| component.binary_search(&place.offer).is_ok();
+    let mut left = component.kinds.to_vec();
+    let of_instance = |place: &Placement| component.members.binary_search(&place.offer).is_ok();
     // A kind belongs to the offers of only one component.
     for kind in left
         .iter_mut()
@@ -238,7 +224,7 @@ fn iterative_widening(
     }
     for width in BEAM_WIDTHS {
         instance.fix_by_reduced_cost(i128::from(incumbent) * SCALE, &mut left);
-        let (found, is_optimal) = improve(left.clone(), offers, (incumbent, width), work);
+        let (found, is_optimal) = improve(left.clone(), component.offers, incumbent, width, work);
         if let Some((gain, better)) = found {
             incumbent = gain;
             sets = better;
@@ -253,12 +239,11 @@ fn iterative_widening(
 /// Enumerates all sets with a positive gain and solves the set packing problem. Returns `None` if there are
 /// too many sets.
 fn solve_by_enumeration(
-    (kinds, offer_bounds): (&[UnitKind], &OfferBounds),
-    offers: &[SetOffer],
-    (component, cutoff): (&[usize], i64),
+    component: OfferComponent<'_>,
+    cutoff: i64,
     work: &mut WorkBudget,
 ) -> Option<PackingResult> {
-    let mut sets = enumerate::sets((kinds, offer_bounds), offers, component, work)?;
+    let mut sets = enumerate::sets(component, work)?;
     sets.add_cliques();
     set_packing::choose(&sets, cutoff, work)
 }
@@ -278,7 +263,7 @@ fn reduce_instances(
         reduce(&mut kinds, offers);
         let parts = components(&kinds, offers.len());
         let every: Vec<usize> = (0..kinds.len()).collect();
-        let instance = |part: &Vec<usize>| Instance::new(&kinds, &counts, offers, (part, &every));
+        let instance = |part: &Vec<usize>| Instance::new(&kinds, &counts, offers, part, &every);
         let mut instances: Vec<Instance> = parts.iter().map(instance).collect();
         work.spend(
             kinds
@@ -309,7 +294,8 @@ fn reduce_instances(
 fn improve(
     kinds: Vec<UnitKind>,
     offers: &[SetOffer],
-    (incumbent, width): (i64, usize),
+    incumbent: i64,
+    width: usize,
     work: &mut WorkBudget,
 ) -> (Option<(i64, Vec<ChosenSet>)>, bool) {
     let places: usize = kinds.iter().map(|kind| kind.placements.len()).sum();
@@ -370,15 +356,19 @@ fn bound_excluding(instances: &[Instance], at: usize) -> i128 {
 /// least as good as any single offer. An offer's gain never increases as units are used up, so its previous
 /// gain or upper bound shows when it can be skipped (lazy greedy).
 pub(super) fn greedy(
-    (kinds, offer_bounds): (&[UnitKind], &OfferBounds),
-    offers: &[SetOffer],
-    component: &[usize],
+    component: OfferComponent<'_>,
     work: &mut WorkBudget,
 ) -> (i64, Vec<ChosenSet>) {
+    let OfferComponent {
+        kinds,
+        offers,
+        bounds,
+        members,
+    } = component;
     let mut left: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-    let mut upper_bounds: BTreeSet<(Reverse<i64>, usize)> = component
+    let mut upper_bounds: BTreeSet<(Reverse<i64>, usize)> = members
         .iter()
-        .map(|&offer| (Reverse(offer_bounds.gain_max[offer]), offer))
+        .map(|&offer| (Reverse(bounds.gain_max[offer]), offer))
         .collect();
     let mut taken: (i64, Vec<ChosenSet>) = (0, Vec::new());
     let (mut tries, mut labels) = (0, Labels::default());
@@ -390,20 +380,21 @@ pub(super) fn greedy(
         let next = upper_bounds
             .first()
             .map_or(0, |(Reverse(upper_bound), _)| *upper_bound);
-        let quick = n_for_price_gain(kinds, &left, &offers[offer], &offer_bounds.eligible[offer]);
+        let quick = n_for_price_gain(kinds, &left, &offers[offer], &bounds.eligible[offer]);
         if let Some(gain) = quick.filter(|gain| *gain < next) {
             work.spend(INSTANCE_WORK);
             upper_bounds.insert((Reverse(gain), offer));
             continue;
         }
-        let eligible = &offer_bounds.eligible[offer];
+        let eligible = &bounds.eligible[offer];
         let supply = Supply::new(kinds, &left);
-        let found = single_offer::best(supply, (offer, &offers[offer]), eligible, work);
+        let found = single_offer::best(supply, offer, &offers[offer], eligible, work);
         let (gain, sets) = found.unwrap_or_else(|| {
             let heuristic =
-                distinct_items::greedy_sets((kinds, &left), (offer, offers), eligible, work);
+                distinct_items::greedy_sets(kinds, &left, offer, offers, eligible, work);
             if distinct_items::is_optimal_up_to_rounding(
-                (kinds, &left),
+                kinds,
+                &left,
                 &offers[offer],
                 eligible,
                 &heuristic.1,
@@ -411,7 +402,7 @@ pub(super) fn greedy(
                 work.spend(INSTANCE_WORK);
                 return heuristic;
             }
-            let instance = Instance::new(kinds, &left, offers, (&[offer], eligible));
+            let instance = Instance::new(kinds, &left, offers, &[offer], eligible);
             let mut own = work.sub_budget(SINGLE_OFFER_WORK_MAX);
             let found = beam_search(
                 &instance,
@@ -520,7 +511,7 @@ fn beam_search(
     let (mut states, start) = instance.start();
     let mut heads = vec![(0_i64, start)];
     for step in 0..instance.steps().len() {
-        extend_labels(instance, step, (&states, &heads), incumbent, next);
+        extend_labels(instance, step, &states, &heads, incumbent, next);
         work.spend(next.generated.len() as u64 * instance.label_work());
         let affordable = work.left() / instance.work_from(step + 1).max(1);
         let affordable = usize::try_from(affordable).unwrap_or(width);
@@ -560,7 +551,8 @@ fn beam_search(
 fn extend_labels(
     instance: &Instance,
     step: usize,
-    (states, heads): (&[i64], &[(i64, Digest)]),
+    states: &[i64],
+    heads: &[(i64, Digest)],
     incumbent: i64,
     next: &mut Labels,
 ) {
@@ -662,7 +654,7 @@ mod tests {
     use money::Rate;
 
     use super::*;
-    use crate::solver::{Part, Reward, Shape, gain_of};
+    use crate::solver::{OfferBounds, Part, Reward, Shape, gain_of};
     use crate::workload::SplitMix;
 
     fn reward(rng: &mut SplitMix) -> Reward {
@@ -750,12 +742,12 @@ mod tests {
             let eligible: Vec<usize> = eligible.collect();
             let mut work = WorkBudget::new(u64::MAX);
             let supply = Supply::new(&kinds, &counts);
-            let found = single_offer::best(supply, (0, &offers[0]), &eligible, &mut work);
+            let found = single_offer::best(supply, 0, &offers[0], &eligible, &mut work);
             let Some((found, sets)) = found else {
                 continue;
             };
             decided += 1;
-            let instance = Instance::new(&kinds, &counts, &offers, (&[0], &eligible));
+            let instance = Instance::new(&kinds, &counts, &offers, &[0], &eligible);
             let searched = beam_search(
                 &instance,
                 SINGLE_OFFER_BEAM_WIDTH,
@@ -792,7 +784,7 @@ mod tests {
                     .iter()
                     .map(|kind| kind.placements.len())
                     .sum::<usize>();
-                let instance = Instance::new(kinds, &counts, &offers, (&all, &every));
+                let instance = Instance::new(kinds, &counts, &offers, &all, &every);
                 let found = beam_search(
                     &instance,
                     usize::MAX,
@@ -825,7 +817,7 @@ mod tests {
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
             let (all, eligible): (Vec<usize>, Vec<usize>) =
                 ((0..offers.len()).collect(), (0..kinds.len()).collect());
-            let instance = Instance::new(&kinds, &counts, &offers, (&all, &eligible));
+            let instance = Instance::new(&kinds, &counts, &offers, &all, &eligible);
             let mut work = WorkBudget::new(u64::MAX);
             let searched = beam_search(
                 &instance,
@@ -837,8 +829,13 @@ mod tests {
             let mut reduced = kinds.clone();
             let best = reduce(&mut reduced, &offers);
             let offer_bounds = OfferBounds::of(&reduced, &offers, &best);
-            let incumbent = (&reduced[..], &counts[..], &offer_bounds);
-            let Some(found) = lagrangian::best(incumbent, &offers, &all, 0, &mut work) else {
+            let component = OfferComponent {
+                kinds: &reduced,
+                offers: &offers,
+                bounds: &offer_bounds,
+                members: &all,
+            };
+            let Some(found) = lagrangian::best(component, &counts, 0, &mut work) else {
                 continue;
             };
             decided += 1;

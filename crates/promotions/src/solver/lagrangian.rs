@@ -8,7 +8,7 @@
 
 use super::presolve::OfferBounds;
 use super::single_offer::{self, ScoredSets, Supply};
-use super::{SetOffer, UnitKind, WorkBudget, gain_of};
+use super::{OfferComponent, SetOffer, UnitKind, WorkBudget, gain_of};
 
 /// The fixed-point scale of prices and the bound: the number of subdivisions of one minor unit.
 const SCALE: i64 = 1 << 8;
@@ -46,12 +46,17 @@ struct Offers<'o> {
 
 /// Tries to beat `incumbent`. Returns `None` if `single_offer` cannot solve one of the offers.
 pub(super) fn best(
-    (kinds, counts, worth): (&[UnitKind], &[u32], &OfferBounds),
-    offers: &[SetOffer],
-    component: &[usize],
+    component: OfferComponent<'_>,
+    counts: &[u32],
     mut incumbent: i64,
     work: &mut WorkBudget,
 ) -> Option<SearchResult> {
+    let OfferComponent {
+        kinds,
+        offers,
+        bounds,
+        members,
+    } = component;
     if kinds.iter().any(|kind| kind.value > VALUE_MAX) {
         return None;
     }
@@ -59,8 +64,8 @@ pub(super) fn best(
         kinds,
         counts,
         offers,
-        component,
-        worth,
+        component: members,
+        worth: bounds,
     };
     let mut found = SearchResult {
         better: None,
@@ -121,7 +126,7 @@ impl Offers<'_> {
             multipliers: Some((prices, SCALE)),
         };
         let eligible = &self.worth.eligible[offer];
-        single_offer::best(supply, (offer, &self.offers[offer]), eligible, work)
+        single_offer::best(supply, offer, &self.offers[offer], eligible, work)
     }
 
     fn relaxation(&self, prices: &[i64], work: &mut WorkBudget) -> Option<Relaxation> {

@@ -140,6 +140,17 @@ pub(crate) struct ChosenSet {
     pub units: Vec<(usize, usize)>,
 }
 
+/// A group of offers that share units, with the data needed to solve it independently of the others.
+#[derive(Clone, Copy)]
+struct OfferComponent<'c> {
+    kinds: &'c [UnitKind],
+    /// All offers, including those of other components.
+    offers: &'c [SetOffer],
+    bounds: &'c OfferBounds,
+    /// The indexes of this component's offers, in ascending order.
+    members: &'c [usize],
+}
+
 pub(crate) struct Selection {
     /// Sorted by offer.
     pub sets: Vec<ChosenSet>,
@@ -324,7 +335,8 @@ pub(crate) enum SearchStrategy {
 pub(crate) fn choose(
     mut kinds: Vec<UnitKind>,
     offers: &[SetOffer],
-    (search, cutoff): (SearchStrategy, i64),
+    search: SearchStrategy,
+    cutoff: i64,
     work: &mut WorkBudget,
 ) -> Selection {
     let mut chosen = Selection {
@@ -340,7 +352,7 @@ pub(crate) fn choose(
     }
     kinds.retain(|kind| !kind.placements.is_empty());
     let kinds = kinds.as_slice();
-    let worth = OfferBounds::of(kinds, offers, &best);
+    let bounds = OfferBounds::of(kinds, offers, &best);
     let mut components = components(kinds, offers.len());
     // Solve the smallest components first, so that one that cannot finish does not use up the budget of the
     // others.
@@ -349,7 +361,7 @@ pub(crate) fn choose(
     let mut greedy_work = work.sub_budget(work.left() / GREEDY_BUDGET_DIVISOR);
     let mut exact = work.sub_budget(work.left() - greedy_work.left());
     let last = components.len().saturating_sub(1);
-    for (place, component) in components.into_iter().enumerate() {
+    for (place, members) in components.iter().enumerate() {
         let gained = || {
             chosen
                 .sets
@@ -362,21 +374,18 @@ pub(crate) fn choose(
         } else {
             0
         };
-        let (sets, proven) = match component
-            .iter()
-            .all(|at| is_plain_n_for_price(&offers[*at]))
-        {
-            _ if search == SearchStrategy::Greedy => (
-                label_setting::greedy((kinds, &worth), offers, &component, work).1,
-                false,
-            ),
-            true => solve_n_for_price(kinds, offers, &component, &mut exact),
-            false => label_setting::solve(
-                (kinds, &worth),
-                offers,
-                (&component, cutoff),
-                [&mut exact, &mut greedy_work],
-            ),
+        let component = OfferComponent {
+            kinds,
+            offers,
+            bounds: &bounds,
+            members,
+        };
+        let (sets, proven) = if search == SearchStrategy::Greedy {
+            (label_setting::greedy(component, work).1, false)
+        } else if members.iter().all(|at| is_plain_n_for_price(&offers[*at])) {
+            solve_n_for_price(kinds, offers, members, &mut exact)
+        } else {
+            label_setting::solve(component, cutoff, &mut exact, &mut greedy_work)
         };
         chosen.sets.extend(sets);
         chosen.proven &= proven;

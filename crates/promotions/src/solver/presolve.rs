@@ -282,7 +282,7 @@ impl GainFilter<'_> {
         match shape {
             Shape::Parts { parts, whole } => self.parts(parts, *whole, rows),
             Shape::Cheapest { of, units, reward } => {
-                self.cheapest((*of as usize, *units as usize), *reward, rows)
+                self.cheapest(*of as usize, *units as usize, *reward, rows)
             }
             Shape::Different { tiers } => {
                 let kinds = || ones(rows).map(|at| &self.kinds[at]);
@@ -340,12 +340,7 @@ impl GainFilter<'_> {
     /// Handles a cheapest-free offer. A set takes its units most expensive first, and the last `free` get the
     /// reward. The best set that contains a given unit combines the best prefix before it with the best
     /// suffix after it.
-    fn cheapest(
-        &mut self,
-        (of, free): (usize, usize),
-        reward: Reward,
-        row: &mut [u64],
-    ) -> Option<i64> {
+    fn cheapest(&mut self, of: usize, free: usize, reward: Reward, row: &mut [u64]) -> Option<i64> {
         self.units.clear();
         let mut alone_min = i64::MAX;
         for at in ones(row) {

@@ -581,7 +581,7 @@ impl<const W: usize> Search<W> {
                 break;
             }
             let now = self.chosen.len();
-            match self.explore_branch(part, (kind, column), needed) {
+            match self.explore_branch(part, kind, column, needed) {
                 Some(gain) => {
                     (best, needed) = (Some(gain), gain + SCALE);
                     self.chosen.drain(start..now);
@@ -603,7 +603,8 @@ impl<const W: usize> Search<W> {
     fn explore_branch(
         &mut self,
         part: Subproblem,
-        (kind, column): (usize, Option<usize>),
+        kind: usize,
+        column: Option<usize>,
         needed: i64,
     ) -> Option<i64> {
         let Some(column) = column else {

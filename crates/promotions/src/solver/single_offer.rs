@@ -60,7 +60,8 @@ impl<'s> Supply<'s> {
 /// its sets. Returns `None` if the offer needs a search.
 pub(super) fn best(
     supply: Supply<'_>,
-    (place, offer): (usize, &SetOffer),
+    place: usize,
+    offer: &SetOffer,
     eligible: &[usize],
     work: &mut WorkBudget,
 ) -> Option<ScoredSets> {
@@ -111,7 +112,7 @@ pub(super) fn best(
                 )
             };
             let (gain, taken) =
-                solve_cheapest_free(&order.collect::<Vec<_>>(), (of, taken_max), gain);
+                solve_cheapest_free(&order.collect::<Vec<_>>(), of, taken_max, gain);
             let sets = taken.chunks_exact(of).map(|units| ChosenSet {
                 offer: place,
                 units: units.iter().map(|at| (*at, 0)).collect(),
@@ -127,7 +128,8 @@ pub(super) fn best(
 /// if there is no limit.
 fn solve_cheapest_free(
     order: &[usize],
-    (of, taken_max): (usize, Option<usize>),
+    of: usize,
+    taken_max: Option<usize>,
     gain: impl Fn(usize, usize) -> i64,
 ) -> (i64, Vec<usize>) {
     let states = taken_max.map_or(of, |max| max + 1);

@@ -200,6 +200,10 @@ fn rejects_files_that_are_not_promotion_files() {
     );
     check("schema = 1\nx = [", "line 2: ");
     check("item_id,price\n1,2\n", "this is not valid TOML");
+    check(
+        " {\"schema\": 1}",
+        "line 1: JSON promotion files are not supported: convert the file to TOML",
+    );
 }
 
 #[test]

@@ -11,11 +11,11 @@ use promotions::{
 
 use crate::common::{NOON, assert_invariants, basket, net, present_coupon, unit_prices, usd};
 
-const GUIDE: &str = include_str!(concat!(
+pub const GUIDE: &str = include_str!(concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../../node/docs/reference/promotions.md"
 ));
-const IN_USE: &str = include_str!("in_use.md");
+pub const IN_USE: &str = include_str!("in_use.md");
 
 /// The input of an example.
 struct Example {

@@ -144,13 +144,8 @@ proptest! {
     #[test]
     fn no_text_makes_the_reader_panic(
         at in any::<prop::sample::Index>(), with in "[\\[\\]{}\"=,.0-9a-z\n-]{0,12}", cut in 0..30_usize,
-        json in any::<bool>(),
     ) {
-        let whole = if json {
-r#"{"schema": 1, "promotion": [{"id": "a", "name": "a", "percent_off": 5, "items": ["1"], "needs": [{"units": 2}]}]}"#.to_owned()
-} else {
-format!("schema = 1\n[[group]]\nid = \"g\"\n[[promotion]]\nid = \"a\"\nname = \"a\"\n{}\nfrom = 2026-05-01\ntimes = [\"1:00-2:00\"]\nlimit = {{ basket = 1 }}\n", KINDS[8])
-};
+        let whole = format!("schema = 1\n[[group]]\nid = \"g\"\n[[promotion]]\nid = \"a\"\nname = \"a\"\n{}\nfrom = 2026-05-01\ntimes = [\"1:00-2:00\"]\nlimit = {{ basket = 1 }}\n", KINDS[8]);
         let from = at.index(whole.len());
         let until = (from + cut).min(whole.len());
         let text = format!("{}{with}{}", &whole[..from], &whole[until..]);

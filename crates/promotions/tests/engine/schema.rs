@@ -2,8 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use promotions::{JSON_SCHEMA, PromotionFile};
+use boon::{Compiler, Schemas};
+use promotions::{PromotionFile, json_schema};
 use serde_json::Value;
+
+use crate::guide::{GUIDE, IN_USE};
 
 /// Returns the keys that the parser accepts in the table where `file` has the unknown key `zzzzzzzzzzzz`.
 fn accepted_keys(file: &str) -> BTreeSet<String> {
@@ -24,7 +27,7 @@ fn schema_keys(schema: &Value, path: &[&str]) -> BTreeSet<String> {
 
 #[test]
 fn every_key_is_in_the_schema() {
-    let schema: Value = serde_json::from_str(JSON_SCHEMA).unwrap();
+    let schema = json_schema();
     let promotion = ["$defs", "promotion"];
     let check = |path: &[&str], file: &str| {
         let text = format!("schema = 1\n{file}");
@@ -82,4 +85,56 @@ fn every_key_is_in_the_schema() {
         "percent_off = 1\neverything = true\nexcept = {{ items = [\"1\"], {zed} }}"
     ));
     check(&["$defs", "selector"], &except);
+}
+
+/// Converts TOML to JSON as an editor does, with dates as strings.
+fn to_json(value: toml::Value) -> Value {
+    match value {
+        toml::Value::Datetime(date) => date.to_string().into(),
+        toml::Value::Array(list) => list.into_iter().map(to_json).collect(),
+        toml::Value::Table(table) => table
+            .into_iter()
+            .map(|(key, value)| (key, to_json(value)))
+            .collect(),
+        other => serde_json::to_value(other).unwrap(),
+    }
+}
+
+#[test]
+fn real_files_validate_and_mistakes_do_not() {
+    let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
+    compiler
+        .add_resource("promotions.json", json_schema())
+        .unwrap();
+    let schema = compiler.compile("promotions.json", &mut schemas).unwrap();
+    let error = |text: &str| {
+        let file = to_json(toml::from_str(text).unwrap());
+        let checked = schemas.validate(&file, schema);
+        checked.err().map(|error| format!("{error:#}"))
+    };
+    assert_eq!(
+        error(include_str!("../../../demo/sample/promotions.toml")),
+        None
+    );
+    assert_eq!(error(include_str!("../fuzz/book.toml")), None);
+    for document in [GUIDE, IN_USE] {
+        for section in document.split("```toml\n").skip(1) {
+            let (example, _) = section.split_once("```").unwrap();
+            assert_eq!(error(&format!("schema = 1\n{example}")), None, "{example}");
+        }
+    }
+    let valid =
+        "schema = 1\n[[promotion]]\nid = \"a\"\nname = \"a\"\npercent_off = 5\neverything = true";
+    assert_eq!(error(valid), None);
+    for mistake in [
+        "color = 1",
+        "limit = { color = 1 }",
+        "needs = [{ units = 1, color = 1 }]",
+        "phase = \"late\"",
+        "priority = \"high\"",
+    ] {
+        let text = format!("{valid}\n{mistake}");
+        assert!(error(&text).is_some(), "{mistake}");
+        assert!(PromotionFile::parse(&text).is_err(), "{mistake}");
+    }
 }

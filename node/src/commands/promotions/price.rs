@@ -21,7 +21,7 @@ pub struct PriceArgs {
     /// The item catalog (plain or gzipped CSV).
     #[arg(long)]
     pub catalog: PathBuf,
-    /// The promotion file (TOML or JSON).
+    /// The promotion file (TOML).
     #[arg(long)]
     pub promotions: PathBuf,
     /// The basket (CSV with the columns `item` and `quantity`).

@@ -64,7 +64,7 @@ struct Replay<'b> {
 
 #[derive(Debug, Args)]
 pub struct PromotionsTryArgs {
-    /// The promotion file (TOML or JSON).
+    /// The promotion file (TOML).
     pub file: PathBuf,
     /// The item catalog (plain or gzipped CSV).
     #[arg(long)]

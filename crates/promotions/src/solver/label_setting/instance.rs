@@ -143,9 +143,10 @@ impl Instance {
         kinds: &[UnitKind],
         counts: &[u32],
         offers: &[SetOffer],
-        (component, among): (&[usize], &[usize]),
+        component: &[usize],
+        among: &[usize],
     ) -> Instance {
-        let (units, members) = instance_units((kinds, counts, among), offers, component);
+        let (units, members) = instance_units(kinds, counts, among, offers, component);
         let mut eligible: Vec<Vec<usize>> = vec![Vec::new(); component.len()];
         for (at, unit) in units.iter().enumerate() {
             for place in unit.placements.iter() {
@@ -382,7 +383,7 @@ impl Instance {
                     open, titles_max, ..
                 } => {
                     let sets = &state[rules.at..rules.at + open * OPEN_WORDS];
-                    different_choices(kind, number, (sets, *titles_max), choices);
+                    different_choices(kind, number, sets, *titles_max, choices);
                 }
             }
         }
@@ -768,7 +769,8 @@ fn sort_open(sets: &mut [i64]) {
 fn different_choices(
     kind: &Unit,
     place: u16,
-    (sets, titles_max): (&[i64], i64),
+    sets: &[i64],
+    titles_max: i64,
     choices: &mut Vec<Choice>,
 ) {
     let mut before: Option<&[i64]> = None;

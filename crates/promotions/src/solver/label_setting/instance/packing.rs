@@ -477,7 +477,7 @@ impl Enumerator<'_, '_> {
             }
         }
         self.units.clear();
-        self.part_slots(offer, place, (parts, &slots), 0)
+        self.part_slots(offer, place, parts, &slots, 0)
     }
 
     /// Returns the kinds that can fill a part, each with its loss there. For a cheapest-free set, `free`
@@ -510,7 +510,8 @@ impl Enumerator<'_, '_> {
         &mut self,
         offer: &SetOffer,
         place: usize,
-        (parts, slots): (&[usize], &[Slot]),
+        parts: &[usize],
+        slots: &[Slot],
         lost: i64,
     ) -> bool {
         let at = self.units.len();
@@ -529,7 +530,7 @@ impl Enumerator<'_, '_> {
                 return false;
             }
             self.units.push((kind, parts[at]));
-            let whole = self.part_slots(offer, place, (parts, slots), lost + slack);
+            let whole = self.part_slots(offer, place, parts, slots, lost + slack);
             self.units.pop();
             if !whole {
                 return false;

@@ -35,7 +35,9 @@ impl Unit {
 /// Returns the kinds that are eligible for the component's offers, merging those that the offers cannot tell
 /// apart. Also returns the caller's kinds that each was merged from, with their unit counts.
 pub(super) fn instance_units(
-    (kinds, counts, among): (&[UnitKind], &[u32], &[usize]),
+    kinds: &[UnitKind],
+    counts: &[u32],
+    among: &[usize],
     offers: &[SetOffer],
     component: &[usize],
 ) -> (Vec<Unit>, Vec<(usize, u32)>) {
