@@ -47,7 +47,11 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a demo store on this machine, with lanes, head office, a checkout window and a dashboard.
+    /// Run a demo store on this machine, with lanes, head office and robot cashiers.
+    ///
+    /// With a display, a checkout window opens, and keys in the terminal cut the internet, partition a lane
+    /// or kill it. Without one, the demo plays Black Friday, checks the result and exits, unless --robots,
+    /// --baskets or --seconds asks for something else.
     Demo(DemoArgs),
     /// Create a store.
     Store {

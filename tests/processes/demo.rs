@@ -1,11 +1,15 @@
 //! Runs `lanemesh demo` as a user would, with real processes, and checks what is left behind afterward.
 
+use std::collections::BTreeSet;
 use std::fs;
+use std::io::Write;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
+use api::{LaneStatus, Mode};
+use lane_http::LaneClient;
 use serde_json::Value;
 
 /// The timeout for any single wait, on a machine that is busy with other tests.
@@ -44,6 +48,7 @@ fn json_output(output: &Output) -> Value {
 struct Demo {
     _root: tempfile::TempDir,
     dir: PathBuf,
+    runtime: tokio::runtime::Runtime,
 }
 
 impl Demo {
@@ -52,6 +57,7 @@ impl Demo {
         Demo {
             dir: root.path().join("store"),
             _root: root,
+            runtime: crate::common::runtime(),
         }
     }
 
@@ -76,6 +82,29 @@ impl Demo {
     fn pid(&self, number: u32) -> Option<u64> {
         let text = fs::read(self.lane(number).join("api.json")).ok()?;
         serde_json::from_slice::<Value>(&text).ok()?["pid"].as_u64()
+    }
+
+    fn status(&self, number: u32) -> Option<LaneStatus> {
+        let client = LaneClient::from_dir(&self.lane(number)).ok()?;
+        self.runtime.block_on(client.status()).ok()
+    }
+
+    fn wait_for_status(&self, number: u32, what: &str, holds: impl Fn(&LaneStatus) -> bool) {
+        wait_for(what, || self.status(number).filter(&holds));
+    }
+
+    /// Returns whether the leader reports that it cannot reach head office.
+    fn uploads_fail(&self) -> bool {
+        let mut statuses = (1..=3).filter_map(|number| self.status(number));
+        statuses.any(|status| status.is_leader && status.hq.problem.is_some())
+    }
+
+    /// Returns the entries of a lane's own journal, as JSON lines.
+    fn journal(&self, number: &Value) -> String {
+        let mut command = lanemesh(&["export", "--lane", &number.to_string()]);
+        let output = command.arg(self.lane(1)).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap()
     }
 
     /// Waits until the robots have finished `count` baskets from a file.
@@ -140,6 +169,16 @@ impl Demo {
     }
 }
 
+/// A child process that is killed if the test fails before it exits.
+struct KillOnDrop(Child);
+
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
 fn kill_9(pid: u64) {
     let killed = Command::new("kill").args(["-9", &pid.to_string()]).status();
     assert!(killed.unwrap().success());
@@ -170,6 +209,150 @@ fn write_baskets(path: &Path, baskets: u64) -> u64 {
     }
     fs::write(path, text).unwrap();
     cents
+}
+
+/// Checks in the journals that the killed lane opened the sale and gave it up, and that only the other lane
+/// completed it.
+fn assert_taken_over(demo: &Demo, story: &Value) {
+    let count = |lane: &str, event: &str| {
+        let journal = demo.journal(&story[lane]);
+        let entries = journal.lines();
+        let reference = format!("\"{}\"", story["reference"].as_str().unwrap());
+        let event = format!("\"{event}\"");
+        entries
+            .filter(|entry| entry.contains(&reference) && entry.contains(&event))
+            .count()
+    };
+    let events = ["cart-opened", "surrendered", "resumed", "completed"];
+    assert_eq!(
+        events.map(|event| count("killed_lane", event)),
+        [1, 1, 0, 0]
+    );
+    assert_eq!(
+        events.map(|event| count("taken_over_by", event)),
+        [0, 0, 1, 1]
+    );
+    assert!(story["lines_before_kill"].as_u64().unwrap() > 0);
+}
+
+#[test]
+fn without_a_display_the_demo_plays_black_friday() {
+    let demo = Demo::new();
+    let printed = demo.dir.with_file_name("printed");
+    let mut command = lanemesh(&["demo", "--json", "--dir"]);
+    command
+        .arg(&demo.dir)
+        .env_remove("DISPLAY")
+        .env_remove("WAYLAND_DISPLAY");
+    command
+        .stdout(Stdio::piped())
+        .stderr(fs::File::create(&printed).unwrap());
+    let mut process = KillOnDrop(command.spawn().unwrap());
+
+    // Watch the lanes while the story plays, instead of trusting the narration.
+    let (mut leaders, mut uploads_failed) = (BTreeSet::new(), false);
+    while process.0.try_wait().unwrap().is_none() {
+        let leads = |number: &u32| demo.status(*number).is_some_and(|status| status.is_leader);
+        leaders.extend((1..=3).filter(leads).filter_map(|number| demo.pid(number)));
+        uploads_failed = uploads_failed || demo.uploads_fail();
+        std::thread::sleep(Duration::from_millis(100));
+    }
+    let narration = fs::read_to_string(&printed).unwrap();
+    let report: Value = serde_json::from_reader(process.0.stdout.take().unwrap()).unwrap();
+    assert!(process.0.wait().unwrap().success(), "{narration}{report:#}");
+    let story = &report["story"];
+    assert!(uploads_failed, "{narration}");
+    assert!(
+        leaders.contains(&story["killed_pid"].as_u64().unwrap()),
+        "{story}"
+    );
+    for words in ["No display was found", "SIGKILL", "Nothing was lost"] {
+        assert!(narration.contains(words), "{narration}");
+    }
+
+    assert_taken_over(&demo, story);
+    assert_eq!(report["all_lanes"]["gross"], report["hq"]["gross"]);
+    demo.assert_nothing_is_left();
+    demo.verify();
+
+    // The story plays again on the same store, which then keeps selling.
+    let output = demo
+        .command(&["--keep-running", "--seconds", "1"])
+        .output()
+        .unwrap();
+    let again = json_output(&output);
+    assert!(output.status.success(), "{again:#}");
+    assert!(again["story"]["receipt"].is_string());
+    assert_ne!(again["story"]["receipt"], story["receipt"]);
+    let narration = String::from_utf8_lossy(&output.stderr);
+    let (_, afterward) = narration.split_once("Nothing was lost").unwrap();
+    assert!(afterward.contains("sales/min"), "{narration}");
+    demo.assert_nothing_is_left();
+}
+
+/// Runs the demo in a pseudoterminal, which `script` from util-linux provides.
+#[cfg(target_os = "linux")]
+#[test]
+fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
+    let demo = Demo::new();
+    let printed = demo.dir.with_file_name("printed");
+    let screen = || String::from_utf8_lossy(&fs::read(&printed).unwrap()).into_owned();
+    let shell = r#"stty -g; "$LANEMESH" demo --headless --robots 3 --dir "$DIR" && stty -g"#;
+    let mut command = Command::new("script");
+    command
+        .args(["-qefc", shell, "/dev/null"])
+        .env("SHELL", "/bin/sh");
+    command
+        .env("LANEMESH", env!("CARGO_BIN_EXE_lanemesh"))
+        .env("DIR", &demo.dir);
+    command
+        .stdin(Stdio::piped())
+        .stdout(fs::File::create(&printed).unwrap());
+    let mut process = KillOnDrop(command.spawn().unwrap());
+    let mut keyboard = process.0.stdin.take().unwrap();
+    let mut press = |keys: &str| keyboard.write_all(keys.as_bytes()).unwrap();
+    wait_for("the board", || screen().contains("[q] quit").then_some(()));
+
+    press("w");
+    wait_for("uploads to fail", || demo.uploads_fail().then_some(()));
+    press("w");
+    wait_for("uploads to work", || (!demo.uploads_fail()).then_some(()));
+
+    let pid = demo.pid(2).unwrap();
+    press("2p");
+    demo.wait_for_status(
+        2,
+        "offline sales",
+        |status| matches!(status.mode, Mode::Offline { unreplicated, .. } if unreplicated > 0),
+    );
+    demo.wait_for_status(1, "lane 1 to lose lane 2", |status| {
+        let lost = status.lanes.iter().filter(|peer| !peer.reachable);
+        lost.map(|peer| peer.number).eq([2])
+    });
+    press("p");
+    demo.wait_for_status(2, "the partition to heal", |status| {
+        status.mode == Mode::Connected && status.unreplicated_sales == 0
+    });
+    assert_eq!(demo.pid(2), Some(pid));
+
+    press("k");
+    wait_for("a restart", || demo.pid(2).filter(|new| *new != pid));
+    assert!(!Path::new(&format!("/proc/{pid}")).exists());
+    demo.wait_for_status(2, "lane 2 to rejoin", |status| {
+        status.mode == Mode::Connected
+    });
+
+    press("q");
+    let exit = wait_for("the demo to exit", || process.0.try_wait().unwrap());
+    let screen = screen();
+    assert!(exit.success(), "{screen}");
+    assert_eq!(
+        screen.lines().next(),
+        screen.lines().last(),
+        "the terminal's settings changed"
+    );
+    demo.assert_nothing_is_left();
+    demo.verify();
 }
 
 #[test]

@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::LanePort;
 use egui::{Context, Ui, ViewportCommand};
 
+use crate::DemoEmployee;
 use crate::keys;
 use crate::message::{Effect, Message};
 use crate::saved_state::SavedScreenState;
@@ -48,6 +49,10 @@ impl Checkout {
 
     pub fn set_appearance(&mut self, appearance: Appearance) {
         self.model.appearance = appearance;
+    }
+
+    pub fn set_demo_employees(&mut self, employees: Vec<DemoEmployee>) {
+        self.model.demo_employees = employees;
     }
 
     /// Returns the texts that were truncated in the last frame.

@@ -32,4 +32,5 @@ pub mod view;
 mod window;
 
 pub use egui::{Context, Event, Key, Modifiers};
+pub use state::DemoEmployee;
 pub use window::{WindowError, WindowOptions, close, run};

@@ -223,6 +223,8 @@ pub struct Model {
     pub signing_in: Option<String>,
     /// The number and name of each employee who has signed in since the window opened, most recent first.
     pub recent_employees: Vec<(String, String)>,
+    /// The employees whose IDs and PINs the sign-in screen lists. Empty except in the demo.
+    pub demo_employees: Vec<DemoEmployee>,
     pub locked: bool,
     /// Whether the payment screen is shown.
     pub paying: bool,
@@ -291,6 +293,15 @@ pub struct Model {
     pub input_seq: u64,
     /// Effects that `update` has not yet returned to its caller.
     pub effects: Vec<Effect>,
+}
+
+/// An employee of the demo store, whose PIN is public.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DemoEmployee {
+    pub id: String,
+    pub name: String,
+    pub role: catalog::Role,
+    pub pin: String,
 }
 
 impl Model {

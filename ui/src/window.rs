@@ -10,6 +10,7 @@ use egui_winit::winit::event::WindowEvent;
 use egui_winit::winit::event_loop::{ActiveEventLoop, ControlFlow, EventLoop, EventLoopProxy};
 use egui_winit::winit::window::WindowId;
 
+use crate::DemoEmployee;
 use crate::bare_x11::{self, CustomerScreen};
 use crate::checkout::Checkout;
 use crate::fit::fit;
@@ -33,6 +34,8 @@ pub struct WindowOptions {
     pub fullscreen: bool,
     /// The directory where the window's appearance and lock state are saved across restarts.
     pub dir: Option<PathBuf>,
+    /// The employees whose IDs and PINs the sign-in screen lists. Empty except in the demo.
+    pub demo_employees: Vec<DemoEmployee>,
 }
 
 impl Default for WindowOptions {
@@ -41,6 +44,7 @@ impl Default for WindowOptions {
             title: "Lanemesh".to_owned(),
             fullscreen: false,
             dir: None,
+            demo_employees: Vec::new(),
         }
     }
 }
@@ -225,8 +229,10 @@ impl CheckoutWindows {
             .as_deref()
             .map(SavedScreenState::read)
             .unwrap_or_default();
+        let mut checkout = Checkout::new(lane, Speaker::start()).with_saved_state(saved_state);
+        checkout.set_demo_employees(options.demo_employees);
         Ok(CheckoutWindows {
-            checkout: Checkout::new(lane, Speaker::start()).with_saved_state(saved_state),
+            checkout,
             cashier,
             customer: None,
             customer_screen: None,

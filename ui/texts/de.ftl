@@ -297,6 +297,11 @@ sure-again = Mit derselben Taste bestätigen oder neu eingeben.
 
 starting = Startet …
 sign-in = Anmelden
+demo-employees = Demo-Personal
+demo-id = Nr.
+demo-pin = PIN
+demo-cashier = Kassenkraft
+demo-manager = Filialleitung
 no-customer = Kunde: Name, Telefon oder Karte
 points = { $count ->
     [one] { $count } Punkt

@@ -297,6 +297,11 @@ sure-again = Press the same key to confirm, or enter it again.
 
 starting = Starting …
 sign-in = Sign in
+demo-employees = Demo employees
+demo-id = ID
+demo-pin = PIN
+demo-cashier = Cashier
+demo-manager = Manager
 no-customer = Customer: name, phone, or card
 points = { $count ->
     [one] { $count } point

@@ -300,6 +300,11 @@ sure-again = Confirme con la misma tecla o escriba de nuevo.
 
 starting = Iniciando …
 sign-in = Iniciar sesión
+demo-employees = Empleados de demo
+demo-id = N.º
+demo-pin = PIN
+demo-cashier = Cajero
+demo-manager = Encargado
 no-customer = Cliente: nombre, teléfono o tarjeta
 points = { $count ->
     [one] { $count } punto

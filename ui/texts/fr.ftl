@@ -300,6 +300,11 @@ sure-again = Même touche pour confirmer, ou ressaisissez.
 
 starting = Démarrage …
 sign-in = Connexion
+demo-employees = Employés de démo
+demo-id = N°
+demo-pin = PIN
+demo-cashier = Caissier
+demo-manager = Directeur
 no-customer = Client : nom, téléphone ou carte
 points = { $count ->
     [one] { $count } point

@@ -39,6 +39,8 @@ pub struct LaneRow {
 pub struct HqRow {
     pub pid: Option<u32>,
     pub up: bool,
+    /// Whether the store's internet connection is cut.
+    pub is_cut_off: bool,
     /// The number of the store's entries that head office does not have yet.
     pub lag: Option<u64>,
     pub receipts: u64,
@@ -55,6 +57,8 @@ pub struct Board {
     pub hq: HqRow,
     /// A description of the robots' remaining work.
     pub work: Option<String>,
+    /// The help line for the keys, if they are available.
+    pub keys: Option<String>,
     /// Recent events with their times in seconds since the start, newest last.
     pub notes: Vec<(u64, String)>,
 }
@@ -91,6 +95,7 @@ pub fn render(board: &Board, colors: BoardColors) -> Vec<String> {
         let _ = write!(sum, "; {work}");
     }
     lines.push(justify(&sum, "* leader, Ctrl-C stops"));
+    lines.extend(board.keys.iter().map(|keys| truncate(keys, WIDTH)));
     let notes = board.notes.iter();
     lines.extend(
         notes.map(|(at, text)| truncate(&format!("{}  {text}", format_elapsed(*at)), WIDTH)),
@@ -117,6 +122,7 @@ pub fn line(board: &Board) -> String {
     let hq = match (board.hq.up, board.hq.lag) {
         (false, None) => "down".to_owned(),
         (false, Some(lag)) => format!("down, {lag} behind"),
+        (true, lag) if board.hq.is_cut_off => format!("cut off, {} behind", lag.unwrap_or(0)),
         (true, None) => "up".to_owned(),
         (true, Some(lag)) => format!("{lag} behind"),
     };
@@ -152,6 +158,10 @@ fn hq_line(hq: &HqRow, colors: BoardColors) -> String {
     let (state, color) = match (hq.up, hq.lag) {
         (false, None) => ("down".to_owned(), RED),
         (false, Some(lag)) => (format!("down, {} behind", grouped(lag)), RED),
+        (true, lag) if hq.is_cut_off => (
+            format!("cut off, {} behind", grouped(lag.unwrap_or(0))),
+            RED,
+        ),
         (true, None) => ("up".to_owned(), YELLOW),
         (true, Some(0)) => ("up to date".to_owned(), GREEN),
         (true, Some(lag)) => (format!("{} entries behind", grouped(lag)), YELLOW),
@@ -219,7 +229,7 @@ fn truncate(text: &str, columns: usize) -> String {
 }
 
 /// Formats seconds as `m:ss` or `h:mm:ss`.
-fn format_elapsed(seconds: u64) -> String {
+pub fn format_elapsed(seconds: u64) -> String {
     let (hours, minutes, seconds) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
     match hours {
         0 => format!("{minutes}:{seconds:02}"),
@@ -305,11 +315,13 @@ mod tests {
             hq: HqRow {
                 pid: Some(40_999),
                 up: true,
+                is_cut_off: false,
                 lag: Some(1500),
                 receipts: 3066,
                 gross: Some("98,765.43 USD".to_owned()),
             },
             work: Some("3,041 baskets to go".to_owned()),
+            keys: Some("[w] cut internet".to_owned()),
             notes: vec![
                 (
                     59,
@@ -334,6 +346,7 @@ Lane 5       41005  starting                        –        0    1,023      1
 HQ           40999  1,500 entries behind         98,765.43 USD    3,066
 ────────────────────────────────────────────────────────────────────────────────
 5,115 receipts, 60 per minute; 3,041 baskets to go        * leader, Ctrl-C stops
+[w] cut internet
 0:59  Lane 3 was killed (signal 9); restarting in 10 s.
 1:02:00  xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx…";
         assert_eq!(render(&board(), BoardColors::Plain).join("\n"), expected);

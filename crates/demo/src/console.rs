@@ -8,9 +8,9 @@ use std::io::{IsTerminal, Write};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use catalog::Role;
+
 use super::board::{self, Board, BoardColors};
-use super::demo_dir::DemoDir;
-use super::setup::DiscoveryMethod;
 use super::terminal::DECLINED_ONE_IN;
 use crate::sample;
 
@@ -66,6 +66,14 @@ impl DemoConsole {
         self.write(&format!("{text}\n"));
     }
 
+    /// Prints an indented, word-wrapped paragraph.
+    pub fn paragraph(&self, text: &str) {
+        const INDENT: usize = 6;
+        self.clear_progress();
+        let hanging = INDENT + text.len() - text.trim_start().len();
+        self.print_line(&wrapped(&format!("{:INDENT$}{text}", ""), hanging));
+    }
+
     /// Shows a progress message, but only on a terminal.
     pub fn progress(&self, text: &str) {
         if self.terminal {
@@ -104,92 +112,29 @@ impl DemoConsole {
     }
 }
 
-/// Returns the instructions for trying out the store.
-pub fn introduction(
-    folder: &DemoDir,
-    lanes: u32,
-    found_by: DiscoveryMethod,
-    window: &str,
-) -> String {
-    let mut text = String::from("\n");
-    text.push_str(&people());
-    if !folder.has_custom_catalog() {
-        text.push_str(&scan_suggestions());
-    }
-    let _ = writeln!(text, "Window   {window}");
-    let _ = writeln!(
-        text,
-        "Cards    Each lane has a simulated terminal that declines one card in \
-         {DECLINED_ONE_IN}."
-    );
-    let network = match found_by {
-        DiscoveryMethod::Multicast => "The lanes find each other over mDNS.",
-        DiscoveryMethod::Addresses => NO_MULTICAST,
-        DiscoveryMethod::AlreadyKnown => {
-            "The lanes know each other from the last run; new ones use mDNS."
-        }
-    };
-    let _ = writeln!(text, "Network  {network}");
-    let _ = writeln!(
-        text,
-        "Data     {} (reused by the next run)",
-        folder.display_path().display()
-    );
-    let _ = writeln!(
-        text,
-        "Logs     {} and lane-N/logs",
-        folder.display_path().join("logs").display()
-    );
-    text.push_str(&how_to_kill(lanes));
-    text
-}
-
-fn people() -> String {
-    let mut text = String::from("Sign in with number and PIN\n");
+/// Returns the instructions for trying out the store. They are short enough to share 24 rows with the board.
+pub fn introduction(has_sample_items: bool) -> String {
     let people = sample::people();
-    for equals in people.chunk_by(|a, b| a.role == b.role) {
-        for pair in equals.chunks(2) {
-            let role = format!("{:?}", pair[0].role).to_lowercase();
-            let _ = write!(text, "  {role:<12}");
-            for person in pair {
-                let _ = write!(
-                    text,
-                    "{} {}  {:<22}",
-                    person.number, person.pin, person.name
-                );
-            }
-            text.truncate(text.trim_end().len());
-            text.push('\n');
+    let logins = [Role::Cashier, Role::Supervisor, Role::Manager].map(|role| {
+        let person = people.iter().find(|person| person.role == role)?;
+        Some(format!("{role:?} {}/{}", person.number, person.pin).to_lowercase())
+    });
+    let logins: Vec<String> = logins.into_iter().flatten().collect();
+    let mut text = format!("ID/PIN   {}\n", logins.join(", "));
+    if has_sample_items {
+        let items = sample::suggested_items().into_iter().take(3);
+        let all = items.chain(sample::suggested_cards().pop());
+        for (place, one) in all.enumerate() {
+            let label = if place == 0 { "Scan" } else { "" };
+            let _ = writeln!(text, "{label:<8} {:<14} {}", one.scan, one.shows);
         }
     }
-    text.push('\n');
-    text
-}
-
-fn scan_suggestions() -> String {
-    let mut text = String::from("Scan, or type and press Enter\n");
-    text.push_str(&suggestions(&sample::suggested_items()));
-    text.push_str("\nCustomer cards and coupons work the same way\n");
-    text.push_str(&suggestions(&sample::suggested_cards()));
-    text.push_str("\ncrates/demo/sample/README.md has more to try, step by step.\n\n");
-    text
-}
-
-fn suggestions(all: &[sample::Suggestion]) -> String {
-    let line = |one: &sample::Suggestion| format!("  {:<14} {}\n", one.scan, one.shows);
-    all.iter().map(line).collect()
-}
-
-fn how_to_kill(lanes: u32) -> String {
-    let see = match lanes {
-        1 => "",
-        _ => " The other lanes keep selling, and elect a new leader if needed.",
-    };
-    let text = format!(
-        "Try      kill -9 PID in another terminal, with a pid from the board.{see} The lane \
-         restarts after 10 seconds with its open sale, and catches up.\n"
+    let _ = writeln!(
+        text,
+        "Cards    Each lane has a simulated terminal that declines one card in {DECLINED_ONE_IN}.\n\
+         More     crates/demo/sample/README.md has more to try, step by step."
     );
-    wrapped(&text, 9)
+    text
 }
 
 /// Word-wraps text to the board's width and indents the continuation lines.
@@ -216,18 +161,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_fits_the_terminal() {
-        let root = tempfile::tempdir().unwrap();
-        let (folder, _) = DemoDir::open(root.path(), false).unwrap();
-        let text = introduction(&folder, 3, DiscoveryMethod::Multicast, "On lane 1.");
-        let longest = text
-            .lines()
-            .filter(|line| !line.contains(folder.display_path().to_str().unwrap()));
-        for line in longest {
+    fn the_introduction_leaves_room_for_the_board() {
+        let text = introduction(true);
+        for line in text.lines() {
             assert!(line.chars().count() <= board::WIDTH, "{line}");
         }
-        assert!(text.contains("301 1357  Nia Fairweather"));
-        assert!(text.contains("kill -9"));
+        // Two lines and a blank one surround it, the board takes up to 13, and the cursor needs one.
+        assert!(text.lines().count() <= 24 - 3 - 13 - 1, "{text}");
+        assert!(text.contains("cashier 301/1357"));
     }
 
     #[test]

@@ -24,7 +24,7 @@ const OLD_MAX: u32 = 1000;
 #[serde(deny_unknown_fields)]
 struct State {
     format: u32,
-    /// The loopback port that head office listens on.
+    /// The loopback port at which the lanes reach head office, through the demo's relay.
     hq_port: u16,
     /// The files imported so far, by kind, or as `items:` plus a hash for a user-supplied catalog.
     imported: BTreeSet<String>,
@@ -115,7 +115,7 @@ impl DemoDir {
         self.state.hq_port
     }
 
-    /// Chooses another port for head office.
+    /// Chooses another port for the lanes to reach head office at.
     pub fn change_hq_port(&mut self) -> anyhow::Result<()> {
         self.state.hq_port = free_port()?;
         self.save_state()
@@ -249,7 +249,7 @@ fn read_state(dir: &Path) -> anyhow::Result<Option<State>> {
 }
 
 /// Returns a loopback port that is currently free.
-fn free_port() -> anyhow::Result<u16> {
+pub fn free_port() -> anyhow::Result<u16> {
     let listener =
         TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot find a free port")?;
     Ok(listener.local_addr()?.port())

@@ -2,14 +2,15 @@
 
 use std::collections::VecDeque;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::demo_dir::DemoDir;
+use super::demo_dir::{DemoDir, free_port};
 use super::process::RestartableProcess;
 use super::terminal::DemoTerminal;
+use super::wan::WanRelay;
 use crate::processes::ProcessExit;
 
 /// The delay before a restart, which lets the user watch how the other lanes cope.
@@ -20,6 +21,7 @@ const FAILURES_MAX: u32 = 3;
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The number of recent events shown on the board.
 const NOTES_MAX: usize = 3;
+const SIGKILL: i32 = 9;
 
 /// A supervised process and its restart state.
 pub struct FleetMember {
@@ -72,9 +74,27 @@ impl FleetMember {
         }
     }
 
-    /// Returns whether the lane has no window, either open or about to open.
-    pub fn is_headless(&self) -> bool {
-        self.window.is_none()
+    pub fn is_partitioned(&self) -> bool {
+        unplug_file(&self.dir).exists()
+    }
+
+    /// Cuts the lane off from the other lanes, or reconnects it.
+    pub fn set_partitioned(&self, partitioned: bool) -> std::io::Result<()> {
+        if partitioned {
+            std::fs::write(unplug_file(&self.dir), "")
+        } else if self.is_partitioned() {
+            std::fs::remove_file(unplug_file(&self.dir))
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Kills the process, which restarts after the usual delay. Returns a message for the user, or `None` if
+    /// it was not running.
+    pub fn kill(&mut self) -> Option<String> {
+        self.process.pid()?;
+        self.process.kill();
+        Some(self.handle_exit(Duration::ZERO, ProcessExit::Killed(SIGKILL)))
     }
 
     pub fn start(&mut self) -> anyhow::Result<()> {
@@ -157,6 +177,9 @@ impl FleetMember {
 /// All of the demo's processes.
 pub struct Fleet {
     pub hq: FleetMember,
+    /// The loopback port that head office itself listens on, behind the relay.
+    pub hq_port: u16,
+    pub wan: WanRelay,
     /// The lanes in order, starting with lane 1.
     pub lanes: Vec<FleetMember>,
     /// Recent events with their times in seconds since the demo started, newest last.
@@ -166,21 +189,23 @@ pub struct Fleet {
 
 impl Fleet {
     /// Creates a fleet without starting any process. If `window` is set, lane 1 gets a checkout window.
-    pub fn new(folder: &DemoDir, lanes: u32, window: bool) -> Fleet {
+    pub fn new(folder: &DemoDir, lanes: u32, window: bool) -> anyhow::Result<Fleet> {
         let lanes = (1..=lanes).map(|number| {
             let dir = folder.lane(number);
             let terminal = DemoTerminal::start(number);
             let mut args = vec!["lane".into(), dir.clone().into(), UNTIL_STDIN_CLOSES.into()];
+            args.extend(["--unplug-file".into(), unplug_file(&dir).into()]);
             args.extend(terminal.iter().flat_map(DemoTerminal::args));
             let log = folder.logs().join(format!("lane-{number}.log"));
             FleetMember {
-                dir: dir,
+                dir,
                 number,
                 _terminal: terminal,
                 window: (window && number == 1).then(|| {
                     let args = vec![
                         "window".into(),
                         folder.lane(number).into(),
+                        "--demo".into(),
                         UNTIL_STDIN_CLOSES.into(),
                     ];
                     RestartableProcess::new(
@@ -192,25 +217,36 @@ impl Fleet {
                 ..FleetMember::new(format!("Lane {number}"), args, log)
             }
         });
-        Fleet {
-            hq: Fleet::head_office(folder),
-            lanes: lanes.collect(),
+        let lanes = lanes.collect();
+        let hq_port = free_port()?;
+        Ok(Fleet {
+            hq: Fleet::head_office(folder, hq_port),
+            hq_port,
+            wan: WanRelay::default(),
+            lanes,
             notes: VecDeque::new(),
             began: Instant::now(),
-        }
+        })
     }
 
-    /// Creates the head office member, using the port saved in the demo directory.
-    pub fn head_office(folder: &DemoDir) -> FleetMember {
+    fn head_office(folder: &DemoDir, port: u16) -> FleetMember {
         let args = vec![
             "hq".into(),
             folder.hq().into(),
             "--listen".into(),
-            format!("127.0.0.1:{}", folder.hq_port()).into(),
+            format!("127.0.0.1:{port}").into(),
             UNTIL_STDIN_CLOSES.into(),
         ];
         let log = folder.logs().join("hq.log");
         FleetMember::new("Head office".to_owned(), args, log)
+    }
+
+    /// Restores the internet connection and heals every partition.
+    pub fn reconnect(&self) -> std::io::Result<()> {
+        self.wan.set_cut(false);
+        self.lanes
+            .iter()
+            .try_for_each(|lane| lane.set_partitioned(false))
     }
 
     fn members(&mut self) -> impl Iterator<Item = &mut FleetMember> {
@@ -262,6 +298,11 @@ impl Fleet {
             member.process.kill();
         }
     }
+}
+
+/// Returns the file whose existence disconnects the lane in `dir` from the other lanes.
+fn unplug_file(dir: &Path) -> PathBuf {
+    dir.with_extension("unplugged")
 }
 
 /// The flag that makes a child process exit when the demo does.

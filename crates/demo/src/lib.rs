@@ -2,13 +2,15 @@
 //! contains the sample store and the robot cashiers, which the tests and benchmarks use too.
 //!
 //! Head office and each lane run as separate processes. The demo starts them, restarts them when they die,
-//! shows their status, and can have robots ring up baskets. It accesses the lanes only through their APIs,
-//! and through their data directories before they start.
+//! and has robots ring up baskets. It either shows their status while a person breaks things with keys, or
+//! plays the story in `story`. It accesses the lanes only through their APIs, through their data directories
+//! before they start, and through the file that partitions a lane.
 
 mod board;
 mod console;
 mod demo_dir;
 mod fleet;
+mod keys;
 mod monitor;
 mod process;
 pub mod processes;
@@ -16,7 +18,9 @@ mod result;
 pub mod robots;
 pub mod sample;
 mod setup;
+mod story;
 mod terminal;
+mod wan;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -25,9 +29,10 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use baskets::{BasketFile, read_baskets};
-use catalog::Role;
+use catalog::{Item, Role};
 use clap::Args;
 use futures::future::LocalBoxFuture;
+use futures::future::OptionFuture;
 use serde_json::Value;
 use tokio::sync::watch as channel;
 use tokio::time::Instant;
@@ -36,6 +41,7 @@ use board::grouped;
 use console::{DemoConsole, NO_MULTICAST, STATUS_LINE_INTERVAL, introduction};
 use demo_dir::DemoDir;
 use fleet::Fleet;
+use keys::DemoKeys;
 use monitor::FleetMonitor;
 use result::{DemoResult, DemoStats};
 use robots::{
@@ -68,9 +74,9 @@ pub struct DemoArgs {
     /// Number of lanes to run.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=16))]
     pub lanes: u32,
-    /// Number of robot cashiers, at most one per lane.
-    #[arg(long, default_value_t = 0)]
-    pub robots: u32,
+    /// Number of robot cashiers, at most one per lane [default: one at every lane without a window].
+    #[arg(long)]
+    pub robots: Option<u32>,
     /// Items to import instead of the sample store's (CSV, gzip or plain).
     #[arg(long)]
     pub catalog: Option<PathBuf>,
@@ -83,6 +89,9 @@ pub struct DemoArgs {
     /// Do not open a window.
     #[arg(long)]
     pub headless: bool,
+    /// Keep the store running after the Black Friday story, instead of exiting.
+    #[arg(long, conflicts_with_all = ["robots", "baskets"])]
+    pub keep_running: bool,
 }
 
 impl Default for DemoArgs {
@@ -91,12 +100,23 @@ impl Default for DemoArgs {
             dir: PathBuf::from("lanemesh-demo"),
             fresh: false,
             lanes: 3,
-            robots: 0,
+            robots: None,
             catalog: None,
             baskets: None,
             seconds: None,
             headless: false,
+            keep_running: false,
         }
+    }
+}
+
+impl DemoArgs {
+    /// Returns whether the store is large enough for the story, and no option asks for something else.
+    fn allows_story(&self) -> bool {
+        self.lanes >= story::LANES_MIN
+            && self.robots.is_none()
+            && self.baskets.is_none()
+            && (self.seconds.is_none() || self.keep_running)
     }
 }
 
@@ -108,7 +128,7 @@ pub struct Summary {
     pub json: Value,
 }
 
-/// Runs the demo until the time is up, all baskets are rung up, or `stop` is signaled. If `json` is set,
+/// Runs the demo until the story ends, the time is up, all baskets are rung up, or `stop` is signaled. If `json` is set,
 /// standard output is left to the caller.
 pub fn run(
     args: &DemoArgs,
@@ -168,27 +188,16 @@ async fn demo(
     mut stop: StopRequests,
 ) -> anyhow::Result<Summary> {
     let window = window(args);
-    let mut fleet = Fleet::new(&folder, args.lanes, window.is_ok());
+    let plays_story = window.is_err() && args.allows_story();
+    console.print_line(&opening_line(window, plays_story));
+    let mut fleet = Fleet::new(&folder, args.lanes, window.is_ok())?;
     let catalog = args.catalog.as_deref();
     let set_up = tokio::select! {
         set_up = set_up(&mut folder, &mut fleet, catalog, console) => set_up.map(Some),
         _ = stop.wait_for(|requests| *requests > 0) => Ok(None),
     };
     let done = match set_up {
-        Ok(Some(SetupResult {
-            hq,
-            lane_1,
-            discovery,
-        })) => {
-            let window = match &window {
-                Ok(()) => "Opening the checkout window for lane 1.",
-                Err(why) => why,
-            };
-            console.print_line(&introduction(&folder, args.lanes, discovery, window));
-            if fleet.lanes[0].is_headless() && args.robots == 0 && args.baskets.is_none() {
-                console
-                    .print_line("Nobody is selling yet. Use --robots 3 to add robot cashiers.\n");
-            }
+        Ok(Some(SetupResult { hq, lane_1 })) => {
             let watch = FleetMonitor::new(lane_1.store_name, fleet.lanes.len(), hq);
             let mut show = RunningDemo {
                 args,
@@ -196,6 +205,9 @@ async fn demo(
                 fleet: &mut fleet,
                 watch,
                 console,
+                has_window: window.is_ok(),
+                plays_story,
+                keys: None,
                 stop: stop.clone(),
                 warned: BTreeSet::new(),
             };
@@ -205,15 +217,32 @@ async fn demo(
         Err(error) => Err(error),
     };
     console.clear_progress();
-    console.print_line("Closing …");
+    console.progress("Closing …");
     tokio::select! {
         () = fleet.close() => {}
         _ = stop.wait_for(|requests| *requests > 1) => fleet.kill(),
     }
-    Ok(match done? {
-        Some(outcome) => outcome.summary(&folder),
-        None => DemoResult::stopped_early(),
-    })
+    console.clear_progress();
+    let Some(outcome) = done? else {
+        return Ok(DemoResult::stopped_early());
+    };
+    let mut summary = outcome.summary(&folder);
+    if plays_story && !args.keep_running && summary.totals_match && *stop.borrow() == 0 {
+        // The story has already shown the totals.
+        story::EPILOGUE.clone_into(&mut summary.text);
+    }
+    Ok(summary)
+}
+
+/// Tells the user what kind of demo to expect.
+fn opening_line(window: Result<(), &str>, plays_story: bool) -> String {
+    match window {
+        Ok(()) => "The checkout window is lane 1. Sign in there and start selling.".to_owned(),
+        Err(why) if plays_story => {
+            format!("{why}, so the demo plays Black Friday in this terminal.")
+        }
+        Err(why) => format!("{why}, so no checkout window opens."),
+    }
 }
 
 /// Checks whether the checkout window can be opened, and returns the reason if not.
@@ -221,10 +250,10 @@ fn window(args: &DemoArgs) -> Result<(), &'static str> {
     let set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
     let needs_display = cfg!(all(unix, not(target_os = "macos")));
     if args.headless {
-        return Err("None (--headless).");
+        return Err("You chose --headless");
     }
     if needs_display && !set("DISPLAY") && !set("WAYLAND_DISPLAY") {
-        return Err("None: there is no display (neither DISPLAY nor WAYLAND_DISPLAY is set).");
+        return Err("No display was found");
     }
     Ok(())
 }
@@ -236,6 +265,10 @@ struct RunningDemo<'a> {
     fleet: &'a mut Fleet,
     watch: FleetMonitor,
     console: &'a DemoConsole,
+    has_window: bool,
+    plays_story: bool,
+    /// Set while the board is shown, if keys can be read.
+    keys: Option<DemoKeys>,
     stop: StopRequests,
     /// The lane warnings that have already been shown.
     warned: BTreeSet<String>,
@@ -246,27 +279,47 @@ impl RunningDemo<'_> {
         let began = Instant::now();
         let mut stats = DemoStats::default();
         let work = self.prepare_work(loaded, &mut stats).await?.map(Arc::new);
+        if let Some(work) = work.as_ref().filter(|_| self.plays_story) {
+            let mut stop = self.stop.clone();
+            stats.story = tokio::select! {
+                facts = Box::pin(story::play(self, work, &mut stats.robots)) => Some(facts?),
+                _ = stop.wait_for(|requests| *requests > 0) => None,
+            };
+            self.console.clear_progress();
+        }
+        let left = || work.as_ref().and_then(|work| work.remaining());
+        let is_finished = stats.story.is_some() && !self.args.keep_running;
+        if !is_finished {
+            if *self.stop.borrow() == 0 {
+                self.keep_selling(&work, &mut stats.robots).await;
+            }
+            self.fleet.reconnect()?;
+            self.settle(left()).await;
+            self.console.finish_board();
+        }
+        stats.left = left();
+        stats.stopped = *self.stop.borrow() > 0;
+        stats.seconds = began.elapsed().as_secs_f64();
+        DemoResult::read(self.fleet, &self.watch, stats).await
+    }
+
+    /// Lets the robots sell under the status board until the demo ends.
+    async fn keep_selling(&mut self, work: &Option<Arc<WorkQueue>>, report: &mut RobotReport) {
+        self.console
+            .print_line(&introduction(!self.folder.has_custom_catalog()));
         let robots = work
             .as_deref()
             .map_or(Vec::new(), |work| self.robot_lanes(work));
-        let mut report = RobotReport::default();
         let mut crew = work.as_ref().map(|work| {
             let cashiers = robots.iter().map(|number| self.cashier(*number));
             Crew::start(cashiers.collect(), work)
         });
-        self.show_board(&work, &mut crew, &robots, &mut report)
-            .await;
+        self.keys = DemoKeys::open(self.fleet);
+        self.show_board(work, &mut crew, &robots, report).await;
+        self.keys = None;
         if let Some(crew) = crew {
-            crew.finish(ROBOTS_TIMEOUT, &mut report).await;
+            crew.finish(ROBOTS_TIMEOUT, report).await;
         }
-        let left = work.as_ref().and_then(|work| work.remaining());
-        self.settle(left).await;
-        self.console.finish_board();
-        stats.left = left;
-        stats.robots = report;
-        stats.stopped = *self.stop.borrow() > 0;
-        stats.seconds = began.elapsed().as_secs_f64();
-        DemoResult::read(self.fleet, &self.watch, stats).await
     }
 
     /// Returns the baskets for the robots to ring up, or `None` if there are no robots.
@@ -294,15 +347,10 @@ impl RunningDemo<'_> {
                 progress,
             )));
         }
-        if self.args.robots == 0 {
+        if self.args.robots == Some(0) {
             return Ok(None);
         }
-        let items = if self.folder.has_custom_catalog() {
-            sample::items_of_file(&self.folder.catalog()?)
-        } else {
-            sample::items(sample::text_of("items").as_bytes())
-        };
-        let shoppers = Shoppers::new(items, sample::customers(), SEED)
+        let shoppers = Shoppers::new(self.items()?, sample::customers(), SEED)
             .context("the catalog has no item that robots could buy")?;
         Ok(Some(WorkQueue::new(
             BasketSource::Generated(shoppers),
@@ -310,8 +358,16 @@ impl RunningDemo<'_> {
         )))
     }
 
+    fn items(&self) -> anyhow::Result<Vec<Item>> {
+        Ok(if self.folder.has_custom_catalog() {
+            sample::items_of_file(&self.folder.catalog()?)
+        } else {
+            sample::items(sample::text_of("items").as_bytes())
+        })
+    }
+
     async fn sold_so_far(&self) -> anyhow::Result<SalesBaseline> {
-        let lanes = result::lane_totals(self.fleet).await?;
+        let lanes = result::lane_totals(&self.fleet.lanes).await?;
         Ok(SalesBaseline {
             lanes_gross: lanes.values().map(|counted| counted.gross_minor).sum(),
             hq_gross: self.watch.hq().totals().await?.gross_minor,
@@ -319,15 +375,19 @@ impl RunningDemo<'_> {
     }
 
     /// Chooses the lanes that get a robot. Lanes with an unfinished basket come first, then the rest in
-    /// descending order, so that lane 1 and its window stay free for as long as possible.
+    /// descending order. The lane with the window always comes last, so that it stays free for a person.
     fn robot_lanes(&self, work: &WorkQueue) -> Vec<u32> {
         let wanted = match (self.args.robots, &self.args.baskets) {
-            (0, Some(_)) => self.args.lanes,
-            (robots, _) => robots.min(self.args.lanes),
+            (None | Some(0), Some(_)) => self.args.lanes,
+            (None, None) => self.args.lanes - u32::from(self.has_window),
+            (Some(robots), _) => robots.min(self.args.lanes),
         };
         let pending = work.pending_lanes();
         let mut lanes: Vec<u32> = (1..=self.args.lanes).rev().collect();
-        lanes.sort_by_key(|number| !pending.contains(&DemoDir::lane_name(*number)));
+        lanes.sort_by_key(|number| {
+            let has_window = self.has_window && *number == 1;
+            (has_window, !pending.contains(&DemoDir::lane_name(*number)))
+        });
         lanes.truncate(wanted as usize);
         lanes
     }
@@ -380,13 +440,30 @@ impl RunningDemo<'_> {
             let next = deadline
                 .unwrap_or(now + POLL_INTERVAL)
                 .min(now + POLL_INTERVAL);
+            let mut pressed = None;
             tokio::select! {
                 () = tokio::time::sleep_until(next) => {}
                 _ = self.stop.wait_for(|requests| *requests > 0) => return,
+                Some(key) = OptionFuture::from(self.keys.as_mut().map(DemoKeys::next)) => pressed = Some(key),
+            }
+            match pressed {
+                Some(b'q') => return,
+                Some(key) => self.press(key),
+                None => {}
             }
             if deadline.is_some_and(|deadline| Instant::now() >= deadline) {
                 return;
             }
+        }
+    }
+
+    fn press(&mut self, key: u8) {
+        let keys = self.keys.as_mut();
+        if let Some(note) = keys.and_then(|keys| keys.apply(key, self.fleet)) {
+            if !self.console.is_terminal() {
+                self.console.print_line(&note);
+            }
+            self.fleet.note(note);
         }
     }
 
@@ -416,8 +493,9 @@ impl RunningDemo<'_> {
             None => None,
         };
         if self.console.is_terminal() || lines.is_due() {
-            self.console
-                .board(&self.watch.board(self.fleet, robots, work));
+            let mut board = self.watch.board(self.fleet, robots, work);
+            board.keys = self.keys.as_ref().map(|keys| keys.help(self.fleet));
+            self.console.board(&board);
         }
     }
 

@@ -64,12 +64,13 @@ impl DemoTotals {
 }
 
 impl HqClient {
-    /// Creates a client for the demo's head office, which must have been started at least once.
-    pub fn for_dir(folder: &DemoDir) -> anyhow::Result<HqClient> {
+    /// Creates a client for the demo's head office, which must have been started at least once. The
+    /// client bypasses the relay, so it also works while the internet is cut.
+    pub fn new(folder: &DemoDir, port: u16) -> anyhow::Result<HqClient> {
         let token = std::fs::read_to_string(folder.hq().join(hq::TOKEN_FILE))?;
         Ok(HqClient {
             http: reqwest::Client::builder().no_proxy().build()?,
-            url: hq_url(folder),
+            url: format!("http://127.0.0.1:{port}"),
             token: token.trim().to_owned(),
         })
     }
@@ -90,11 +91,6 @@ impl HqClient {
         totals.totals.iter().for_each(|row| counted.add(&row.total));
         Ok(counted)
     }
-}
-
-/// Returns the URL of the demo's head office.
-pub fn hq_url(folder: &DemoDir) -> String {
-    format!("http://127.0.0.1:{}", folder.hq_port())
 }
 
 /// The latest information about one lane.
@@ -146,6 +142,13 @@ impl FleetMonitor {
         seen.status.as_ref().filter(|_| seen.is_responding)
     }
 
+    /// Returns the index of the lane that leads the latest term, if it responded to the last poll.
+    pub fn leader(&self) -> Option<usize> {
+        let term = self.statuses().map(|status| status.term).max()?;
+        let leads = |status: &LaneStatus| status.is_leader && status.term == term;
+        (0..self.lanes.len()).find(|index| self.status(*index).is_some_and(leads))
+    }
+
     fn statuses(&self) -> impl Iterator<Item = &LaneStatus> {
         (0..self.lanes.len()).filter_map(|index| self.status(index))
     }
@@ -188,7 +191,8 @@ impl FleetMonitor {
             lanes: lanes
                 .map(|(seen, lane)| seen.row(lane, robots.contains(&lane.number)))
                 .collect(),
-            hq: self.hq_row(&fleet.hq),
+            hq: self.hq_row(fleet),
+            keys: None,
             work,
             notes: fleet
                 .notes()
@@ -197,10 +201,11 @@ impl FleetMonitor {
         }
     }
 
-    fn hq_row(&self, hq: &FleetMember) -> HqRow {
+    fn hq_row(&self, fleet: &Fleet) -> HqRow {
         let totals = self.hq_totals();
         HqRow {
-            pid: hq.process.pid(),
+            pid: fleet.hq.process.pid(),
+            is_cut_off: fleet.wan.is_cut(),
             up: self.hq_is_responding,
             lag: self.lag(),
             receipts: totals.receipts,

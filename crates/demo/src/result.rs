@@ -10,8 +10,9 @@ use serde_json::{Value, json};
 
 use super::board::{grouped, grouped_amount};
 use super::demo_dir::DemoDir;
-use super::fleet::Fleet;
+use super::fleet::{Fleet, FleetMember};
 use super::monitor::{DemoTotals, FleetMonitor, client_of};
+use super::story::StoryFacts;
 use crate::Summary;
 use crate::robots::{RobotReport, SalesBaseline};
 
@@ -31,6 +32,8 @@ pub struct DemoStats {
     /// Whether the demo was asked to stop.
     pub stopped: bool,
     pub seconds: f64,
+    /// The facts of the Black Friday story, if it was played to the end.
+    pub story: Option<StoryFacts>,
 }
 
 struct LaneOutcome {
@@ -50,14 +53,14 @@ pub struct DemoResult {
     stats: DemoStats,
 }
 
-/// Returns each lane's sales totals, as applied by the first lane that responds.
-pub async fn lane_totals(fleet: &Fleet) -> anyhow::Result<BTreeMap<LaneId, DemoTotals>> {
+/// Returns each lane's sales totals, as applied by the first of `lanes` that responds.
+pub async fn lane_totals(lanes: &[FleetMember]) -> anyhow::Result<BTreeMap<LaneId, DemoTotals>> {
     #[derive(Deserialize)]
     struct Row {
         lane: LaneId,
         total: DayTotal,
     }
-    for lane in &fleet.lanes {
+    for lane in lanes {
         let client = lane.process.pid().and_then(|pid| client_of(lane, pid));
         let Some(client) = client else {
             continue;
@@ -82,7 +85,7 @@ impl DemoResult {
         watch: &FleetMonitor,
         stats: DemoStats,
     ) -> anyhow::Result<DemoResult> {
-        let totals = lane_totals(fleet).await?;
+        let totals = lane_totals(&fleet.lanes).await?;
         let mut lanes = Vec::with_capacity(fleet.lanes.len());
         let mut store = String::new();
         for (place, member) in fleet.lanes.iter().enumerate() {
@@ -256,6 +259,9 @@ impl DemoResult {
             "stopped": stats.stopped,
             "seconds": stats.seconds,
         });
+        if let Some(story) = &stats.story {
+            value["story"] = json!(story);
+        }
         if let Some(expected) = stats.expected {
             value["file"] = json!({
                 "baskets": stats.baskets,
@@ -279,7 +285,7 @@ fn counted_json(counted: &DemoTotals) -> Value {
     })
 }
 
-fn count_line(title: &str, counted: &DemoTotals) -> String {
+pub fn count_line(title: &str, counted: &DemoTotals) -> String {
     let (receipts, lines) = (grouped(counted.receipts), grouped(counted.lines));
     format!(
         "{title:<12} {:>16}  {lines} lines in {receipts} receipts",

@@ -21,12 +21,12 @@ use tokio::time::Instant;
 use super::console::DemoConsole;
 use super::demo_dir::{self, DemoDir};
 use super::fleet::{Fleet, FleetMember};
-use super::monitor::{HqClient, client_of, hq_url};
+use super::monitor::{HqClient, client_of};
 use super::process::program;
 use crate::sample;
 
 /// How long a process may take to start responding.
-const START_TIMEOUT: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long processes left over from an interrupted demo may take to exit.
 const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a lane may go without progress while it connects and catches up.
@@ -38,21 +38,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The sample files that are still imported when the user supplies a catalog.
 const NON_CATALOG_FILES: [&str; 4] = ["settings", "taxes", "employees", "customers"];
 
-/// How the lanes found each other.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiscoveryMethod {
-    Multicast,
-    /// By explicit addresses, because multicast is unavailable.
-    Addresses,
-    /// All lanes were already members and know each other's addresses.
-    AlreadyKnown,
-}
-
 /// The result of the setup.
 pub struct SetupResult {
     pub hq: HqClient,
     pub lane_1: LaneView,
-    pub discovery: DiscoveryMethod,
 }
 
 /// Starts all processes and sets up the store. If `catalog` is given, it is imported instead of the sample
@@ -64,10 +53,12 @@ pub async fn set_up(
     console: &DemoConsole,
 ) -> anyhow::Result<SetupResult> {
     wait_for_leftovers(fleet).await?;
-    let hq = start_hq(folder, fleet, console).await?;
+    // A demo that was killed may have left a lane partitioned.
+    fleet.reconnect()?;
+    console.progress("Starting head office and the lanes …");
+    let hq = start_hq(folder, fleet).await?;
     if !folder.has_lane(1) {
         create_store(folder).await?;
-        console.print_line(&format!("Created the store '{}'.", store_name()));
     }
     for member in fleet.lanes.iter_mut().filter(|m| folder.has_lane(m.number)) {
         member.start()?;
@@ -78,10 +69,10 @@ pub async fn set_up(
     let client = client(&fleet.lanes[0])?;
     import_all(folder, &client, catalog, console).await?;
 
-    let mut discovery = DiscoveryMethod::AlreadyKnown;
+    let mut try_multicast = true;
     for member in &mut fleet.lanes {
         if !folder.has_lane(member.number) {
-            join(member, &client, &mut discovery, console).await?;
+            join(member, &client, &mut try_multicast, console).await?;
             member.start()?;
             wait_until_ready(member).await?;
         }
@@ -90,7 +81,6 @@ pub async fn set_up(
     Ok(SetupResult {
         hq,
         lane_1: client.view().await?,
-        discovery,
     })
 }
 
@@ -116,21 +106,12 @@ async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn start_hq(
-    folder: &mut DemoDir,
-    fleet: &mut Fleet,
-    console: &DemoConsole,
-) -> anyhow::Result<HqClient> {
-    if !demo_dir::is_free(folder.hq_port()) {
-        let taken = folder.hq_port();
+async fn start_hq(folder: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<HqClient> {
+    if folder.hq_port() == fleet.hq_port || !demo_dir::is_free(folder.hq_port()) {
         folder.change_hq_port()?;
-        let port = folder.hq_port();
-        console.print_line(&format!(
-            "Port {taken} is in use; moving head office to port {port}."
-        ));
-        fleet.hq = Fleet::head_office(folder);
         update_hq_url(folder)?;
     }
+    fleet.wan.start(folder.hq_port(), fleet.hq_port).await?;
     fleet.hq.start()?;
     let up = async {
         loop {
@@ -140,7 +121,7 @@ async fn start_hq(
                     fleet.hq.process.last_error()
                 );
             }
-            if let Ok(client) = HqClient::for_dir(folder)
+            if let Ok(client) = HqClient::new(folder, fleet.hq_port)
                 && client.totals().await.is_ok()
             {
                 return Ok(client);
@@ -150,6 +131,11 @@ async fn start_hq(
     };
     let started = tokio::time::timeout(START_TIMEOUT, up).await;
     started.context("head office is not responding")?
+}
+
+/// Returns the URL at which the lanes reach head office.
+fn hq_url(folder: &DemoDir) -> String {
+    format!("http://127.0.0.1:{}", folder.hq_port())
 }
 
 /// Saves head office's new address in each lane's data directory. The lanes must not be running.
@@ -268,11 +254,6 @@ async fn import(
     let report = client.import(kind, bytes, &mut progress).await;
     console.clear_progress();
     let report = report.with_context(|| format!("cannot import {label}"))?;
-    // Promotions and settings count as a single record per file.
-    console.print_line(&match report["imported"].as_u64() {
-        Some(1) => format!("Imported the {label}."),
-        _ => format!("Imported {} {label}.", report["imported"]),
-    });
     let left_out = report["rows_skipped"].as_u64().unwrap_or(0);
     if left_out > 0 {
         let first = report["problems"][0]["message"]
@@ -290,30 +271,21 @@ async fn import(
 async fn join(
     member: &FleetMember,
     client: &LaneClient,
-    discovery: &mut DiscoveryMethod,
+    try_multicast: &mut bool,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
     let title = &member.process.title;
     console.progress(&format!("{title} is joining …"));
     let invitation = client.invite().await?;
-    let multicast =
-        *discovery != DiscoveryMethod::Addresses && client.status().await?.warnings.is_empty();
-    if multicast && run_join(member, &invitation, &[]).await?.is_ok() {
-        *discovery = DiscoveryMethod::Multicast;
-        console.clear_progress();
-        console.print_line(&format!("{title} found the store over mDNS and joined."));
-        return Ok(());
+    *try_multicast = *try_multicast
+        && client.status().await?.warnings.is_empty()
+        && run_join(member, &invitation, &[]).await?.is_ok();
+    if !*try_multicast
+        && let Err(why) = run_join(member, &invitation, &invitation.addresses).await?
+    {
+        bail!("{title} could not join: {why}");
     }
-    *discovery = DiscoveryMethod::Addresses;
-    let joined = run_join(member, &invitation, &invitation.addresses).await?;
-    console.clear_progress();
-    match joined {
-        Ok(()) => {
-            console.print_line(&format!("{title} joined using Lane 1's address."));
-            Ok(())
-        }
-        Err(why) => bail!("{title} could not join: {why}"),
-    }
+    Ok(())
 }
 
 /// Runs `lanemesh join`. The inner result holds the error that the command reported.
@@ -322,11 +294,16 @@ async fn run_join(
     invitation: &Invitation,
     peers: &[String],
 ) -> anyhow::Result<Result<(), String>> {
+    let wait_s = if peers.is_empty() {
+        MULTICAST_TIMEOUT_S
+    } else {
+        START_TIMEOUT.as_secs()
+    };
     let mut command = tokio::process::Command::from(program()?);
     command
         .args(["join", "--json", "--code", invitation.code.as_str()])
         .args(["--lane-name", member.process.title.as_str()])
-        .args(["--wait", MULTICAST_TIMEOUT_S.to_string().as_str()])
+        .args(["--wait", wait_s.to_string().as_str()])
         .args(peers.iter().flat_map(|peer| ["--peer", peer.as_str()]))
         .arg(&member.dir);
     run_json_command(command).await

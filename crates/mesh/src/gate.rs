@@ -76,6 +76,8 @@ pub(crate) struct Policy {
     pub members: BTreeSet<PeerId>,
     /// Whether non-members may connect as guests.
     pub joining: bool,
+    /// Whether every connection is refused, including those of members.
+    pub unplugged: bool,
 }
 
 impl Policy {
@@ -231,6 +233,10 @@ impl Gate {
         self.policy = policy;
         let mut lost = Vec::new();
         for (id, connection) in &mut self.connections {
+            if self.policy.unplugged {
+                lost.push(*id);
+                continue;
+            }
             let access = if self.policy.members.contains(&connection.peer) {
                 Access::Member
             } else {
@@ -382,7 +388,9 @@ impl Gate {
 
     /// Returns the access level for a new connection with `peer`, or `None` to reject it.
     fn access_for(&self, peer: &PeerId, dialed_by_us: bool) -> Option<Access> {
-        if self.policy.members.contains(peer) {
+        if self.policy.unplugged {
+            None
+        } else if self.policy.members.contains(peer) {
             (self.live_for_peer(peer).count() < CONNECTIONS_PER_MEMBER_MAX)
                 .then_some(Access::Member)
         } else if dialed_by_us {

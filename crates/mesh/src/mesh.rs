@@ -111,6 +111,14 @@ impl Mesh {
         self.config.listen.port
     }
 
+    /// Simulates a pulled network cable. While `unplugged` is set, every connection is closed and no new one
+    /// is made or accepted, so the lane and its peers cannot reach each other.
+    pub fn set_unplugged(&self, unplugged: bool) {
+        self.policy.send_if_modified(|policy| {
+            std::mem::replace(&mut policy.unplugged, unplugged) != unplugged
+        });
+    }
+
     /// Closes every connection and stops listening. Afterwards `accept` returns `None` and `open` fails.
     /// Returns once the port is free again, usually in under a second and at most in 11 s. A caller that is
     /// about to exit only needs to wait 1 s for the connections to close.
@@ -264,6 +272,9 @@ impl Network for Mesh {
         };
         if class != StreamClass::Join && !self.policy.borrow().members.contains(&key) {
             return Err(not_a_member());
+        }
+        if self.policy.borrow().unplugged {
+            return Err(unreachable("the network is unplugged".to_owned()));
         }
         match timeout(OPEN_TIME_MAX, self.open_stream(key, class)).await {
             Ok(Ok(line)) => Ok(split(line)),

@@ -18,7 +18,7 @@ use providers::Random;
 use serde_json::json;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use ui::{Context, WindowError, WindowOptions};
+use ui::{Context, DemoEmployee, WindowError, WindowOptions};
 
 use crate::production::{SystemRandom, log_to_files};
 use crate::report::Report;
@@ -38,6 +38,9 @@ pub struct WindowArgs {
     /// Exit when stdin is closed.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
+    /// List the sample store's employee IDs and PINs on the sign-in screen.
+    #[arg(long, hide = true)]
+    pub demo: bool,
 }
 
 pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
@@ -70,6 +73,11 @@ pub fn show(
     let options = WindowOptions {
         fullscreen: args.fullscreen,
         dir: Some(args.dir.clone()),
+        demo_employees: if args.demo {
+            demo_employees()
+        } else {
+            Vec::new()
+        },
         ..WindowOptions::default()
     };
     let connect = |context: Context| -> Box<dyn LanePort> {
@@ -96,6 +104,16 @@ pub fn show(
         })
     };
     ui::run(options, connect, on_frame)
+}
+
+fn demo_employees() -> Vec<DemoEmployee> {
+    let employee = |person: demo::sample::Person| DemoEmployee {
+        id: person.number,
+        name: person.name,
+        role: person.role,
+        pin: person.pin,
+    };
+    demo::sample::people().into_iter().map(employee).collect()
 }
 
 struct RemoteLane {

@@ -15,7 +15,7 @@ mod test_overrides;
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use api::{API_FILE, ApiAddress, TOKEN_FILE};
@@ -111,6 +111,9 @@ pub struct NetworkOptions {
     /// Do not use multicast to announce this lane or to discover others.
     #[arg(long)]
     pub no_mdns: bool,
+    /// Disconnect from all other lanes for as long as this file exists. The demo uses it to partition a lane.
+    #[arg(long, hide = true, value_name = "FILE")]
+    pub unplug_file: Option<PathBuf>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -164,6 +167,10 @@ impl LaneEnvironment {
         dir_binding::check(dir, &disk, dir_check)?;
         let peer = key.peer_id();
         let mesh = start_mesh(&key, &disk, options).await?;
+        if let Some(file) = &options.unplug_file {
+            mesh.set_unplugged(file.exists());
+            tokio::spawn(follow_unplug_file(Arc::downgrade(&mesh), file.clone()));
+        }
         let known = options
             .peers
             .iter()
@@ -181,6 +188,16 @@ impl LaneEnvironment {
             mesh,
             discovery,
         })
+    }
+}
+
+/// Keeps the mesh unplugged for as long as `file` exists.
+async fn follow_unplug_file(mesh: Weak<Mesh>, file: PathBuf) {
+    const POLL_INTERVAL: Duration = Duration::from_millis(100);
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let Some(mesh) = mesh.upgrade() else { return };
+        mesh.set_unplugged(file.exists());
     }
 }
 

@@ -1,5 +1,6 @@
 //! The sign-in screen: the employee touches their name or types their number, and then enters a PIN.
 
+use catalog::Role;
 use egui::{Rect, pos2, vec2};
 
 use super::canvas::{Button, ButtonKind, Canvas};
@@ -20,7 +21,10 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
     } else {
         c.model.recent_employees.clone()
     };
-    let width = if people.is_empty() {
+    let is_demo = !c.model.demo_employees.is_empty();
+    let width = if is_demo {
+        WIDTH * 1.9
+    } else if people.is_empty() {
         WIDTH
     } else {
         WIDTH * 1.7
@@ -37,6 +41,9 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         middle.min,
         pos2(pad.left() - theme::SPACE_XL, middle.bottom()),
     );
+    if is_demo {
+        return show_demo_employees(c, names);
+    }
     for (place, (number, name)) in grid(names.with_min_y(below.top()), 1, 6).zip(&people) {
         let kind = if c.model.signing_in.as_ref() == Some(number) {
             ButtonKind::Selected
@@ -46,6 +53,41 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         if c.button(place, &Button::new(name).size(theme::SIZE_NAME).kind(kind)) {
             c.out.push(Message::SignInAs(number.clone()));
         }
+    }
+}
+
+/// Draws a table of the demo store's employees with their IDs and PINs.
+fn show_demo_employees(c: &mut Canvas<'_>, rect: Rect) {
+    const COLUMN_WIDTH: f32 = 56.0;
+    let columns = |row: Rect| {
+        let (rest, pin) = split_right(row, COLUMN_WIDTH);
+        let (name, id) = split_right(rest, COLUMN_WIDTH);
+        (name, id, pin)
+    };
+    let (text, muted) = (c.palette.text, c.palette.text_muted);
+    let (small, strong) = (
+        theme::text(theme::SIZE_SMALL),
+        theme::strong(theme::SIZE_NAME),
+    );
+    c.sheet(rect);
+    let (head, rows) = split_top(rect.shrink(theme::SPACE_L), 36.0);
+    let (title, id, pin) = columns(head);
+    c.text_left(title, c.localize("demo-employees"), strong.clone(), text);
+    c.text_right(id, c.localize("demo-id"), small.clone(), muted);
+    c.text_right(pin, c.localize("demo-pin"), small.clone(), muted);
+    let employees = &c.model.demo_employees;
+    for (row, employee) in grid(rows, 1, employees.len()).zip(employees) {
+        let (who, id, pin) = columns(row);
+        let role = c.localize(match employee.role {
+            Role::Cashier => "demo-cashier",
+            Role::Supervisor => "supervisor",
+            Role::Manager => "demo-manager",
+        });
+        let (upper, lower) = who.split_top_bottom_at_fraction(0.5);
+        c.text_left(upper, &employee.name, theme::text(theme::SIZE_BODY), text);
+        c.text_left(lower, role, small.clone(), muted);
+        c.text_right(id, &employee.id, strong.clone(), text);
+        c.text_right(pin, &employee.pin, strong.clone(), text);
     }
 }
 

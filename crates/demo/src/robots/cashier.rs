@@ -55,6 +55,14 @@ impl Pace {
         }
     }
 
+    /// Works several times faster than a person could.
+    pub fn rush() -> Pace {
+        Pace {
+            between_scans_ms: 40..160,
+            between_baskets_ms: 200..600,
+        }
+    }
+
     /// Works at the pace of a good human cashier.
     pub fn human() -> Pace {
         Pace {
@@ -640,7 +648,7 @@ fn command_id(basket: &str, attempt: u32, step: &str) -> String {
     }
 }
 
-pub(super) fn receipt_of(done: &CommandOutput) -> Option<&Receipt> {
+pub(crate) fn receipt_of(done: &CommandOutput) -> Option<&Receipt> {
     done.events.iter().find_map(|event| match event {
         Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.as_ref()),
         _ => None,

@@ -17,8 +17,10 @@ mod progress;
 mod retrying_client;
 mod work;
 
+pub(crate) use cashier::receipt_of;
 pub use cashier::{Pace, RobotCashier};
 pub use crew::{Crew, RobotReport};
 pub use generate::Shoppers;
 pub use progress::{ProgressFile, SalesBaseline};
+pub(crate) use retrying_client::{RetryingClient, RobotError};
 pub use work::{BasketSource, WorkQueue};

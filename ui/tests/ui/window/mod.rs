@@ -380,6 +380,28 @@ fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
 }
 
 #[test]
+fn only_the_demo_lists_pins_on_the_sign_in_screen() {
+    let mut window = TestWindow::new(SCREENS[0], Language::English);
+    assert!(!window.visible_text().contains("Demo employees"));
+    let employee = ui::DemoEmployee {
+        id: "301".to_owned(),
+        name: "Nia Fairweather".to_owned(),
+        role: catalog::Role::Cashier,
+        pin: "1357".to_owned(),
+    };
+    let checkout = &mut window.screen.state_mut().checkout;
+    checkout.set_demo_employees(vec![employee]);
+    window.screen.run();
+    window.assert_shows(&[
+        "Demo employees",
+        "Nia Fairweather",
+        "Cashier",
+        "301",
+        "1357",
+    ]);
+}
+
+#[test]
 fn no_text_is_truncated_in_any_language() {
     let mut truncated = Vec::new();
     let mut window = TestWindow::signed_in();

@@ -1,0 +1,124 @@
+//! The keys that break the store: reading them from the terminal, and carrying them out.
+
+use std::io::{IsTerminal, Read};
+
+use tokio::sync::mpsc;
+
+use super::fleet::Fleet;
+
+/// The maximum number of key presses waiting to be handled.
+const KEYS_MAX: usize = 64;
+
+/// Reads single key presses. The terminal's settings are restored when this is dropped.
+pub struct DemoKeys {
+    presses: mpsc::Receiver<u8>,
+    /// The index of the lane that `p` and `k` act on.
+    selected: usize,
+    #[cfg(unix)]
+    original: rustix::termios::Termios,
+}
+
+impl DemoKeys {
+    /// Starts reading keys, with the last lane selected. Returns `None`, and leaves standard input alone, if
+    /// it is not a terminal or the demo runs in the background.
+    pub fn open(fleet: &Fleet) -> Option<DemoKeys> {
+        if !std::io::stdin().is_terminal() {
+            return None;
+        }
+        let (sender, presses) = mpsc::channel(KEYS_MAX);
+        let keys = DemoKeys {
+            presses,
+            selected: fleet.lanes.len() - 1,
+            #[cfg(unix)]
+            original: disable_line_editing()?,
+        };
+        // Use a dedicated thread, because a blocked read would prevent the runtime from shutting down.
+        std::thread::spawn(move || {
+            let mut bytes = std::io::stdin().lock().bytes().map_while(Result::ok);
+            bytes.try_for_each(|byte| sender.blocking_send(byte))
+        });
+        Some(keys)
+    }
+
+    /// Waits for the next key. Never returns once the terminal has closed.
+    pub async fn next(&mut self) -> u8 {
+        match self.presses.recv().await {
+            Some(key) => key.to_ascii_lowercase(),
+            None => std::future::pending().await,
+        }
+    }
+
+    /// Carries out a key, and returns a message for the user if it changed the store.
+    pub fn apply(&mut self, key: u8, fleet: &mut Fleet) -> Option<String> {
+        let lane = &mut fleet.lanes[self.selected];
+        let title = lane.process.title.clone();
+        match key {
+            b'w' if fleet.wan.is_cut() => {
+                fleet.wan.set_cut(false);
+                Some("The internet is back. Head office will catch up.".to_owned())
+            }
+            b'w' => {
+                fleet.wan.set_cut(true);
+                Some("The internet is down. The lanes cannot reach head office.".to_owned())
+            }
+            b'p' => {
+                let partition = !lane.is_partitioned();
+                Some(match lane.set_partitioned(partition) {
+                    Ok(()) if partition => format!("{title} is cut off from the other lanes."),
+                    Ok(()) => format!("{title} can reach the other lanes again."),
+                    Err(error) => format!("{title} is unchanged: {error}"),
+                })
+            }
+            b'k' => lane.kill(),
+            b'1'..=b'9' if usize::from(key - b'1') < fleet.lanes.len() => {
+                self.selected = usize::from(key - b'1');
+                None
+            }
+            _ => None,
+        }
+    }
+
+    /// Describes what each key does now.
+    pub fn help(&self, fleet: &Fleet) -> String {
+        let lane = &fleet.lanes[self.selected];
+        let wan = if fleet.wan.is_cut() { "restore" } else { "cut" };
+        let lan = if lane.is_partitioned() {
+            "heal"
+        } else {
+            "partition"
+        };
+        let (number, last) = (lane.number, fleet.lanes.len().min(9));
+        format!(
+            "[w] {wan} internet  [p] {lan} lane {number}  [k] kill it  [1-{last}] lane  [q] quit"
+        )
+    }
+}
+
+/// Makes the terminal deliver each key at once and without echo, and returns its previous settings. Ctrl-C
+/// still sends a signal.
+#[cfg(unix)]
+fn disable_line_editing() -> Option<rustix::termios::Termios> {
+    use rustix::termios::{
+        LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcgetpgrp, tcsetattr,
+    };
+    let stdin = std::io::stdin();
+    // The OS stops a background job that changes or reads its terminal.
+    if tcgetpgrp(&stdin).ok()? != rustix::process::getpgrp() {
+        return None;
+    }
+    let original = tcgetattr(&stdin).ok()?;
+    let mut changed = original.clone();
+    changed.local_modes -= LocalModes::ICANON | LocalModes::ECHO;
+    changed.special_codes[SpecialCodeIndex::VMIN] = 1;
+    tcsetattr(&stdin, OptionalActions::Flush, &changed).ok()?;
+    Some(original)
+}
+
+#[cfg(unix)]
+impl Drop for DemoKeys {
+    fn drop(&mut self) {
+        use rustix::termios::{OptionalActions, tcsetattr};
+        // This fails only if the terminal is gone.
+        let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, &self.original);
+    }
+}

@@ -1,0 +1,570 @@
+//! Black Friday: the story that the demo plays when it has no window.
+//!
+//! Every number in the narration is read from the running processes, and the story fails as soon as one of
+//! its claims does not hold. Each step waits for a condition and never for a fixed time, so a busy machine
+//! only makes it slower.
+
+use std::collections::BTreeMap;
+use std::process::Stdio;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, bail, ensure};
+use api::{CommandOutput, LaneStatus, LaneView, Mode};
+use catalog::EmployeeId;
+use model::{Cart, CartCommand, Command, ItemCommand, Pin, Receipt, SessionCommand, TenderCommand};
+use serde::Serialize;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::RunningDemo;
+use super::board::{format_elapsed, grouped};
+use super::monitor::{DemoTotals, FleetMonitor};
+use super::process::program;
+use super::result::{count_line, lane_totals};
+use super::robots::{
+    Crew, Pace, RetryingClient, RobotCashier, RobotError, RobotReport, WorkQueue, receipt_of,
+};
+
+/// The smallest store that keeps a quorum when its leader dies.
+pub const LANES_MIN: u32 = 3;
+
+/// The text printed after a successful story.
+pub const EPILOGUE: &str = "\
+The store kept selling through both failures, and the totals match to the cent.
+To break it yourself, run: cargo run -- demo --keep-running";
+
+/// How long any one thing may take before the story fails.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(180);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
+/// The number of receipts that each working lane issues in one step of the story.
+const RECEIPTS_PER_STEP: u64 = 4;
+/// The number of items scanned before and after the takeover.
+const ITEMS_BEFORE: usize = 3;
+const ITEMS_AFTER: usize = 2;
+/// The number of items from which the interrupted sale is chosen, spread across the catalog.
+const CANDIDATES: usize = 20;
+/// How many times the leader may change while the story is ringing up a sale on it.
+const LEADER_CHANGES_MAX: u32 = 10;
+
+/// What happened in the story, for `--json`.
+#[derive(Clone, Debug, Serialize)]
+pub struct StoryFacts {
+    killed_lane: u32,
+    killed_pid: u32,
+    /// The reference of the interrupted sale's cart, by which it can be found in the journals.
+    reference: Option<String>,
+    lines_before_kill: usize,
+    taken_over_by: u32,
+    /// The number of the receipt that completed the interrupted sale.
+    receipt: String,
+}
+
+/// Plays the story on a running store. The robots have stopped when it returns.
+pub(crate) async fn play(
+    demo: &mut RunningDemo<'_>,
+    work: &Arc<WorkQueue>,
+    report: &mut RobotReport,
+) -> anyhow::Result<StoryFacts> {
+    let items = demo.items()?;
+    let spread = items.iter().step_by(items.len().div_ceil(CANDIDATES));
+    let mut story = Story {
+        codes: spread.map(|item| item.id.to_string()).collect(),
+        lanes: (0..demo.fleet.lanes.len()).collect(),
+        demo,
+        work,
+        report,
+        crews: BTreeMap::new(),
+    };
+    story.open_the_doors().await?;
+    let hq_receipts = story.cut_the_internet().await?;
+    let sale = story.kill_the_leader().await?;
+    let facts = story.take_over(&sale).await?;
+    story.reconnect(&sale, hq_receipts).await?;
+    story.compare_totals().await?;
+    story.verify().await?;
+    Ok(facts)
+}
+
+/// The state of the story. Lanes are identified by their index in the fleet.
+struct Story<'a, 'b> {
+    demo: &'a mut RunningDemo<'b>,
+    work: &'a Arc<WorkQueue>,
+    report: &'a mut RobotReport,
+    lanes: Vec<usize>,
+    /// The robot at each lane. Each is a crew of its own, so that it can be stopped alone.
+    crews: BTreeMap<usize, Crew>,
+    /// The items to try scanning in the interrupted sale.
+    codes: Vec<String>,
+}
+
+/// The sale that was open on the leader when it was killed.
+struct InterruptedSale {
+    lane: usize,
+    /// The number by which the store knows the lane.
+    lane_number: u32,
+    /// The lane that is free to take the sale over.
+    neighbor: usize,
+    cart: Cart,
+    pid: u32,
+    killed_at: Instant,
+}
+
+impl Story<'_, '_> {
+    async fn open_the_doors(&mut self) -> anyhow::Result<()> {
+        self.heading("The doors open");
+        let lanes = self.lanes.clone();
+        let (leader, items) = self.wait_for_leader().await?;
+        self.say(&format!(
+            "{} lanes and head office are running, each in its own process. There is no store \
+             server: the lanes share {} items and have elected {} as their leader.",
+            lanes.len(),
+            grouped(items),
+            self.title(leader),
+        ));
+        for &lane in &lanes {
+            // A robot would wait forever for a person to finish a sale that they left open in an earlier run.
+            let mut cashier = self.step_in(lane).await?;
+            if cashier
+                .cart()
+                .await
+                .is_ok_and(|(cart, _)| cart.reference.is_none())
+            {
+                cashier.run(Command::Cart(CartCommand::Suspend)).await?;
+            }
+            self.start_robot(lane);
+        }
+        let sold = self.sell(&lanes, RECEIPTS_PER_STEP).await?;
+        self.say(&format!(
+            "Robot cashiers have rung up {sold} receipts. The leader uploads them to head office, \
+             which has {} so far.",
+            self.hq_receipts().await?
+        ));
+        Ok(())
+    }
+
+    /// Returns the number of receipts that head office is left with.
+    async fn cut_the_internet(&mut self) -> anyhow::Result<u64> {
+        self.heading("The internet goes down");
+        self.demo.fleet.wan.set_cut(true);
+        let failing = |watch: &FleetMonitor| {
+            let leader = watch.leader()?;
+            watch.status(leader)?.hq.problem.as_ref().map(|_| leader)
+        };
+        let leader = self.wait_for("an upload to fail", failing).await?;
+        self.say(&format!(
+            "The demo cut the link to head office, and {} reports that its uploads fail.",
+            self.title(leader)
+        ));
+        let sold = self.sell(&self.lanes.clone(), RECEIPTS_PER_STEP).await?;
+        let at_hq = self.hq_receipts().await?;
+        self.say(&format!(
+            "The lanes keep selling: {sold} more receipts. Head office is stuck at {at_hq}."
+        ));
+        Ok(at_hq)
+    }
+
+    async fn kill_the_leader(&mut self) -> anyhow::Result<InterruptedSale> {
+        self.heading("The leader dies in the middle of a sale");
+        for _ in 0..LEADER_CHANGES_MAX {
+            let (lane, _) = self.wait_for_leader().await?;
+            let neighbor = (lane + 1) % self.lanes.len();
+            self.stop_robots(&[lane, neighbor]).await;
+            let mut cashier = self.step_in(lane).await?;
+            let reference = Some(cashier.sale.clone());
+            cashier
+                .run(Command::Cart(CartCommand::OpenCart { reference }))
+                .await?;
+            let seq = cashier.scan(&mut self.codes, ITEMS_BEFORE).await?;
+            let (cart, view) = cashier.cart().await?;
+            let replicated = |watch: &FleetMonitor| {
+                let status = watch.status(lane)?;
+                let is_done = status.journal_seq >= seq && status.unreplicated_entries == 0;
+                is_done.then_some(status.is_leader)
+            };
+            if !self.wait_for("the scans to replicate", replicated).await? {
+                // Another lane was elected in the meantime, so try again there.
+                cashier.pay().await?;
+                self.start_robot(lane);
+                self.start_robot(neighbor);
+                continue;
+            }
+            let process = &mut self.demo.fleet.lanes[lane].process;
+            let pid = process.pid().context("the leader is not running")?;
+            process.kill();
+            let title = self.title(lane);
+            self.say(&format!(
+                "{title}, the leader, has scanned part of a customer's cart: {}.",
+                describe(&cart, &view)
+            ));
+            self.say(&format!(
+                "Before the customer can pay, the demo kills {title} with SIGKILL (pid {pid})."
+            ));
+            return Ok(InterruptedSale {
+                lane,
+                lane_number: view.lane_number,
+                neighbor,
+                cart,
+                pid,
+                killed_at: Instant::now(),
+            });
+        }
+        bail!("the lanes kept electing new leaders")
+    }
+
+    async fn take_over(&mut self, sale: &InterruptedSale) -> anyhow::Result<StoryFacts> {
+        self.heading("Another lane takes over the sale");
+        let leader = self.wait_for("a new leader", FleetMonitor::leader).await?;
+        self.say(&format!(
+            "Within {:.1} s, the remaining lanes have elected {} as their leader.",
+            sale.killed_at.elapsed().as_secs_f64(),
+            self.title(leader)
+        ));
+        let mut cashier = self.step_in(sale.neighbor).await?;
+        cashier.take_over(sale).await?;
+        let (cart, view) = cashier.cart().await?;
+        ensure!(
+            cart.lines == sale.cart.lines,
+            "the takeover changed the cart"
+        );
+        self.say(&format!(
+            "The customer moves to {}, which takes over the cart. Nothing is scanned twice: {}.",
+            self.title(sale.neighbor),
+            describe(&cart, &view)
+        ));
+        cashier.scan(&mut self.codes, ITEMS_AFTER).await?;
+        let receipt = cashier.pay().await?;
+        ensure!(
+            receipt.cart == sale.cart.id,
+            "the receipt is for another cart"
+        );
+        self.say(&format!(
+            "The cashier scans the last {ITEMS_AFTER} items and takes {} {} in cash. Receipt {} \
+             has all {} lines.",
+            receipt.totals.total,
+            view.currency,
+            receipt.id,
+            receipt.lines.len()
+        ));
+        self.start_robot(sale.neighbor);
+        let mut survivors = self.lanes.clone();
+        survivors.retain(|lane| *lane != sale.lane);
+        let sold = self.sell(&survivors, RECEIPTS_PER_STEP).await?;
+        self.say(&format!(
+            "With one lane dead and no internet, the store rings up {sold} more receipts."
+        ));
+        Ok(StoryFacts {
+            killed_lane: self.demo.fleet.lanes[sale.lane].number,
+            killed_pid: sale.pid,
+            reference: sale.cart.reference.clone(),
+            lines_before_kill: sale.cart.lines.len(),
+            taken_over_by: self.demo.fleet.lanes[sale.neighbor].number,
+            receipt: receipt.id,
+        })
+    }
+
+    async fn reconnect(&mut self, sale: &InterruptedSale, at_hq: u64) -> anyhow::Result<()> {
+        self.heading("Everything reconnects");
+        let is_stuck = self.hq_receipts().await? == at_hq;
+        ensure!(
+            is_stuck,
+            "head office received sales while the internet was down"
+        );
+        self.demo.fleet.reconnect()?;
+        self.demo.fleet.lanes[sale.lane].start()?;
+        self.say("The demo restores the internet and restarts the dead lane.");
+        let connected =
+            |watch: &FleetMonitor| (watch.status(sale.lane)?.mode == Mode::Connected).then_some(());
+        self.wait_for("the killed lane to rejoin", connected)
+            .await?;
+        let mut client = RetryingClient::new(&self.demo.fleet.lanes[sale.lane].dir);
+        let surrendered = async {
+            while client.view().await?.register.cart.is_some() {
+                sleep(POLL_INTERVAL).await;
+            }
+            anyhow::Ok(())
+        };
+        timeout(WAIT_TIMEOUT, surrendered)
+            .await
+            .context("the killed lane kept the sale open")??;
+        self.say(&format!(
+            "{} recovers from its disk and rejoins. It learns that its sale was taken over and \
+             gives up its copy, so the customer is charged only once.",
+            self.title(sale.lane)
+        ));
+        self.start_robot(sale.lane);
+        self.sell(&[sale.lane], 1).await?;
+        self.stop_robots(&self.lanes.clone()).await;
+        self.wait_until_settled().await?;
+        let now = self.hq_receipts().await?;
+        ensure!(now > at_hq, "head office did not catch up");
+        self.say(&format!(
+            "Head office catches up from {at_hq} to {now} receipts."
+        ));
+        Ok(())
+    }
+
+    async fn compare_totals(&mut self) -> anyhow::Result<()> {
+        self.heading("The store closes and checks its books");
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        let (rows, are_equal) = loop {
+            let mut rows = Vec::new();
+            for lane in &self.demo.fleet.lanes {
+                let mut store = DemoTotals::default();
+                let totals = lane_totals(std::slice::from_ref(lane)).await?;
+                totals.values().for_each(|one| store.merge(one));
+                rows.push((lane.process.title.clone(), store));
+            }
+            let hq = self.demo.watch.hq().totals().await?;
+            rows.push(("Head office".to_owned(), hq));
+            // A follower may still be applying the last entries.
+            let are_equal = rows.iter().all(|(_, totals)| *totals == hq);
+            if are_equal || Instant::now() >= deadline {
+                break (rows, are_equal);
+            }
+            sleep(POLL_INTERVAL).await;
+        };
+        self.say("Each process reports the whole store's sales from its own database:");
+        for (title, totals) in &rows {
+            self.say(&format!("  {}", count_line(title, totals)));
+        }
+        ensure!(are_equal, "the totals differ");
+        Ok(())
+    }
+
+    /// Runs `lanemesh verify` and shows its output.
+    async fn verify(&mut self) -> anyhow::Result<()> {
+        self.say("`lanemesh verify` audits the data of every lane and of head office:");
+        let mut command = tokio::process::Command::from(program()?);
+        command.arg("verify").arg("--hq").arg(self.demo.folder.hq());
+        command.args(self.demo.fleet.lanes.iter().map(|lane| &lane.dir));
+        let output = command
+            .stdin(Stdio::null())
+            .kill_on_drop(true)
+            .output()
+            .await?;
+        let printed = [output.stdout, output.stderr].concat();
+        for line in String::from_utf8_lossy(&printed).lines() {
+            self.say(line);
+        }
+        ensure!(output.status.success(), "`lanemesh verify` found a problem");
+        self.demo.console.print_line("");
+        self.wait_until_settled().await
+    }
+
+    fn heading(&self, text: &str) {
+        let elapsed = format_elapsed(self.demo.fleet.elapsed().as_secs());
+        self.demo.console.clear_progress();
+        self.demo
+            .console
+            .print_line(&format!("\n{elapsed:<5} {}", text.to_uppercase()));
+    }
+
+    fn say(&self, text: &str) {
+        self.demo.console.paragraph(text);
+    }
+
+    fn title(&self, lane: usize) -> &str {
+        &self.demo.fleet.lanes[lane].process.title
+    }
+
+    async fn hq_receipts(&self) -> anyhow::Result<u64> {
+        Ok(self.demo.watch.hq().totals().await?.receipts)
+    }
+
+    fn start_robot(&mut self, lane: usize) {
+        let cashier = RobotCashier {
+            pace: Pace::rush(),
+            ..self.demo.cashier(self.demo.fleet.lanes[lane].number)
+        };
+        self.crews
+            .insert(lane, Crew::start(vec![cashier], self.work));
+    }
+
+    /// Lets the robots at these lanes finish their baskets and leave.
+    async fn stop_robots(&mut self, lanes: &[usize]) {
+        for lane in lanes {
+            if let Some(crew) = self.crews.remove(lane) {
+                crew.finish(WAIT_TIMEOUT, self.report).await;
+            }
+        }
+    }
+
+    /// Signs in at a lane that has no robot.
+    async fn step_in(&mut self, lane: usize) -> anyhow::Result<ScriptedCashier> {
+        let seq = |watch: &FleetMonitor| Some(watch.status(lane)?.journal_seq);
+        let seq = self.wait_for("the lane to respond", seq).await?;
+        let robot = self.demo.cashier(self.demo.fleet.lanes[lane].number);
+        let mut cashier = ScriptedCashier {
+            client: RetryingClient::new(&robot.dir),
+            sale: format!("black-friday-{}-{seq}", robot.lane),
+            steps: 0,
+        };
+        let sign_in = Command::Session(SessionCommand::SignIn {
+            employee: EmployeeId::from(robot.person.number.as_str()),
+            pin: Pin(robot.person.pin),
+        });
+        // This is refused if the robot is still signed in, which is just as good.
+        let _ = cashier.try_run(sign_in).await?;
+        Ok(cashier)
+    }
+
+    /// Polls the store until `observe` returns a value.
+    async fn wait_for<T>(
+        &mut self,
+        what: &str,
+        observe: impl Fn(&FleetMonitor) -> Option<T>,
+    ) -> anyhow::Result<T> {
+        let deadline = Instant::now() + WAIT_TIMEOUT;
+        self.demo
+            .console
+            .progress(&format!("      Waiting for {what} …"));
+        loop {
+            for note in self.demo.fleet.supervise() {
+                self.say(&note);
+            }
+            self.demo.watch.poll(self.demo.fleet).await;
+            if let Some(value) = observe(&self.demo.watch) {
+                return Ok(value);
+            }
+            for crew in self.crews.values_mut() {
+                crew.collect(self.report);
+                ensure!(
+                    !crew.is_idle(),
+                    "a robot gave up: {}",
+                    self.report.problems.join("; ")
+                );
+            }
+            ensure!(
+                Instant::now() < deadline,
+                "timed out waiting for {what}: see the logs in {}, or start over with --fresh",
+                self.demo.folder.display_path().display()
+            );
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits for a leader that the store can afford to lose. Returns it and the number of items it knows.
+    async fn wait_for_leader(&mut self) -> anyhow::Result<(usize, u64)> {
+        let is_expendable = |status: &LaneStatus| {
+            let voters = || status.lanes.iter().filter(|peer| peer.voter);
+            let others = voters().filter(|peer| peer.reachable && !peer.this_lane);
+            others.count() > voters().count() / 2
+        };
+        self.wait_for("the lanes to elect a leader", |watch| {
+            let leader = watch.leader()?;
+            let status = watch.status(leader)?;
+            is_expendable(status).then_some((leader, status.items))
+        })
+        .await
+    }
+
+    async fn wait_until_settled(&mut self) -> anyhow::Result<()> {
+        let settled = |watch: &FleetMonitor| watch.is_settled().then_some(());
+        self.wait_for("head office to catch up", settled).await
+    }
+
+    /// Waits until each of these lanes has issued `each` more receipts, and returns how many they issued.
+    async fn sell(&mut self, lanes: &[usize], each: u64) -> anyhow::Result<u64> {
+        let receipts = |watch: &FleetMonitor| -> Option<Vec<u64>> {
+            lanes
+                .iter()
+                .map(|lane| Some(watch.status(*lane)?.receipts))
+                .collect()
+        };
+        let before = self.wait_for("the lanes to respond", receipts).await?;
+        self.wait_for("the robots to sell", |watch| {
+            let now = receipts(watch)?;
+            let sold = || {
+                now.iter()
+                    .zip(&before)
+                    .map(|(now, before)| now.saturating_sub(*before))
+            };
+            sold().all(|sold| sold >= each).then(|| sold().sum())
+        })
+        .await
+    }
+}
+
+/// Rings up the interrupted sale one command at a time, so that the story knows where the sale stands.
+struct ScriptedCashier {
+    client: RetryingClient,
+    /// The cart's reference and the prefix of the command ids. It is unique across runs.
+    sale: String,
+    steps: u32,
+}
+
+impl ScriptedCashier {
+    /// Executes a command exactly once. The inner result holds the lane's refusal.
+    async fn try_run(
+        &mut self,
+        command: Command,
+    ) -> anyhow::Result<Result<CommandOutput, RobotError>> {
+        self.steps += 1;
+        let id = Some(format!("{}/{}", self.sale, self.steps));
+        let response = timeout(WAIT_TIMEOUT, self.client.command(id, command)).await;
+        response.context("a lane is not responding")
+    }
+
+    async fn run(&mut self, command: Command) -> anyhow::Result<CommandOutput> {
+        Ok(self.try_run(command).await??)
+    }
+
+    /// Scans the next `count` codes, skipping items that prompt for something, such as a weight.
+    /// Returns the journal sequence number of the last scan.
+    async fn scan(&mut self, codes: &mut [String], count: usize) -> anyhow::Result<u64> {
+        let mut scanned = 0;
+        for _ in 0..codes.len() * count {
+            codes.rotate_left(1);
+            let scan = Command::Item(ItemCommand::Scan {
+                code: codes[0].clone(),
+                quantity: None,
+            });
+            if let Ok(done) = self.try_run(scan).await? {
+                scanned += 1;
+                if scanned == count {
+                    return Ok(done.seq);
+                }
+            }
+        }
+        bail!("the catalog has no items that can simply be scanned")
+    }
+
+    /// Takes over the sale. The lane refuses until it has a quorum again.
+    async fn take_over(&mut self, sale: &InterruptedSale) -> anyhow::Result<()> {
+        let command = Command::Cart(CartCommand::TakeOver {
+            lane: sale.lane_number,
+            cart: Some(sale.cart.id),
+        });
+        while let Err(refusal) = self.try_run(command.clone()).await? {
+            let has_time = sale.killed_at.elapsed() < WAIT_TIMEOUT;
+            ensure!(has_time, "the sale could not be taken over: {refusal}");
+            sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    async fn cart(&mut self) -> anyhow::Result<(Cart, LaneView)> {
+        let view = timeout(WAIT_TIMEOUT, self.client.view()).await;
+        let mut view = view.context("a lane is not responding")??;
+        Ok((view.register.cart.take().context("the cart is gone")?, view))
+    }
+
+    async fn pay(&mut self) -> anyhow::Result<Receipt> {
+        let cash = Command::Tender(TenderCommand::TenderCash { amount: None });
+        let done = self.run(cash).await?;
+        receipt_of(&done)
+            .cloned()
+            .context("paying did not complete the sale")
+    }
+}
+
+/// Describes a cart, such as `3 lines for 12.50 USD`.
+fn describe(cart: &Cart, view: &LaneView) -> String {
+    let total = view.totals.as_ref().map(|totals| totals.total.to_string());
+    format!(
+        "{} lines for {} {}",
+        cart.lines.len(),
+        total.unwrap_or_default(),
+        view.currency
+    )
+}
