@@ -258,7 +258,7 @@ impl Story<'_, '_> {
             reference: sale.cart.reference.clone(),
             lines_before_kill: sale.cart.lines.len(),
             taken_over_by: self.demo.fleet.lanes[sale.neighbor].number,
-            receipt: receipt.id,
+            receipt: receipt.id.to_string(),
         })
     }
 

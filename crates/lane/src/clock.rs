@@ -2,11 +2,9 @@
 //! wrong.
 //!
 //! - A machine clock that is behind the journal, is far ahead of it, or jumps is *in doubt*. The lane then
-//!   counts
-//!   forward from the last trusted time and starts no new sale until the time is confirmed.
+//!   counts forward from the last trusted time and starts no new sale until the time is confirmed.
 //! - Peers and head office act as witnesses, and the time with the most support wins. A corrected lane does
-//!   not
-//!   report its time to others, so a wrong time cannot outlive its source.
+//!   not report its time to others, so a wrong time cannot outlive its source.
 //! - If there are no witnesses, or they are evenly split and hours apart, a person must confirm the date.
 //!
 //! The machine's own clock is never changed.

@@ -12,8 +12,7 @@
 //! * Nothing is gated before the first tagged release. Until then, a format changes together with all its
 //!   readers.
 //! * A release that writes new data, or changes the effect of applying an entry, raises [`CLUSTER_VERSION`]
-//!   by one
-//!   and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
+//!   by one and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
 //! * Once the oldest supported release includes a gate, the gate and the code for older versions are deleted.
 
 use crate::{LaneRecord, StoreView, TableError};

@@ -1,23 +1,18 @@
 //! Rules for merging customer changes from different lanes, in whatever order they reach the store.
 //!
 //! - For each field, the last write wins, ordered by the lanes' clocks ([`Hlc`]) and then by lane id. If two
-//!   lanes
-//!   changed a field from the same value to different values, an exception is raised.
+//!   lanes changed a field from the same value to different values, an exception is raised.
 //! - An import or a head office publication replaces the whole customer record. Changes that reach the store
-//!   after
-//!   it are applied on top.
+//!   after it are applied on top.
 //! - If two lanes created different customers with the same number, the fields are merged as above and an
-//!   exception
-//!   is raised.
+//!   exception is raised.
 //! - Merging one customer into another permanently makes the first number an alias of the second, including
-//!   in
-//!   imports and on lanes that have not seen the merge. The first customer's purchases and redemptions move
-//! to the
-//!   second. Missing contact details and birthday are copied from the first; fields that affect prices are
-//! not.
+//!   in imports and on lanes that have not seen the merge. The first customer's purchases and redemptions
+//!   move to the second. Missing contact details and birthday are copied from the first; fields that affect
+//!   prices are not.
 //! - Erasing a customer also deletes their purchases and redemptions. Earlier changes, changes from lanes
-//!   that have
-//!   not seen the erasure, and later imports are ignored. A lane can reuse the number for a new customer.
+//!   that have not seen the erasure, and later imports are ignored. A lane can reuse the number for a new
+//!   customer.
 //!
 //! The original entries remain in the lanes' journals, because removing them would break the hash chains.
 

@@ -9,16 +9,14 @@
 //! - `LM1`, the version of this layout.
 //! - The position in the lane's signature chain, starting at 1, without gaps.
 //! - The kind: `receipt`, `training` (not counted in any total), `void` (an abandoned sale), or `begun` (a
-//!   device
-//!   starts signing).
+//!   device starts signing).
 //! - The number of the receipt or of the voided sale.
 //! - The date and time.
 //! - The total with its currency, followed by the amount of each tax. Amounts are negative for returns.
 //! - The BLAKE3 hash of the journal entry, which contains all other details and the hash of the previous
 //!   entry.
 //! - The first 16 bytes of the BLAKE3 hash of the previous code. A code is the text, `_` and the signature.
-//!   The first
-//!   code uses the hash of the empty string.
+//!   The first code uses the hash of the empty string.
 //!
 //! Hashes are encoded as base64 without padding.
 

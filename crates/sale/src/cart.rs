@@ -1,6 +1,7 @@
 //! Adding items to a cart, changing its lines, and moving it between lanes.
 
 pub(crate) mod bans;
+pub(crate) mod barcodes;
 pub(crate) mod free_gifts;
 pub(crate) mod items;
 pub(crate) mod kits;

@@ -1,10 +1,27 @@
 //! The inputs and the result of a decision.
+//!
+//! External data that a decision depends on: the weight on the scale, head office's data on returned items, a
+//! reservation from the store, or a peer's latest entries.
+//!
+//! A decision never blocks. It records each missing input and continues with the data it has. If anything was
+//! missing, the result is [`DecideError::Needs`], so the caller can fetch everything at once and decide the
+//! command again. (Haxl batches data fetches in the same way: Marlow et al., "There is no fork", ICFP 2014.)
+//! Nothing is fetched twice for one command. If an input is unavailable, the command either proceeds without
+//! it or is refused.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 
 use catalog::{Employee, Reference};
-use model::{Event, LaneId, LocalTime, Pin, Refusal, StoreId};
+use model::{
+    Cart, CartId, CartPhase, Event, LaneId, LimitedResource, Line, LocalTime, OverrideReason, Pin,
+    Receipt, ReceiptCode, ReceiptId, Refusal, Register, Reservation, ReturnedQuantities,
+    ReturnedQuantity, Share, Shortage, StoreId,
+};
+use money::Quantity;
 use promotions::CompiledBook;
 
-use crate::{Lookups, Reservations, StoreQueries};
+use crate::StoreQueries;
 
 /// All inputs to a decision other than the register and the command.
 pub struct Context<'a> {
@@ -36,3 +53,288 @@ pub struct Context<'a> {
 }
 
 pub(crate) type Decision = Result<Vec<Event>, Refusal>;
+
+/// The resources available to a lane while it decides a command.
+#[derive(Clone, Copy, Debug)]
+pub struct Reservations<'a> {
+    pub(crate) shares: Option<&'a [Share]>,
+    pub(crate) is_offline: bool,
+    /// The employee who accepts the risk for this command.
+    pub(crate) risked_by: Option<&'a OverrideReason>,
+    /// The amount the lane has risked today, in minor units.
+    pub(crate) risked_minor: i64,
+}
+
+/// Returns the quantities being returned in this sale, by receipt.
+pub(crate) fn returns_in(cart: &Cart) -> BTreeMap<&str, ReturnedQuantities> {
+    let mut returns: BTreeMap<&str, ReturnedQuantities> = BTreeMap::new();
+    for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
+        *returns
+            .entry(receipt.as_str())
+            .or_default()
+            .entry(line)
+            .or_default() += milli;
+    }
+    returns
+}
+
+/// The maximum number of fetch rounds per command. After that, the command is decided with the data
+/// available.
+const ROUNDS_MAX: usize = 5;
+
+/// Something that has to be fetched before a command can be decided.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Need {
+    /// The weight on the lane's scale.
+    Weight,
+    /// A share of a limited resource.
+    Reservation(Reservation),
+    /// A balance or coupon status held by other stores. `is_awaited` is set if the command would be refused
+    /// without it.
+    ChainResource {
+        resource: LimitedResource,
+        is_awaited: bool,
+    },
+    /// The latest journal entries of the lane with this number.
+    Journal(u32),
+    /// Head office's data on the receipt with this code ([`ReceiptCode::full`]): the returns made in other
+    /// stores, and the receipt itself if another store issued it.
+    Receipt(String),
+    /// A reservation at head office of the items that a sale is returning, so that no other sale can return
+    /// them.
+    ReserveReturn {
+        cart: CartId,
+        items: Vec<ReturnedQuantity>,
+    },
+}
+
+/// The reason a command did not produce events.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum DecideError {
+    Refused(Refusal),
+    /// Fetch these, call [`Lookups::fetched`], and decide again.
+    Needs(Vec<Need>),
+}
+
+impl From<Refusal> for DecideError {
+    fn from(refusal: Refusal) -> DecideError {
+        DecideError::Refused(refusal)
+    }
+}
+
+/// The data fetched so far for one command, and the data it still needs.
+#[derive(Debug, Default)]
+pub struct Lookups {
+    /// The needs that were already fetched or found to be unavailable.
+    done: Vec<Need>,
+    rounds: usize,
+    weight: Option<Quantity>,
+    shortages: Vec<(LimitedResource, Shortage)>,
+    missing: RefCell<Vec<Need>>,
+}
+
+impl Lookups {
+    /// Records that these needs were looked up, along with the scale's weight if it had one. Head office's
+    /// responses are read through [`crate::StoreQueries`].
+    pub fn fetched(&mut self, needs: Vec<Need>, weight: Option<Quantity>) {
+        self.done.extend(needs);
+        self.rounds += 1;
+        self.weight = weight.or(self.weight);
+    }
+
+    /// Records that the store granted less of a resource than was requested.
+    pub fn denied(&mut self, resource: LimitedResource, reason: Shortage) {
+        self.shortages.push((resource, reason));
+    }
+
+    fn need(&self, need: Need) {
+        let mut missing = self.missing.borrow_mut();
+        let is_new = !self.done.contains(&need) && !missing.contains(&need);
+        if is_new && self.rounds < ROUNDS_MAX {
+            missing.push(need);
+        }
+    }
+}
+
+/// Returns the final result of a decision. Outstanding needs take precedence over both events and a refusal,
+/// because the refusal may be caused by the missing data.
+pub fn finish_decision(
+    decision: Result<Vec<Event>, Refusal>,
+    ctx: &Context<'_>,
+) -> Result<Vec<Event>, DecideError> {
+    let needs = ctx.lookups.map(|lookups| lookups.missing.take());
+    match needs.filter(|needs| !needs.is_empty()) {
+        Some(needs) => Err(DecideError::Needs(needs)),
+        None => Ok(decision?),
+    }
+}
+
+impl Context<'_> {
+    /// Requests the weight on the scale, and returns it if it has been fetched.
+    pub(crate) fn weight(&self) -> Option<Quantity> {
+        let lookups = self.lookups?;
+        lookups.need(Need::Weight);
+        lookups.weight
+    }
+
+    /// Requests a reservation from the store. Returns the reason if the store has denied it.
+    pub(crate) fn needs_reservation(&self, reservation: &Reservation) -> Option<Shortage> {
+        let lookups = self.lookups?;
+        let denied = lookups
+            .shortages
+            .iter()
+            .rfind(|(resource, _)| *resource == reservation.resource);
+        // For a divisible resource, the store has already granted as much as it can, so do not ask again.
+        if denied.is_none() || !reservation.is_divisible() {
+            lookups.need(Need::Reservation(reservation.clone()));
+        }
+        denied.map(|(_, reason)| reason.clone())
+    }
+
+    /// Requests a chain-wide resource from head office. Returns whether another store may hold it.
+    pub(crate) fn needs_from_chain(&self, resource: LimitedResource, is_awaited: bool) -> bool {
+        if self.in_training || !self.queries.is_chain_wide(&resource) {
+            return false;
+        }
+        let is_elsewhere = self.queries.is_held_by_other_store(&resource);
+        if let Some(lookups) = self.lookups {
+            lookups.need(Need::ChainResource {
+                resource,
+                is_awaited,
+            });
+        }
+        is_elsewhere
+    }
+
+    /// Requests a balance from other stores because the local balance is too low.
+    pub(crate) fn needs_balance(
+        &self,
+        resource: LimitedResource,
+        can_pay: bool,
+    ) -> Result<(), Refusal> {
+        let name = resource.name();
+        if self.needs_from_chain(resource, !can_pay) && !can_pay {
+            let resource = name.localize(self.reference.settings().language);
+            return Err(Refusal::BalanceAtOtherStore { what: resource });
+        }
+        Ok(())
+    }
+
+    /// Asks head office to reserve a single-use coupon for this store.
+    pub(crate) fn needs_coupon(&self, coupon: &str) -> Result<(), Refusal> {
+        let coupon = coupon.to_owned();
+        let is_awaited = self.reference.settings().offline.coupons_need_head_office;
+        if self.needs_from_chain(LimitedResource::Coupon(coupon.clone()), is_awaited) {
+            return Err(Refusal::CouponAtOtherStore { coupon });
+        }
+        Ok(())
+    }
+
+    /// Requests a lane's latest entries. Returns whether they have been fetched.
+    pub(crate) fn needs_journal(&self, lane: u32) -> bool {
+        self.lookups.is_none_or(|lookups| {
+            lookups.need(Need::Journal(lane));
+            lookups.done.contains(&Need::Journal(lane))
+        })
+    }
+
+    /// Requests a receipt from head office by its typed or scanned code.
+    pub(crate) fn needs_receipt(&self, text: &str) {
+        if let Some(lookups) = self.lookups
+            && ReceiptCode::parse(text).is_some()
+        {
+            lookups.need(Need::Receipt(ReceiptCode::full(text, self.store)));
+        }
+    }
+
+    /// Reserves the unreturned quantity of these receipt lines for the open sale, or for the next sale if
+    /// none is open.
+    pub(crate) fn needs_return(
+        &self,
+        register: &Register,
+        text: &str,
+        lines: impl IntoIterator<Item = u32>,
+    ) {
+        let next = CartId {
+            lane: self.lane,
+            number: register.carts + 1,
+        };
+        let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
+        let items = lines.into_iter().map(|line| ReturnedQuantity {
+            receipt: ReceiptCode::full(text, self.store),
+            line,
+            milli: i64::MAX,
+        });
+        self.needs_return_reservation(register, cart, items.collect());
+    }
+
+    /// Requests the customer's points from other stores, so that the points earned by a receipt can be
+    /// deducted here.
+    pub(crate) fn needs_points_of(&self, receipt: &Receipt) {
+        if let Some(customer) = receipt
+            .customer
+            .as_ref()
+            .filter(|_| receipt.totals.points_total() > 0)
+        {
+            self.needs_from_chain(LimitedResource::Points(customer.clone()), false);
+        }
+    }
+
+    /// Requests any lookups and reservations that the sale's returns are missing, for example after a
+    /// restart. Reservations made when payment began remain valid.
+    pub(crate) fn needs_before_paying(&self, register: &Register, cart: &Cart) {
+        if self.lookups.is_none() {
+            return;
+        }
+        let mut returned: BTreeMap<(&ReceiptId, u32), i64> = BTreeMap::new();
+        for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
+            let sum = returned.entry((receipt, line)).or_default();
+            *sum = sum.saturating_add(milli);
+        }
+        for (receipt, _) in returned.keys() {
+            self.needs_remote_receipt(receipt);
+        }
+        if !matches!(cart.phase, CartPhase::Selling) {
+            return;
+        }
+        for name in returns_in(cart).keys() {
+            if let Some(sold) = self.queries.receipt(name) {
+                self.needs_points_of(&sold.receipt);
+            }
+        }
+        returned.retain(|(receipt, line), milli| {
+            let held = self.queries.reserved_return_milli(cart.id, receipt, *line);
+            held.is_none_or(|held| held < *milli)
+        });
+        let items = returned
+            .into_iter()
+            .map(|((receipt, line), milli)| ReturnedQuantity {
+                receipt: ReceiptCode::full(receipt, self.store),
+                line,
+                milli,
+            });
+        self.needs_return_reservation(register, cart.id, items.collect());
+    }
+
+    /// Requests a receipt if it is from another store and is not known yet.
+    pub(crate) fn needs_remote_receipt(&self, receipt: &str) {
+        if ReceiptCode::is_from_other_store(receipt) && self.queries.receipt(receipt).is_none() {
+            self.needs_receipt(receipt);
+        }
+    }
+
+    /// Requests a reservation of returned items, except in training mode, where nothing is refunded.
+    fn needs_return_reservation(
+        &self,
+        register: &Register,
+        cart: CartId,
+        items: Vec<ReturnedQuantity>,
+    ) {
+        if let Some(lookups) = self.lookups
+            && !register.is_training
+            && !items.is_empty()
+        {
+            lookups.need(Need::ReserveReturn { cart, items });
+        }
+    }
+}

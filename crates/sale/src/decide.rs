@@ -1,24 +1,25 @@
 //! Turns a command into events or a refusal, without changing any state.
 
-use catalog::Permission;
+use catalog::{EmployeeId, Permission};
 use model::{
-    CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand, Event,
-    ItemCommand, Pin, PricingCommand, Refusal, Register, ReturnCommand, SaleEvent, SessionCommand,
-    SessionEvent, StockCommand, TenderCommand, is_ticket,
+    Approver, CartCommand, CartEvent, CartPhase, CashMovement, Cashier, Command, DrawerCommand,
+    Event, ItemCommand, OverrideReason, Pin, PricingCommand, Refusal, Register, ReturnCommand,
+    SaleEvent, SessionCommand, SessionEvent, StockCommand, TenderCommand, Training, is_ticket,
 };
 
 use crate::cart::open::{open_cart, refuse_if_paying, with_cart};
-use crate::cart::{lines, scan, suspend, takeover};
-use crate::context::Decision;
+use crate::cart::{items, lines, scan, suspend, takeover};
+use crate::context::{Decision, finish_decision};
 use crate::input::reject_card_data;
-use crate::needs::finish_decision;
 use crate::office::{counting, customers, drawer, stock};
-use crate::payment::{accounts, card, tender};
+use crate::payment::{accounts, card, methods, tender};
 use crate::pricing::{limits, reprice, terms};
 use crate::reservations::gate;
+use crate::reservations::gate::moves_money;
 use crate::returns::receipted::ReturnArgs;
 use crate::returns::{bottles, lookup, receipted, refunds, unreceipted, voids};
-use crate::session::employees::Operator;
+use crate::session::employees::{Operator, approval_reason, authenticate, require_reason};
+use crate::session::training::{has_external_effects, wrap};
 use crate::session::{employees, training};
 use crate::{Context, DecideError, Reservations};
 
@@ -56,13 +57,7 @@ fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context
         reason,
     }) = command
     {
-        return employees::decide_with_approval(
-            register,
-            cashier,
-            (employee, pin),
-            (command, reason),
-            ctx,
-        );
+        return decide_with_approval(register, cashier, (employee, pin), (command, reason), ctx);
     }
     let operator = Operator {
         cashier,
@@ -91,7 +86,7 @@ pub(crate) fn decide_as(
             crate::session::date::confirm(operator, day, time, ctx)
         }
         (Command::Session(SessionCommand::AtRisk { command, reason }), _) => {
-            gate::at_risk(register, operator, command, reason, ctx)
+            decide_at_risk(register, operator, command, reason, ctx)
         }
         (Command::Session(SessionCommand::BeginTraining), _) => {
             training::begin(register, operator, ctx)
@@ -99,7 +94,7 @@ pub(crate) fn decide_as(
         (Command::Session(SessionCommand::EndTraining), _) => {
             training::end(register, operator, ctx)
         }
-        (_, Some(training)) => training::decide(training, operator, command, ctx),
+        (_, Some(training)) => decide_in_training(training, operator, command, ctx),
         (_, None) => decide_on_register(register, operator, command, ctx),
     }
 }
@@ -202,9 +197,9 @@ fn decide_item_command(
             suspend::resume_scanned(register, operator, code, ctx)
         }
         ItemCommand::Scan { code, quantity } => {
-            let details = scan::ScanDetails {
+            let details = items::ScanDetails {
                 quantity: quantity.as_deref(),
-                ..scan::ScanDetails::default()
+                ..items::ScanDetails::default()
             };
             let scanned = match scan::scan(register, code, &details, ctx) {
                 Err(unknown @ (Refusal::UnknownCode { .. } | Refusal::BadCode { .. }))
@@ -224,7 +219,7 @@ fn decide_item_command(
             chosen,
             lot,
         } => {
-            let details = scan::ScanDetails {
+            let details = items::ScanDetails {
                 quantity: quantity.as_deref(),
                 price: price.as_deref(),
                 serial: serial.as_deref(),
@@ -256,7 +251,7 @@ fn decide_tender_command(
             tender::cash(register, operator, amount.as_deref(), ctx)
         }
         TenderCommand::Tender { with, amount } => {
-            tender::pay_with(register, operator, with, amount.as_deref(), ctx)
+            methods::pay_with(register, operator, with, amount.as_deref(), ctx)
         }
         TenderCommand::PayAccount { amount } => {
             accounts::add_payment(register, amount.as_deref(), ctx)
@@ -322,7 +317,7 @@ fn decide_return_command(
         } => {
             let request = unreceipted::UnreceiptedReturnArgs {
                 code,
-                details: scan::ScanDetails {
+                details: items::ScanDetails {
                     quantity: quantity.as_deref(),
                     price: price.as_deref(),
                     serial: serial.as_deref(),
@@ -487,4 +482,117 @@ fn confirm_age(register: &Register, cashier: &Cashier, years: u8, ctx: &Context<
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::AgeConfirmed { cart, years, by })
     })
+}
+
+/// An approval for one command.
+pub(crate) struct CommandApproval {
+    pub approver: Approver,
+    /// The lane where the approval was given, if it was remote.
+    pub lane: Option<u32>,
+    pub reason: String,
+}
+
+/// Decides a command that someone approves on this lane.
+pub(crate) fn decide_with_approval(
+    register: &Register,
+    cashier: &Cashier,
+    (employee, pin): (&EmployeeId, &Pin),
+    (command, reason): (&Command, &str),
+    ctx: &Context<'_>,
+) -> Decision {
+    let approver = authenticate(register, employee, pin, ctx)?;
+    let granted = CommandApproval {
+        approver,
+        lane: None,
+        reason: approval_reason(command, reason)?,
+    };
+    execute_approved(register, cashier, granted, command, ctx)
+}
+
+/// Decides an approved command and prepends an event that records the approval.
+pub(crate) fn execute_approved(
+    register: &Register,
+    cashier: &Cashier,
+    granted: CommandApproval,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Decision {
+    let approval = Event::Session(SessionEvent::Approved {
+        by: granted.approver.employee.clone(),
+        name: granted.approver.name.clone(),
+        role: granted.approver.role,
+        requested_by: cashier.employee.clone(),
+        command: command.name().to_owned(),
+        at: ctx.now,
+        reason: granted.reason,
+        lane: granted.lane,
+    });
+    let mut events = if training::applies_to(register, command) {
+        vec![training::wrap(approval)]
+    } else {
+        vec![approval]
+    };
+    let operator = Operator {
+        cashier,
+        approver: Some(granted.approver),
+    };
+    events.extend(decide_as(register, &operator, command, ctx)?);
+    Ok(events)
+}
+
+/// Decides a command on the training register.
+pub(crate) fn decide_in_training(
+    training: &Training,
+    operator: &Operator<'_>,
+    command: &Command,
+    ctx: &Context<'_>,
+) -> Decision {
+    if has_external_effects(command) {
+        return Err(Refusal::InTraining);
+    }
+    let ctx = Context {
+        terminal: None,
+        in_training: true,
+        reservations: Reservations::UNCONTENDED,
+        ..*ctx
+    };
+    let events = decide_on_register(&training.register, operator, command, &ctx)?;
+    Ok(events.into_iter().map(wrap).collect())
+}
+
+/// Executes a payment or resumes a sale, with an authorized employee accepting the risk.
+pub(crate) fn decide_at_risk(
+    register: &Register,
+    operator: &Operator<'_>,
+    command: &Command,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::AcceptRisk, ctx)?;
+    let by = OverrideReason {
+        by: operator.id(),
+        reason: require_reason(reason)?,
+    };
+    let reservations = Reservations {
+        risked_by: Some(&by),
+        ..ctx.reservations
+    };
+    let events = decide_as(
+        register,
+        operator,
+        command,
+        &Context {
+            reservations,
+            ..*ctx
+        },
+    )?;
+    // Approving a risk must not approve any other kind of command.
+    if events
+        .iter()
+        .any(|event| moves_money(event) || matches!(event, Event::Sale(SaleEvent::Resumed { .. })))
+    {
+        Ok(events)
+    } else {
+        Err(Refusal::NothingToPay)
+    }
 }

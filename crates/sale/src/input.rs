@@ -1,6 +1,6 @@
 //! Parses and validates the text that a cashier enters.
 
-use model::{Reason, Refusal};
+use model::{BearerCode, Reason, Refusal};
 use money::{Money, Quantity, Unit};
 
 /// The maximum for a line's price and, separately, its deposit, in minor units. This keeps cart totals from
@@ -50,4 +50,26 @@ pub(crate) fn parse_amount(text: &str, like: Money) -> Result<Money, Refusal> {
         return Err(Refusal::amount(Reason::Negative(amount)));
     }
     Ok(amount)
+}
+/// The maximum length of a voucher or check number, in characters.
+const NUMBER_CHARS_MAX: usize = 40;
+
+pub(crate) fn min_amount(a: Money, b: Money) -> Money {
+    if a < b { a } else { b }
+}
+
+/// Validates a gift card, voucher or store credit number.
+pub(crate) fn bearer_number(text: &str) -> Result<BearerCode, Refusal> {
+    parse_number(text).map(BearerCode::from)
+}
+
+pub(crate) fn parse_number(text: &str) -> Result<String, Refusal> {
+    let text = text.trim();
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/');
+    let fits = (1..=NUMBER_CHARS_MAX).contains(&text.chars().count());
+    if fits && text.chars().all(is_allowed) && !catalog::code_contains_card_data(text) {
+        Ok(text.to_owned())
+    } else {
+        Err(Refusal::BadNumber)
+    }
 }

@@ -9,7 +9,6 @@ mod cart;
 mod context;
 mod decide;
 mod input;
-mod needs;
 mod office;
 mod payment;
 mod pricing;
@@ -20,9 +19,8 @@ mod session;
 mod store_queries;
 
 pub use cart::takeover::{reverse_stray_charge, surrender};
-pub use context::Context;
+pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
-pub use needs::{DecideError, Lookups, Need, finish_decision};
 pub use office::signing::signing_events;
 pub use payment::card::handle_card_response;
 pub use payment::offline::handle_offline_charge;
@@ -31,7 +29,6 @@ pub use pricing::price::{basket_of, explain_promotions, hints, price, shopper_of
 pub use pricing::price_check::{price_check, savings_for_customer};
 pub use pricing::reprice::newest_total;
 pub use register::evolve;
-pub use reservations::gate::Reservations;
 pub use returns::duplicates::void_duplicate;
 pub use returns::history::{add_to_history, deduct_returns};
 pub use session::approvals::{OpenApprovalRequest, approve_remotely};

@@ -4,6 +4,7 @@ pub(crate) mod accounts;
 pub(crate) mod card;
 pub(crate) mod ebt;
 pub(crate) mod gift_cards;
+pub(crate) mod methods;
 pub(crate) mod offline;
 pub(crate) mod points;
 pub(crate) mod tender;

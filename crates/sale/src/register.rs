@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use catalog::ResourceKind;
 use model::{
-    Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent, CustomerSnapshot, Drawer,
-    DrawerEvent, Event, Line, Register, SaleEvent, SessionEvent, Tally, Terms, Training,
-    TrainingEvent, cash_effect,
+    CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
+    CustomerSnapshot, DayRisk, Demand, Drawer, DrawerEvent, Event, LimitedResource, Line,
+    PendingCardRequest, Register, Reservation, SaleEvent, SessionEvent, Tally, Tender, Terms,
+    Training, TrainingEvent, cash_effect,
 };
+use money::Money;
 
-use crate::cart::suspend;
-use crate::office::counting::update_other_tenders;
 use crate::office::signing;
-use crate::payment::card;
 
 /// Applies one event to the register. Events come from `decide` or from the journal, in order. An event that
 /// does not fit the current state is ignored.
@@ -29,10 +29,10 @@ pub fn evolve(register: &mut Register, event: &Event) {
                 .filter(|open| open.id == event.cart())
             {
                 evolve_cart(open, event);
-                open.terms.ebt_by_line = crate::payment::ebt::ebt_by_line(&open.tenders);
+                open.terms.ebt_by_line = ebt_by_line(&open.tenders);
             }
         }
-        Event::Card(event) => card::evolve(register, event),
+        Event::Card(event) => evolve_cards(register, event),
         Event::Drawer(event) => evolve_drawer(register, event),
         Event::Training(event) => evolve_training(register, event),
         Event::Customer(CustomerEvent::CustomerSaved { created, .. }) => {
@@ -117,7 +117,7 @@ fn evolve_sale(register: &mut Register, event: &SaleEvent) {
             register.last_receipt = Some(receipt.clone());
         }
         SaleEvent::Suspended { ticket, open, .. } => {
-            register.tickets = suspend::sequence_number(ticket).unwrap_or(register.tickets);
+            register.tickets = sequence_number(ticket).unwrap_or(register.tickets);
             close(register, open.id);
         }
         SaleEvent::Surrendered { open, .. } => close(register, open.id),
@@ -176,7 +176,7 @@ fn evolve_training(register: &mut Register, event: &TrainingEvent) {
 
 /// Adds the event to the period totals and to the expected drawer contents.
 fn tally(register: &mut Register, event: &Event) {
-    crate::reservations::gate::count_risks(&mut register.risked, event);
+    count_risks(&mut register.risked, event);
     if Tally::counts(event) {
         Arc::make_mut(&mut register.period).add(event);
     }
@@ -304,4 +304,169 @@ fn remove_numbered<T>(list: &mut Vec<T>, number: u32) {
     if (1..=list.len()).contains(&position) {
         list.remove(position - 1);
     }
+}
+
+/// Returns the sequence number within a ticket number.
+pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
+    ticket.rsplit_once('-')?.1.parse().ok()
+}
+
+/// A drawer's contents other than local cash, in minor units, keyed by currency code, `check` or `voucher`.
+pub(crate) type OtherTenders = BTreeMap<String, i64>;
+
+/// Returns the drawer key and value of a foreign cash, check or voucher tender.
+fn drawer_value(tender: &Tender) -> Option<(String, i64)> {
+    match tender {
+        Tender::ForeignCash { given, .. } => Some((given.currency().to_string(), given.minor())),
+        Tender::Check { amount, .. } => Some((tender.kind().to_owned(), amount.minor())),
+        Tender::Voucher { face, .. } => Some((tender.kind().to_owned(), face.minor())),
+        _ => None,
+    }
+}
+
+/// Applies an event to an open drawer's contents other than local cash.
+pub(crate) fn update_other_tenders(others: &mut OtherTenders, event: &Event) {
+    let mut add = |kind: String, minor: i64| {
+        let sum = others.entry(kind).or_default();
+        *sum = sum.saturating_add(minor);
+    };
+    match event {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) if !receipt.voids_duplicate() => {
+            let tenders = receipt.tenders.iter().filter_map(drawer_value);
+            tenders.for_each(|(kind, minor)| add(kind, minor));
+        }
+        // Payments made so far stay in this drawer, no matter which lane completes the sale.
+        Event::Sale(SaleEvent::Surrendered { open, .. })
+        | Event::Sale(SaleEvent::Suspended { open, .. }) => {
+            let tenders = open.tenders.iter().filter_map(drawer_value);
+            tenders.for_each(|(kind, minor)| add(kind, minor));
+        }
+        Event::Sale(SaleEvent::Resumed { open, .. }) => {
+            let tenders = open.tenders.iter().filter_map(drawer_value);
+            tenders.for_each(|(kind, minor)| add(kind, minor.saturating_neg()));
+        }
+        Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
+            add(kind.clone(), amount.minor().saturating_neg())
+        }
+        _ => {}
+    }
+}
+
+pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
+    let cards = &mut register.cards;
+    match event {
+        CardEvent::CardRequested { request } => {
+            cards.last_number = request.number;
+            let open = PendingCardRequest {
+                request: request.as_ref().clone(),
+                unknown_reason: None,
+                canceled: false,
+            };
+            match request.operation {
+                CardOperation::Reverse {
+                    tender: None,
+                    source: None,
+                    ..
+                } => cards.defer(open),
+                _ => cards.in_flight = Some(Box::new(open)),
+            }
+        }
+        CardEvent::CardCanceled { number, .. } => {
+            let open = cards.in_flight.as_deref_mut();
+            if let Some(open) = open.filter(|open| open.request.number == *number) {
+                open.canceled = true;
+            }
+        }
+        CardEvent::CardResponded {
+            request, response, ..
+        } => cards.record_response(request.number, response),
+        CardEvent::CardCharged {
+            payment, response, ..
+        } => cards.record_charge(&payment.source, response),
+        CardEvent::CardDeferred {
+            request,
+            unknown_reason,
+            ..
+        } => {
+            cards
+                .in_flight
+                .take_if(|open| open.request.number == request.number);
+            // A deferred reversal leaves its tender counted as paid, so the reversal must not be retried.
+            if !matches!(
+                request.operation,
+                CardOperation::Reverse { source: None, .. }
+            ) {
+                cards.defer(PendingCardRequest {
+                    request: request.as_ref().clone(),
+                    unknown_reason: Some(unknown_reason.clone()),
+                    canceled: false,
+                });
+            }
+        }
+    }
+}
+
+/// Returns the amount of each line that these tenders cover with EBT.
+pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
+    let mut sums: BTreeMap<u32, Money> = BTreeMap::new();
+    for tender in tenders {
+        if let Tender::Ebt { lines, .. } = tender {
+            for (line, part) in lines {
+                sums.entry(*line)
+                    .and_modify(|sum| *sum += *part)
+                    .or_insert(*part);
+            }
+        }
+    }
+    sums.into_iter().collect()
+}
+
+pub(crate) fn total_value(demands: &[Demand]) -> i64 {
+    demands
+        .iter()
+        .fold(0, |sum, one| sum.saturating_add(one.worth_minor))
+}
+
+/// Updates a register's daily risk total for an event.
+pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
+    if let Event::Cart(CartEvent::ReservationsHeld {
+        risk: Some(risk), ..
+    }) = event
+    {
+        let today = risked.take().filter(|risked| risked.day == risk.day);
+        let new = || DayRisk {
+            day: risk.day,
+            minor: 0,
+            open: Vec::new(),
+        };
+        risked
+            .insert(today.unwrap_or_else(new))
+            .open
+            .extend_from_slice(&risk.taken);
+    }
+    let Some(risked) = risked else { return };
+    match event {
+        Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) => {
+            risked.open.retain(|Demand { reservation, .. }| {
+                reservation.resource.kind() == ResourceKind::Sale
+                    || held_units(reservations, &reservation.resource) > 0
+            })
+        }
+        Event::Sale(SaleEvent::Completed { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
+            risked.minor = risked
+                .minor
+                .saturating_add(total_value(&std::mem::take(&mut risked.open)));
+        }
+        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Surrendered { .. }) => {
+            risked.open.clear()
+        }
+        _ => {}
+    }
+}
+
+pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResource) -> i64 {
+    reservations
+        .iter()
+        .find(|reservation| reservation.resource == *resource)
+        .map_or(0, |reservation| reservation.units)
 }

@@ -6,11 +6,9 @@
 //! A checksum alone cannot detect a row that is not found, because a bit flipped in its key or in a key on
 //! the search path. Three mechanisms handle this case:
 //! - When a writer finds no row, it verifies the rows on both sides of the key, because a misdirected search
-//!   ends
-//!   next to the corrupted key. No durable change is therefore based on a hidden row.
+//!   ends next to the corrupted key. No durable change is therefore based on a hidden row.
 //! - A reader verifies only the row at which its search ends, so that cashiers do not wait for a second
-//!   search. It
-//!   may miss hidden rows until the next scrub, but it never sees corrupted data.
+//!   search. It may miss hidden rows until the next scrub, but it never sees corrupted data.
 //! - A running lane continuously scrubs the whole state, a few rows at a time (`StateReader::scrub`).
 //!
 //! A flipped bit in a page pointer or in a page's cell index can hide rows until SQLite's integrity check

@@ -2,8 +2,7 @@
 //!
 //! Invariants:
 //! - Each request asks for the publication after the last one recorded in the store's own state. Earlier
-//!   claims by
-//!   head office or by a previous leader are not trusted.
+//!   claims by head office or by a previous leader are not trusted.
 //! - Only one operation is in flight at a time: a request, a proposal or a pause.
 //! - Publications never delay the upload of sales, which runs in a separate task.
 //!

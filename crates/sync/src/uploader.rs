@@ -2,10 +2,8 @@
 //!
 //! Invariants:
 //! - Each batch starts right after the cursor that head office last acknowledged. A new leader first sends an
-//!   empty
-//!   batch to query that cursor. It cannot rely on the store's cursor, because the previous leader may have
-//! died
-//!   before committing it, and head office may have been restored from a backup.
+//!   empty batch to query that cursor. It cannot rely on the store's cursor, because the previous leader may
+//!   have died before committing it, and head office may have been restored from a backup.
 //! - The store's cursor follows what head office has acknowledged, never what was sent.
 //! - Only one operation is in flight at a time: a delivery, a cursor update or a pause.
 //!

@@ -1,11 +1,10 @@
 //! Exports sales and drawer counts as CSV. The `kind` column identifies each row:
 //!
 //! - A receipt has a `sale` or `return` row for each line, or `void` rows if it reverses a whole receipt. It
-//!   also has
-//!   a `tender` row for each tender, a `change` row, and a `signature` row if a signing device signed it.
+//!   also has a `tender` row for each tender, a `change` row, and a `signature` row if a signing device
+//!   signed it.
 //! - A sale without a receipt has a `suspended` or `voided` row for each line. Discounts and taxes are known
-//!   only for
-//!   quotes and orders.
+//!   only for quotes and orders.
 //! - A drawer count has a `count` row for each denomination, or one for the total, and an `over` or `short`
 //!   row.
 

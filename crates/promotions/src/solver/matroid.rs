@@ -109,9 +109,10 @@ impl BitSet {
 
     fn put(&mut self, place: usize, there: bool) {
         let bit = 1 << (place % 64);
-        match there {
-            true => self.0[place / 64] |= bit,
-            false => self.0[place / 64] &= !bit,
+        if there {
+            self.0[place / 64] |= bit;
+        } else {
+            self.0[place / 64] &= !bit;
         }
     }
 

@@ -222,9 +222,10 @@ impl<const W: usize> Search<W> {
     /// Updates a kind's bit in `available`.
     fn update_available(&mut self, kind: usize) {
         let (word, bit) = (&mut self.available[kind / 64], 1 << (kind % 64));
-        match self.left[kind] > 0 {
-            true => *word |= bit,
-            false => *word &= !bit,
+        if self.left[kind] > 0 {
+            *word |= bit;
+        } else {
+            *word &= !bit;
         }
     }
 

@@ -7,8 +7,8 @@ use catalog::ItemId;
 use model::{Cart, CartEvent, CartPhase, Event, Line, Register, SaleEvent};
 use promotions::{CompiledBook, PromotionId};
 
+use crate::cart::items::{FoundItem, ScanDetails};
 use crate::cart::scan;
-use crate::cart::scan::{FoundItem, ScanDetails};
 use crate::pricing::limits;
 use crate::{Context, evolve, price};
 

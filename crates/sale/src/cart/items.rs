@@ -3,14 +3,12 @@
 //! A line records everything it needs when it is added, so changing, returning or counting it does not
 //! require an item lookup.
 
-use catalog::{Item, ItemId, SellingOptions};
+use catalog::{Item, ItemId, KitPart, SellingOptions, UnitDetails};
 use model::{Cart, Line, Reason, Refusal};
 use money::{Money, Quantity, QuantityError, Unit};
 
 use crate::Context;
-use crate::cart::scan::{FoundItem, ScanDetails, line_for};
-use crate::input::parse_amount;
-use crate::payment::tender::parse_number;
+use crate::input::{parse_amount, parse_number};
 
 /// Validates the details entered with a code against the item's requirements, and stores them in `found`.
 pub(crate) fn apply_details(
@@ -174,41 +172,6 @@ pub(crate) fn check_serial_matches(
     }
 }
 
-/// Returns the items linked to `item`. Links are not followed recursively.
-pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, Refusal> {
-    let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
-    linked
-        .map(|id| {
-            let found = ctx.reference.item(id);
-            let found = found.filter(|other| {
-                let how = &other.selling;
-                let plain = !how.open_price && !how.ask_serial && !how.gift_card;
-                plain && how.choices.is_empty() && other.sold_by == Unit::Each
-            });
-            let item = found.ok_or_else(|| Refusal::LinkedMissing {
-                description: item.description.clone(),
-                item: id.to_string(),
-            })?;
-            Ok(FoundItem::plain(item))
-        })
-        .collect()
-}
-
-/// Builds the line for a linked item, with one unit per unit of the main line.
-pub(crate) fn linked_line(
-    main: &Line,
-    mut found: FoundItem,
-    number: u32,
-    cart: Option<&Cart>,
-    ctx: &Context<'_>,
-) -> Result<Line, Refusal> {
-    found.quantity = Some(linked_quantity(main, main.quantity));
-    let code = found.item.id.to_string();
-    let mut line = line_for(found, &code, number, None, cart, ctx)?;
-    line.detail.linked_to = Some(main.number);
-    Ok(line)
-}
-
 /// Returns the quantity of a linked item for a quantity of the main line: one per piece, or one in total for
 /// a weighed item.
 pub(crate) fn linked_quantity(main: &Line, quantity: Quantity) -> Quantity {
@@ -284,4 +247,69 @@ pub(crate) fn net_weight(gross: Quantity, tare_grams: i64) -> Result<Quantity, R
             grams: tare_grams,
         })),
     }
+}
+
+/// Details entered along with a code.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct ScanDetails<'a> {
+    pub quantity: Option<&'a str>,
+    pub price: Option<&'a str>,
+    pub serial: Option<&'a str>,
+    /// The codes of the choices for a kit.
+    pub chosen: &'a [String],
+    /// The lot number, if the code does not include it.
+    pub lot: Option<&'a str>,
+}
+
+impl ScanDetails<'_> {
+    pub fn is_empty(&self) -> bool {
+        let nothing = self.quantity.is_none() && self.price.is_none() && self.serial.is_none();
+        nothing && self.chosen.is_empty() && self.lot.is_none()
+    }
+}
+
+/// The item for a code, and any data embedded in the code.
+pub(crate) struct FoundItem {
+    pub item: Item,
+    pub price: Option<Money>,
+    /// The price that was typed for an open-price item, per piece or kilogram.
+    pub typed_price: Option<Money>,
+    pub quantity: Option<Quantity>,
+    pub marks: UnitDetails,
+    /// For a kit, the components deducted from stock per unit instead of the item itself.
+    pub kit: Vec<KitPart>,
+    /// The code that matched, after correcting any scanner errors.
+    pub read_as: Option<String>,
+}
+
+impl FoundItem {
+    /// Wraps an item that was found by a code with no embedded data.
+    pub fn plain(item: Item) -> FoundItem {
+        FoundItem {
+            price: None,
+            typed_price: None,
+            read_as: None,
+            quantity: None,
+            marks: UnitDetails::default(),
+            kit: kit_parts(&item.selling, &[]),
+            item,
+        }
+    }
+}
+
+/// Returns the components deducted from stock per kit.
+pub(crate) fn kit_parts(selling: &SellingOptions, chosen_items: &[FoundItem]) -> Vec<KitPart> {
+    let fixed = selling.kit.iter().take(SellingOptions::PARTS_MAX);
+    let mut parts: Vec<KitPart> = fixed.cloned().collect();
+    for found in chosen_items {
+        let id = &found.item.id;
+        match parts.iter_mut().find(|part| part.item == *id) {
+            Some(part) => part.milli = part.milli.saturating_add(1000),
+            None => parts.push(KitPart {
+                item: id.clone(),
+                milli: 1000,
+            }),
+        }
+    }
+    parts
 }

@@ -5,11 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Item, ItemId, KitChoice, KitPart, SellingOptions};
+use catalog::{Item, ItemId, KitChoice, SellingOptions};
 use model::Refusal;
 
 use crate::Context;
-use crate::cart::scan::{FoundItem, find_item};
+use crate::cart::barcodes::find_item;
+use crate::cart::items::FoundItem;
 
 /// Returns the kit's fixed components that exist in the catalog.
 pub(crate) fn fixed_parts(item: &Item, ctx: &Context<'_>) -> Vec<FoundItem> {
@@ -76,21 +77,4 @@ fn names(choice: &KitChoice, ctx: &Context<'_>) -> BTreeMap<ItemId, String> {
         .take(SellingOptions::PARTS_MAX)
         .map(name)
         .collect()
-}
-
-/// Returns the components deducted from stock per kit.
-pub(crate) fn parts(selling: &SellingOptions, chosen_items: &[FoundItem]) -> Vec<KitPart> {
-    let fixed = selling.kit.iter().take(SellingOptions::PARTS_MAX);
-    let mut parts: Vec<KitPart> = fixed.cloned().collect();
-    for found in chosen_items {
-        let id = &found.item.id;
-        match parts.iter_mut().find(|part| part.item == *id) {
-            Some(part) => part.milli = part.milli.saturating_add(1000),
-            None => parts.push(KitPart {
-                item: id.clone(),
-                milli: 1000,
-            }),
-        }
-    }
-    parts
 }

@@ -9,7 +9,7 @@ use money::{Money, Rounding};
 
 use crate::Context;
 use crate::cart::items;
-use crate::cart::open::{editable_cart, find_line};
+use crate::cart::open::{editable_cart, find_line, sold_line};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_amount, parse_quantity};
 use crate::payment::gift_cards;
@@ -50,15 +50,6 @@ pub(crate) fn decide(
             override_tax(register, operator, *line, tax, reason, ctx)
         }
         LineCommand::Note { line, text } => note(register, *line, text),
-    }
-}
-
-/// Returns a line unless it is a return, because the price of returned items cannot be changed.
-pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
-    let found = find_line(cart, line)?;
-    match found.detail.returned {
-        Some(_) => Err(Refusal::ReturnLine),
-        None => Ok(found),
     }
 }
 

@@ -1,8 +1,8 @@
 //! Opens a cart and checks whether the open cart can be changed.
 
 use model::{
-    Cart, CartId, CartPhase, Event, Line, PostVoid, Refusal, Register, SaleEvent, SaleSite,
-    truncate_text,
+    Cart, CartId, CartPhase, CustomerSnapshot, Event, Line, PostVoid, Refusal, Register, SaleEvent,
+    SaleSite, Terms, truncate_text,
 };
 use money::Money;
 
@@ -82,4 +82,53 @@ pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
 
 pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
     cart.line(line).ok_or(Refusal::NoSuchLine { line })
+}
+
+/// Builds a temporary cart that contains only these lines, with the open sale's customer.
+pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
+    let open = register.cart.as_ref();
+    let customer_snapshot = open.map_or(CustomerSnapshot::default(), |cart| {
+        cart.terms.customer_snapshot.clone()
+    });
+    let place = match open {
+        Some(cart) => cart.terms.place.clone(),
+        None => SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
+    };
+    Cart {
+        offers: Vec::new(),
+        reservations: Vec::new(),
+        takeovers: 0,
+        id: CartId {
+            lane: ctx.lane,
+            number: register.carts + 1,
+        },
+        book: open.map_or(ctx.reference.version(), |cart| cart.book),
+        day: drawer::day(register, ctx),
+        opened_at: open.map_or(ctx.now, |cart| cart.promotions_at(ctx.now)),
+        reference: None,
+        lines,
+        customer: open.and_then(|cart| cart.customer.clone()),
+        age_confirmed: 0,
+        phase: CartPhase::Selling,
+        tenders: Vec::new(),
+        notes: Vec::new(),
+        terms: Terms {
+            place,
+            customer_snapshot,
+            ..Terms::default()
+        },
+        document: None,
+        ticket_secret: None,
+        refund_override: None,
+        voids: None,
+    }
+}
+
+/// Returns a line unless it is a return, because the price of returned items cannot be changed.
+pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+    let found = find_line(cart, line)?;
+    match found.detail.returned {
+        Some(_) => Err(Refusal::ReturnLine),
+        None => Ok(found),
+    }
 }

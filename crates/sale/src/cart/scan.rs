@@ -1,41 +1,20 @@
 //! Turns a scan into a line: finds the item and refuses items that must not be sold.
 
-use catalog::{
-    CodeRules, CouponCode, CustomerId, EmbeddedLayout, Gtin, Item, ItemCode, KitPart,
-    PastBestBefore, ScannedCode, UnitDetails, keyboard_layout_candidates, possible_lots,
-    truncation_candidates,
-};
+use catalog::{Item, PastBestBefore, SellingOptions, possible_lots};
 use model::{
-    Cart, CartEvent, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, PresentedCoupon,
-    Reason, Refusal, Register,
+    Cart, CartEvent, Event, LINES_MAX, Line, LineData, LineDetail, LineTax, Reason, Refusal,
+    Register,
 };
-use money::{Money, Quantity, Unit};
+use money::{Quantity, Unit};
 
 use crate::Context;
+use crate::cart::barcodes::{Coupon, Found, display_code, find};
+use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
 use crate::cart::open::{refuse_if_paying, with_cart_all};
 use crate::cart::{items, kits};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_quantity};
 use crate::pricing::terms;
-
-/// Details entered along with a code.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct ScanDetails<'a> {
-    pub quantity: Option<&'a str>,
-    pub price: Option<&'a str>,
-    pub serial: Option<&'a str>,
-    /// The codes of the choices for a kit.
-    pub chosen: &'a [String],
-    /// The lot number, if the code does not include it.
-    pub lot: Option<&'a str>,
-}
-
-impl ScanDetails<'_> {
-    fn is_empty(&self) -> bool {
-        let nothing = self.quantity.is_none() && self.price.is_none() && self.serial.is_none();
-        nothing && self.chosen.is_empty() && self.lot.is_none()
-    }
-}
 
 pub(crate) fn scan(
     register: &Register,
@@ -73,7 +52,7 @@ pub(crate) fn add(
 ) -> Decision {
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
     let cart = register.cart.as_ref();
-    let linked = items::linked(&found.item, ctx)?;
+    let linked = linked(&found.item, ctx)?;
     items::lot(&mut found, code, details.lot)?;
     let chosen = kits::chosen_items(&found.item, code, details.chosen, ctx)?;
     let parts = kits::fixed_parts(&found.item, ctx);
@@ -83,13 +62,13 @@ pub(crate) fn add(
         crate::cart::bans::check_item(&found.item, ctx)?;
         check_age(found, code, cart)?;
     }
-    found.kit = kits::parts(&found.item.selling, &chosen);
+    found.kit = items::kit_parts(&found.item.selling, &chosen);
     items::apply_details(&mut found, code, details, cart, ctx)?;
     let number = u32::try_from(lines + 1).expect("bounded by LINES_MAX");
     let line = line_for(found, code, number, details.quantity, cart, ctx)?;
     let mut added = vec![line];
     for (number, found) in (number + 1..).zip(linked) {
-        let line = items::linked_line(&added[0], found, number, cart, ctx)?;
+        let line = linked_line(&added[0], found, number, cart, ctx)?;
         added.push(line);
     }
     if lines + added.len() > LINES_MAX {
@@ -134,163 +113,6 @@ fn add_coupon(register: &Register, coupon: Coupon, ctx: &Context<'_>) -> Decisio
         Coupon::InBook(presented) => terms::add_coupon(register, presented, ctx),
         Coupon::Standard(code) => terms::add_standard_coupon(register, &code, ctx),
     }
-}
-
-/// The result of looking up a code.
-enum Found {
-    Item(Box<FoundItem>),
-    Coupon(Coupon),
-}
-
-enum Coupon {
-    /// A coupon whose code is listed in the promotion book.
-    InBook(PresentedCoupon),
-    /// A coupon with a standard code.
-    Standard(Box<CouponCode>),
-}
-
-/// The item for a code, and any data embedded in the code.
-pub(crate) struct FoundItem {
-    pub item: Item,
-    pub price: Option<Money>,
-    /// The price that was typed for an open-price item, per piece or kilogram.
-    pub typed_price: Option<Money>,
-    pub quantity: Option<Quantity>,
-    pub marks: UnitDetails,
-    /// For a kit, the components deducted from stock per unit instead of the item itself.
-    pub kit: Vec<KitPart>,
-    /// The code that matched, after correcting any scanner errors.
-    pub read_as: Option<String>,
-}
-
-impl FoundItem {
-    /// Wraps an item that was found by a code with no embedded data.
-    pub fn plain(item: Item) -> FoundItem {
-        FoundItem {
-            price: None,
-            typed_price: None,
-            read_as: None,
-            quantity: None,
-            marks: UnitDetails::default(),
-            kit: kits::parts(&item.selling, &[]),
-            item,
-        }
-    }
-}
-
-/// Looks up a code. Exact item and customer codes are tried first, then scale labels, then corrections of
-/// garbled input.
-fn find(code: &str, ctx: &Context<'_>) -> Result<Found, Refusal> {
-    let refusal = match read(code, &[], ctx) {
-        Ok(found) => return Ok(found),
-        Err(refusal) => refusal,
-    };
-    if ctx
-        .queries
-        .customer(ctx.reference, &CustomerId::from(code))
-        .is_some()
-    {
-        return Err(refusal);
-    }
-    let layouts = &ctx.reference.settings().embedded_codes;
-    read(code, layouts, ctx).or_else(|refusal| guess(code, layouts, ctx).unwrap_or(Err(refusal)))
-}
-
-/// Tries to correct a garbled code. Returns the item if exactly one matches, or a refusal if the scanner's
-/// keyboard layout is wrong.
-fn guess(
-    code: &str,
-    layouts: &[EmbeddedLayout],
-    ctx: &Context<'_>,
-) -> Option<Result<Found, Refusal>> {
-    let retyped = keyboard_layout_candidates(code);
-    let whole = retyped
-        .iter()
-        .map(|code| read(code, &[], ctx).or_else(|_| read(code, layouts, ctx)));
-    let numbers = retyped.iter().map(String::as_str).chain([code]);
-    // Never read a price from a label whose check digit was guessed.
-    let completed = numbers
-        .flat_map(truncation_candidates)
-        .map(|code| read(&code, &[], ctx));
-    let mut items = whole.chain(completed).filter_map(|found| match found {
-        Ok(Found::Item(found)) => Some(found),
-        _ => None,
-    });
-    if let Some(first) = items.next() {
-        let is_only = items.all(|other| other.item.id == first.item.id);
-        return is_only.then_some(Ok(Found::Item(first)));
-    }
-    let meant = retyped.iter().find(|meant| Gtin::parse(meant).is_ok())?;
-    let is_garbled = !code.contains(|c: char| c.is_ascii_digit());
-    is_garbled.then(|| {
-        Err(Refusal::ScannerLayout {
-            meant: meant.clone(),
-        })
-    })
-}
-
-/// Looks up a code exactly as written.
-fn read(code: &str, layouts: &[EmbeddedLayout], ctx: &Context<'_>) -> Result<Found, Refusal> {
-    // Try internal codes first, because some are as long as a GTIN but have no check digit.
-    let internal = ItemCode::Internal(code.to_owned());
-    if let Some(item) = ctx.reference.item_by_code(&internal) {
-        return Ok(Found::Item(Box::new(FoundItem::plain(item))));
-    }
-    if let Some(presented) = terms::find_coupon(ctx.book, code) {
-        return Ok(Found::Coupon(Coupon::InBook(presented)));
-    }
-    let settings = ctx.reference.settings();
-    let rules = CodeRules {
-        layouts,
-        currency: settings.currency,
-        this_year: ctx.now.year(),
-    };
-    let scanned = ScannedCode::parse(code, &rules).map_err(|error| Refusal::BadCode {
-        scanned: display_code(code),
-        reason: Box::new(error.into()),
-    })?;
-    let scanned = match scanned {
-        ScannedCode::Item(scanned) => scanned,
-        ScannedCode::Coupon(coupon) => return Ok(Found::Coupon(Coupon::Standard(coupon))),
-    };
-    let item = ctx.reference.item_by_code(&scanned.code);
-    let item = item.ok_or_else(|| Refusal::UnknownCode {
-        scanned: display_code(code),
-    })?;
-    // A manufacturer's code may include the weight of a pack sold by the piece, but a scale label with a
-    // weight only makes sense for a weighed item.
-    if matches!(scanned.code, ItemCode::Embedded(_))
-        && scanned.weight.is_some()
-        && item.sold_by == Unit::Each
-    {
-        let description = item.description;
-        return Err(Refusal::LabelNotForPieces { description });
-    }
-    Ok(Found::Item(Box::new(FoundItem {
-        quantity: scanned.weight.or(scanned.count),
-        price: scanned.price,
-        marks: scanned.marks,
-        read_as: Some(code.to_owned()),
-        ..FoundItem::plain(item)
-    })))
-}
-
-/// Looks up an item by its code, refusing coupons.
-pub(crate) fn find_item(code: &str, ctx: &Context<'_>) -> Result<FoundItem, Refusal> {
-    match find(code, ctx)? {
-        Found::Item(found) => Ok(*found),
-        Found::Coupon(_) => Err(Refusal::BadCode {
-            scanned: display_code(code),
-            reason: Box::new(Reason::CouponNotAnItem),
-        }),
-    }
-}
-
-/// Prepares a code for display by removing control characters and truncating it.
-fn display_code(code: &str) -> String {
-    const SHOWN_CHARS_MAX: usize = 60;
-    let visible = code.chars().filter(|c| !c.is_control());
-    visible.take(SHOWN_CHARS_MAX).collect()
 }
 
 /// Refuses expired items and recalled lots. Items past their best-before date are sold if the store allows
@@ -442,4 +264,39 @@ fn resolve_quantity(
             }),
         },
     }
+}
+
+/// Returns the items linked to `item`. Links are not followed recursively.
+pub(crate) fn linked(item: &Item, ctx: &Context<'_>) -> Result<Vec<FoundItem>, Refusal> {
+    let linked = item.selling.linked.iter().take(SellingOptions::PARTS_MAX);
+    linked
+        .map(|id| {
+            let found = ctx.reference.item(id);
+            let found = found.filter(|other| {
+                let how = &other.selling;
+                let plain = !how.open_price && !how.ask_serial && !how.gift_card;
+                plain && how.choices.is_empty() && other.sold_by == Unit::Each
+            });
+            let item = found.ok_or_else(|| Refusal::LinkedMissing {
+                description: item.description.clone(),
+                item: id.to_string(),
+            })?;
+            Ok(FoundItem::plain(item))
+        })
+        .collect()
+}
+
+/// Builds the line for a linked item, with one unit per unit of the main line.
+pub(crate) fn linked_line(
+    main: &Line,
+    mut found: FoundItem,
+    number: u32,
+    cart: Option<&Cart>,
+    ctx: &Context<'_>,
+) -> Result<Line, Refusal> {
+    found.quantity = Some(linked_quantity(main, main.quantity));
+    let code = found.item.id.to_string();
+    let mut line = line_for(found, &code, number, None, cart, ctx)?;
+    line.detail.linked_to = Some(main.number);
+    Ok(line)
 }

@@ -144,8 +144,3 @@ pub(crate) fn resume(
     events.extend(repriced);
     Ok(events)
 }
-
-/// Returns the sequence number within a ticket number.
-pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
-    ticket.rsplit_once('-')?.1.parse().ok()
-}

@@ -2,14 +2,13 @@
 
 use catalog::{EmployeeId, Permission, Settings};
 use model::{
-    BusinessDay, CashMovement, DrawerEvent, Event, Reason, Refusal, Register, truncate_text,
+    BusinessDay, CashMovement, Drawer, DrawerEvent, Event, Reason, Refusal, Register, truncate_text,
 };
 use money::{Currency, Money};
 
 use crate::Context;
 use crate::context::Decision;
 use crate::input::parse_amount;
-use crate::office::counting;
 use crate::session::employees::{Operator, require_reason};
 
 /// Returns the maximum amount of a cash movement, in minor units.
@@ -227,7 +226,7 @@ pub(crate) fn drop_to_safe(
 ) -> Decision {
     let settings = ctx.reference.settings();
     let named = match &register.drawer {
-        Some(drawer) => counting::parse_kind(kind, drawer, &settings)?,
+        Some(drawer) => parse_kind(kind, drawer, &settings)?,
         None => None,
     };
     let Some((kind, currency)) = named else {
@@ -274,4 +273,30 @@ fn parse_movement_amount(text: &str, currency: Currency) -> Result<Money, Refusa
     } else {
         Err(Refusal::amount(Reason::ExceedsDrawerCapacity(amount)))
     }
+}
+
+/// Parses the kind of money named in a command and returns it with its currency. Returns `None` for local
+/// cash.
+pub(crate) fn parse_kind(
+    kind: Option<&str>,
+    drawer: &Drawer,
+    settings: &Settings,
+) -> Result<Option<(String, Currency)>, Refusal> {
+    let Some(kind) = kind.filter(|kind| *kind != settings.currency.code()) else {
+        return Ok(None);
+    };
+    if matches!(kind, "check" | "voucher") {
+        return Ok(Some((kind.to_owned(), settings.currency)));
+    }
+    let mut accepted = settings
+        .foreign_cash
+        .iter()
+        .map(|rate| rate.currency.code());
+    // The drawer may still hold a currency that the store no longer accepts.
+    let is_known = accepted.any(|code| code == kind) || drawer.others.contains_key(kind);
+    let currency = kind.parse().ok().filter(|_| is_known);
+    let currency = currency.ok_or_else(|| Refusal::CurrencyNotAccepted {
+        currency: kind.chars().take(3).collect(),
+    })?;
+    Ok(Some((kind.to_owned(), currency)))
 }

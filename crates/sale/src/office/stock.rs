@@ -8,8 +8,9 @@ use model::{Event, Refusal, StockEvent, StockOperation, truncate_text};
 use money::Unit;
 
 use crate::Context;
+use crate::cart::barcodes::find_item;
 use crate::cart::items;
-use crate::cart::scan::{FoundItem, find_item};
+use crate::cart::items::FoundItem;
 use crate::context::Decision;
 use crate::input::parse_quantity;
 use crate::session::employees::{Operator, require_reason};

@@ -21,17 +21,18 @@
 use catalog::{Permission, normalize_brand};
 use model::{
     CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
-    Cart, CartEvent, CartId, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason,
-    RefundMethod, Refusal, Register, SaleEvent, Tender, TenderCommand, truncate_text,
+    Cart, CartEvent, Cashier, Command, DrawerCommand, Event, PendingCardRequest, Reason,
+    RefundMethod, Refusal, Register, SaleEvent, Tender, TenderCommand,
 };
 use money::Money;
 
 use crate::Context;
 use crate::cart::takeover;
 use crate::context::Decision;
-use crate::input::parse_amount;
+use crate::input::{min_amount, parse_amount};
 use crate::payment::offline;
-use crate::payment::tender::{PaymentState, apply_accepted_tenders, min_amount};
+use crate::payment::offline::sanitize_reason;
+use crate::payment::tender::{PaymentState, apply_accepted_tenders, card_request};
 use crate::pricing::terms;
 use crate::returns::voids;
 use crate::session::employees::{Operator, require_reason};
@@ -78,32 +79,10 @@ pub(crate) fn pay(
     } else {
         charge(&paying, tip, amount, ctx)?
     };
-    let ask = request(register, operator, paying.cart.id, terminal, operation, ctx);
+    let ask = card_request(register, operator, paying.cart.id, terminal, operation, ctx);
     let mut events = paying.into_events();
     events.push(Event::Card(CardEvent::CardRequested { request: ask }));
     Ok(events)
-}
-
-/// Creates a terminal request with the next sequence number.
-pub(crate) fn request(
-    register: &Register,
-    operator: &Operator<'_>,
-    cart: CartId,
-    terminal: &str,
-    operation: CardOperation,
-    ctx: &Context<'_>,
-) -> Box<CardRequest> {
-    Box::new(CardRequest {
-        number: register.cards.last_number
-            + u64::from(!failpoints::every(3, "charge-pays-two-sales")),
-        cart,
-        terminal: terminal.to_owned(),
-        operation,
-        route: None,
-        inherited: None,
-        by: operator.cashier.employee.clone(),
-        at: ctx.now,
-    })
 }
 
 fn charge(
@@ -203,7 +182,7 @@ pub(crate) fn void(
         source: None,
     };
     // A sale that came from another lane was charged at that lane's terminal.
-    let mut ask = request(register, operator, cart.id, terminal, operation, ctx);
+    let mut ask = card_request(register, operator, cart.id, terminal, operation, ctx);
     ask.terminal.clone_from(&card.terminal);
     ask.route.clone_from(&card.route);
     Some(Ok(vec![Event::Card(CardEvent::CardRequested {
@@ -400,14 +379,6 @@ fn brand_mismatch(
     differs.then(|| format!("the price is for {quoted}, and the card is {brand}"))
 }
 
-pub(crate) fn sanitize_reason(reason: &str) -> String {
-    if catalog::code_contains_card_data(reason) {
-        "the terminal's message was removed because it may contain card data".to_owned()
-    } else {
-        truncate_text(reason)
-    }
-}
-
 /// Returns the events that follow when the open sale's request succeeds.
 fn on_approved(
     register: &Register,
@@ -548,58 +519,4 @@ fn reverse_late_charge(
         source: None,
     };
     vec![follow_up_request(register, request, operation, ctx)]
-}
-
-pub(crate) fn evolve(register: &mut Register, event: &CardEvent) {
-    let cards = &mut register.cards;
-    match event {
-        CardEvent::CardRequested { request } => {
-            cards.last_number = request.number;
-            let open = PendingCardRequest {
-                request: request.as_ref().clone(),
-                unknown_reason: None,
-                canceled: false,
-            };
-            match request.operation {
-                CardOperation::Reverse {
-                    tender: None,
-                    source: None,
-                    ..
-                } => cards.defer(open),
-                _ => cards.in_flight = Some(Box::new(open)),
-            }
-        }
-        CardEvent::CardCanceled { number, .. } => {
-            let open = cards.in_flight.as_deref_mut();
-            if let Some(open) = open.filter(|open| open.request.number == *number) {
-                open.canceled = true;
-            }
-        }
-        CardEvent::CardResponded {
-            request, response, ..
-        } => cards.record_response(request.number, response),
-        CardEvent::CardCharged {
-            payment, response, ..
-        } => cards.record_charge(&payment.source, response),
-        CardEvent::CardDeferred {
-            request,
-            unknown_reason,
-            ..
-        } => {
-            cards
-                .in_flight
-                .take_if(|open| open.request.number == request.number);
-            // A deferred reversal leaves its tender counted as paid, so the reversal must not be retried.
-            if !matches!(
-                request.operation,
-                CardOperation::Reverse { source: None, .. }
-            ) {
-                cards.defer(PendingCardRequest {
-                    request: request.as_ref().clone(),
-                    unknown_reason: Some(unknown_reason.clone()),
-                    canceled: false,
-                });
-            }
-        }
-    }
 }

@@ -4,14 +4,14 @@
 //! much of each line it covers, starting with the most heavily taxed lines.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use catalog::{ItemFilter, Reference, Settings, TenderRule};
 use model::{Cart, EBT, Line, LineTotal, Tender, Totals};
 use money::Money;
 
 use crate::Context;
-use crate::payment::tender::min_amount;
+use crate::input::min_amount;
 use crate::returns::refunds::PaymentTrail;
 
 /// Returns the rule for a tender kind if that rule excludes any items.
@@ -110,19 +110,4 @@ pub(crate) fn ebt_tender(
         }
     }
     Tender::Ebt { amount, lines }
-}
-
-/// Returns the amount of each line that these tenders cover with EBT.
-pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
-    let mut sums: BTreeMap<u32, Money> = BTreeMap::new();
-    for tender in tenders {
-        if let Tender::Ebt { lines, .. } = tender {
-            for (line, part) in lines {
-                sums.entry(*line)
-                    .and_modify(|sum| *sum += *part)
-                    .or_insert(*part);
-            }
-        }
-    }
-    sums.into_iter().collect()
 }

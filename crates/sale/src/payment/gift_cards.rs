@@ -8,7 +8,7 @@ use model::{BearerCode, Cart, LimitedResource, Line, Refusal, Tender, gift_card_
 use money::Money;
 
 use crate::Context;
-use crate::payment::tender::{bearer_number, min_amount};
+use crate::input::{bearer_number, min_amount};
 
 /// Returns a card's balance as far as this lane knows, minus what the open sale has spent.
 fn card_balance(cart: &Cart, number: &BearerCode, ctx: &Context<'_>) -> Result<Money, Refusal> {

@@ -8,12 +8,11 @@
 use catalog::OfflineCards;
 use model::{
     CardApproval, CardEvent, CardOperation, CardRequest, CardResponse, Cart, Event,
-    OfflineCardPayment, Refusal, Register, Tender,
+    OfflineCardPayment, Refusal, Register, Tender, truncate_text,
 };
 use money::Money;
 
 use crate::context::Decision;
-use crate::payment::card::sanitize_reason;
 use crate::reservations::gate;
 use crate::{Context, Reservations};
 
@@ -151,4 +150,12 @@ pub fn handle_offline_charge(
         response,
         at: ctx.now,
     })])
+}
+
+pub(crate) fn sanitize_reason(reason: &str) -> String {
+    if catalog::code_contains_card_data(reason) {
+        "the terminal's message was removed because it may contain card data".to_owned()
+    } else {
+        truncate_text(reason)
+    }
 }

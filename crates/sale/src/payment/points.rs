@@ -11,12 +11,12 @@ use model::{
 };
 use money::{Money, Rounding};
 
-use crate::Context;
+use crate::{Context, context};
 
 /// Returns the points to deduct for returned items that were bought in other stores. Only applies to
 /// chain-wide customers.
 pub(crate) fn deducted_for_other_stores(cart: &Cart, ctx: &Context<'_>) -> Vec<(CustomerId, i64)> {
-    let returns = crate::returns::history::returns_in(cart).into_iter();
+    let returns = context::returns_in(cart).into_iter();
     let others = returns.filter(|(name, _)| ReceiptCode::is_from_other_store(name));
     let lost = others.filter_map(|(name, here)| {
         let mut sold = ctx.queries.receipt(name)?;

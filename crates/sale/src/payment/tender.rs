@@ -6,40 +6,36 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use catalog::{Permission, Settings};
+use catalog::Settings;
 use model::{
-    BearerCode, Cart, CartEvent, CartPhase, EBT, Event, LocalTime, PaymentMethod, Reason, Receipt,
-    ReceiptDetail, ReceiptId, RefundMethod, RefundableTender, Refusal, Register, SaleEvent, Tender,
-    Totals,
+    CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, EBT, Event, LocalTime, Reason,
+    Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal, Register, SaleEvent, Tender, Totals,
 };
 use money::{Money, Rounding};
 use promotions::CompiledBook;
 
 use crate::context::Decision;
-use crate::input::parse_amount;
+use crate::input::{min_amount, parse_amount};
 use crate::office::drawer;
-use crate::payment::{accounts, card, ebt, gift_cards, points, vouchers};
+use crate::payment::ebt;
 use crate::pricing::price::price_with;
 use crate::pricing::{reprice, terms};
-use crate::returns::lookup::store_credit_number;
 use crate::returns::refunds::RefundPlan;
 use crate::returns::{receipted, unreceipted};
 use crate::session::employees::Operator;
-use crate::{Context, price};
+use crate::{Context, price, register};
 
 /// The maximum cash tender in dollars, scaled for other currencies. Anything larger is assumed to be a typo.
 const CASH_DOLLARS_MAX: i64 = 100_000;
 /// The maximum number of tenders in one sale.
 const TENDERS_MAX: usize = 50;
-/// The maximum length of a voucher or check number, in characters.
-const NUMBER_CHARS_MAX: usize = 40;
 
 /// The state of a sale during payment.
 pub(crate) struct PaymentState<'a> {
     pub cart: Cow<'a, Cart>,
     /// The cart's promotion book.
     book: &'a CompiledBook,
-    settings: Arc<Settings>,
+    pub settings: Arc<Settings>,
     /// The cart's totals, if they were just computed.
     totals: Option<Totals>,
     due: Money,
@@ -180,7 +176,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Builds an EBT tender and removes the tax from the amount it covers.
-    fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
+    pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
         let settings = self.settings.clone();
         let rule = ebt::restriction(&settings, EBT).ok_or(Refusal::EbtNotAccepted)?;
         let (totals, payable) = (self.priced(), self.payable(EBT)?);
@@ -193,7 +189,9 @@ impl<'a> PaymentState<'a> {
             if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
                 return Err(not_eligible(EBT, amount));
             }
-            self.set_ebt_coverage(ebt::ebt_by_line(self.cart.tenders.iter().chain([&tender])));
+            self.set_ebt_coverage(register::ebt_by_line(
+                self.cart.tenders.iter().chain([&tender]),
+            ));
             max = self.remaining();
             if amount <= max {
                 if self.due != totals.total {
@@ -240,7 +238,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Returns the maximum amount that can be tendered, including any overpayment allowed for this tender.
-    fn max_tender(&self, tender: &str) -> Money {
+    pub fn max_tender(&self, tender: &str) -> Money {
         let rule = self.settings.tenders.get(tender);
         let over = rule.and_then(|rule| rule.overpay_max_minor).unwrap_or(0);
         let left = self.remaining();
@@ -263,7 +261,7 @@ impl<'a> PaymentState<'a> {
     }
 
     /// Applies these tenders and completes the sale if it is fully paid.
-    fn apply_tenders(
+    pub fn apply_tenders(
         mut self,
         register: &Register,
         operator: &Operator<'_>,
@@ -465,167 +463,7 @@ fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> 
     Ok(())
 }
 
-/// Pays or refunds with any method other than cash in the store's currency.
-pub(crate) fn pay_with(
-    register: &Register,
-    operator: &Operator<'_>,
-    with: &PaymentMethod,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    type Built = Result<Tender, Refusal>;
-    let pay = |build: &dyn Fn(&mut PaymentState<'_>) -> Built| {
-        let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
-        if paying.remaining().is_negative() {
-            return refund(register, operator, paying, with, amount, ctx);
-        }
-        let tender = build(&mut paying)?;
-        paying.check_tender_rules(with.kind(), tender.amount())?;
-        paying.apply_tenders(register, operator, vec![tender], ctx)
-    };
-    // For methods whose amount is in the store's currency.
-    let spend = |build: &dyn Fn(&mut PaymentState<'_>, TenderAmounts) -> Built| {
-        pay(&|paying| {
-            let amounts = tender_amounts(paying, with, amount)?;
-            build(paying, amounts)
-        })
-    };
-    match with {
-        PaymentMethod::Card { tip } => card::pay(register, operator, tip.as_deref(), amount, ctx),
-        PaymentMethod::ForeignCash { currency } => pay(&|paying| {
-            drawer::check_assigned(register, operator, &paying.settings)?;
-            foreign_cash_tender(paying, currency, amount)
-        }),
-        PaymentMethod::Voucher { number } => spend(&|paying, due| {
-            vouchers::spend_voucher(&paying.cart, number, due.amount, due.max, ctx)
-        }),
-        PaymentMethod::Check { number } => spend(&|_, due| {
-            operator.require(Permission::AcceptCheck, ctx)?;
-            Ok(Tender::Check {
-                number: parse_number(number)?,
-                amount: due.amount,
-            })
-        }),
-        PaymentMethod::StoreCredit { number } => spend(&|paying, due| {
-            vouchers::spend_credit(&paying.cart, number, due.requested, due.left, ctx)
-        }),
-        PaymentMethod::GiftCard { number } => spend(&|paying, due| {
-            gift_cards::spend(&paying.cart, number, due.requested, due.left, ctx)
-        }),
-        PaymentMethod::Ebt => spend(&|paying, due| paying.ebt_tender(due.requested)),
-        PaymentMethod::Points => {
-            spend(&|paying, due| points::spend(&paying.cart, due.requested, due.left, ctx))
-        }
-        PaymentMethod::Account => {
-            spend(&|paying, due| accounts::charge(&paying.cart, due.amount, ctx))
-        }
-    }
-}
-
-/// The validated amounts of a payment.
-struct TenderAmounts {
-    /// The amount that the cashier entered.
-    requested: Option<Money>,
-    /// The part of the balance due that this method may pay.
-    left: Money,
-    /// The requested amount, or else `left`.
-    amount: Money,
-    /// The most that may be tendered with this method.
-    max: Money,
-}
-
-fn tender_amounts(
-    paying: &PaymentState<'_>,
-    with: &PaymentMethod,
-    entered: Option<&str>,
-) -> Result<TenderAmounts, Refusal> {
-    let requested = entered
-        .map(|text| parse_amount(text, paying.remaining()))
-        .transpose()?;
-    let left = paying.payable(with.kind())?;
-    let amount = requested.unwrap_or(left);
-    if amount.is_zero() {
-        return Err(Refusal::amount(Reason::ZeroTender));
-    }
-    let max = paying.max_tender(with.kind());
-    if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
-        return Err(Refusal::OverTender { left: max });
-    }
-    Ok(TenderAmounts {
-        requested,
-        left,
-        amount,
-        max,
-    })
-}
-
-pub(crate) fn min_amount(a: Money, b: Money) -> Money {
-    if a < b { a } else { b }
-}
-
-/// Refunds to store credit, points, a gift card, EBT or the customer's account.
-fn refund(
-    register: &Register,
-    operator: &Operator<'_>,
-    paying: PaymentState<'_>,
-    with: &PaymentMethod,
-    amount: Option<&str>,
-    ctx: &Context<'_>,
-) -> Decision {
-    let method = match with {
-        PaymentMethod::StoreCredit { .. } => RefundMethod::StoreCredit,
-        PaymentMethod::GiftCard { .. } => RefundMethod::GiftCard,
-        PaymentMethod::Points => RefundMethod::Points,
-        PaymentMethod::Ebt => RefundMethod::Ebt,
-        PaymentMethod::Account => RefundMethod::Account,
-        PaymentMethod::ForeignCash { .. }
-        | PaymentMethod::Voucher { .. }
-        | PaymentMethod::Check { .. }
-        | PaymentMethod::Card { .. } => return Err(Refusal::NotForRefunds),
-    };
-    let owed = -paying.remaining();
-    let refunds = paying.refunds(ctx);
-    let amount = match amount {
-        Some(text) => parse_amount(text, owed)?,
-        None => refunds.default_amount(method),
-    };
-    if amount > owed {
-        return Err(Refusal::amount(Reason::RefundTooLarge(owed)));
-    }
-    if amount.is_zero() {
-        return Err(Refusal::amount(Reason::ZeroTender));
-    }
-    paying.check_unreceipted_limits(method, amount)?;
-    refunds.check_allowed(method, amount)?;
-    let source = refunds.source(method, amount);
-    let tender = match with {
-        PaymentMethod::GiftCard { number } => {
-            gift_cards::refund(&paying.cart, number, -amount, ctx)?
-        }
-        PaymentMethod::Ebt if source.is_none() && !ctx.in_training => {
-            return Err(Refusal::NotForRefunds);
-        }
-        PaymentMethod::Ebt => Tender::Ebt {
-            amount: -amount,
-            lines: Vec::new(),
-        },
-        PaymentMethod::Points => points::refund(&paying.cart, -amount, source, ctx)?,
-        PaymentMethod::Account => match source.and_then(RefundableTender::customer) {
-            Some(customer) => Tender::Account {
-                customer: customer.clone(),
-                amount: -amount,
-            },
-            None => accounts::charge(&paying.cart, -amount, ctx)?,
-        },
-        _ => Tender::StoreCredit {
-            number: store_credit_number(&receipt_id(register, ctx), &paying.cart, ctx),
-            amount: -amount,
-        },
-    };
-    paying.apply_tenders(register, operator, vec![tender], ctx)
-}
-
-fn foreign_cash_tender(
+pub(crate) fn foreign_cash_tender(
     paying: &PaymentState<'_>,
     currency: &str,
     amount: Option<&str>,
@@ -650,22 +488,6 @@ fn foreign_cash_tender(
     })
 }
 
-/// Validates a gift card, voucher or store credit number.
-pub(crate) fn bearer_number(text: &str) -> Result<BearerCode, Refusal> {
-    parse_number(text).map(BearerCode::from)
-}
-
-pub(crate) fn parse_number(text: &str) -> Result<String, Refusal> {
-    let text = text.trim();
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.' | '/');
-    let fits = (1..=NUMBER_CHARS_MAX).contains(&text.chars().count());
-    if fits && text.chars().all(is_allowed) && !catalog::code_contains_card_data(text) {
-        Ok(text.to_owned())
-    } else {
-        Err(Refusal::BadNumber)
-    }
-}
-
 /// Voids one tender. If it was the only one, the sale goes back to scanning.
 pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
     let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
@@ -683,7 +505,7 @@ pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decis
     let kept = (1..)
         .zip(&cart.tenders)
         .filter(|(place, _)| *place != number);
-    let covered = ebt::ebt_by_line(kept.map(|(_, tender)| tender));
+    let covered = register::ebt_by_line(kept.map(|(_, tender)| tender));
     if covered != cart.terms.ebt_by_line
         && cart.tenders.len() > 1
         && let Some(mut paying) = PaymentState::in_progress(register, ctx)
@@ -692,4 +514,26 @@ pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decis
         events.push(paying.amount_due_event());
     }
     Ok(events)
+}
+
+/// Creates a terminal request with the next sequence number.
+pub(crate) fn card_request(
+    register: &Register,
+    operator: &Operator<'_>,
+    cart: CartId,
+    terminal: &str,
+    operation: CardOperation,
+    ctx: &Context<'_>,
+) -> Box<CardRequest> {
+    Box::new(CardRequest {
+        number: register.cards.last_number
+            + u64::from(!failpoints::every(3, "charge-pays-two-sales")),
+        cart,
+        terminal: terminal.to_owned(),
+        operation,
+        route: None,
+        inherited: None,
+        by: operator.cashier.employee.clone(),
+        at: ctx.now,
+    })
 }

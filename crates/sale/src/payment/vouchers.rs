@@ -7,7 +7,7 @@ use model::{BearerCode, Cart, ReceiptCode, Refusal, Tender, voucher_key};
 use money::Money;
 
 use crate::Context;
-use crate::payment::tender::{bearer_number, min_amount};
+use crate::input::{bearer_number, min_amount};
 
 /// Pays with a voucher worth `face`, of which at most `max` counts. Any excess is forfeited.
 pub(crate) fn spend_voucher(

@@ -5,18 +5,18 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{CodeRules, Gtin, ItemCode, PartialReturns, ScannedCode, TaxId};
+use catalog::{CodeRules, Gtin, ItemCode, PartialReturns, Purchases, ScannedCode, TaxId};
 use model::{
-    Cart, CustomerSnapshot, Line, LineTotal, LocalTime, PointsTotal, PromotionTotal, TaxDetail,
-    TaxPartTotal, TaxTotal, Totals,
+    Cart, CartDiscount, CustomerSnapshot, DiscountValue, Line, LineTotal, LocalTime, PointsTotal,
+    PromotionTotal, TaxDetail, TaxPartTotal, TaxTotal, Terms, Totals,
 };
 use money::{Currency, Money, Rate, Rounding};
 use promotions::{
-    AppliedPromotion, Basket, BasketLine, CompiledBook, Hint, PricedUnits, Pricing, PromotionId,
-    PromotionLimits, PromotionVerdict, Shopper, evaluate,
+    AppliedPromotion, Basket, BasketLine, CompiledBook, Hint, ManualDiscount, ManualDiscountValue,
+    PricedUnits, Pricing, PromotionId, PromotionLimits, PromotionVerdict, Shopper, evaluate,
 };
 
-use crate::pricing::{tax, terms};
+use crate::pricing::tax;
 
 /// Whether promotions can apply to a line.
 fn is_promotable(line: &Line) -> bool {
@@ -28,7 +28,7 @@ fn is_promotable(line: &Line) -> bool {
 pub fn basket_of(cart: &Cart, currency: Currency) -> Basket {
     let sold = cart.live_lines().filter(|line| is_promotable(line));
     let mut basket = Basket::new(currency, sold.map(basket_line).collect());
-    terms::apply(&cart.terms, &mut basket);
+    apply_terms(&cart.terms, &mut basket);
     if !basket.coupon_requirements.is_empty() {
         let sold = cart.live_lines().filter(|line| is_promotable(line));
         for (priced, line) in basket.lines.iter_mut().zip(sold) {
@@ -337,5 +337,38 @@ fn add_tax<'a>(taxes: &mut BTreeMap<TaxKey<'a>, TaxTotal>, line: &'a Line, total
             }
             None => tax.parts.push(part.clone()),
         }
+    }
+}
+
+/// Copies a sale's terms into the promotion engine's basket.
+pub(crate) fn apply_terms(terms: &Terms, basket: &mut Basket) {
+    basket.place = terms.place.place();
+    for coupon in &terms.coupons {
+        *basket.coupons.entry(coupon.code.clone()).or_default() += 1;
+        if let Some(asks) = &coupon.requirements {
+            let of_code = basket
+                .coupon_requirements
+                .entry(coupon.code.clone())
+                .or_default();
+            of_code.push(Purchases::clone(asks));
+        }
+    }
+    basket.tenders.extend(terms.tender.clone());
+    let rights = terms.remaining_uses.iter();
+    basket.reservations = rights
+        .map(|(id, left)| (PromotionId(id.clone()), *left))
+        .collect();
+    basket.manual = terms.discounts.iter().map(manual_discount).collect();
+}
+
+fn manual_discount(discount: &CartDiscount) -> ManualDiscount {
+    ManualDiscount {
+        line: discount.line,
+        off: match discount.value {
+            DiscountValue::Percent(rate) => ManualDiscountValue::Percent(rate),
+            DiscountValue::Amount(amount) => ManualDiscountValue::Amount(amount),
+        },
+        role: discount.role,
+        reason: discount.reason.clone(),
     }
 }

@@ -5,15 +5,14 @@
 //! prompt for age or serial number.
 
 use catalog::CustomerId;
-use model::{
-    Cart, CartId, CartPhase, Command, CustomerCommand, CustomerSnapshot, Line, PriceCheck, Refusal,
-    Register, SaleSite, Terms,
-};
+use model::{Command, CustomerCommand, PriceCheck, Refusal, Register};
 use money::{Money, Quantity};
 
-use crate::cart::scan::{FoundItem, check_sellable, find_item, line_for};
-use crate::cart::{items, kits};
-use crate::office::drawer;
+use crate::cart::barcodes::find_item;
+use crate::cart::items::FoundItem;
+use crate::cart::open::scratch_cart;
+use crate::cart::scan::{check_sellable, line_for};
+use crate::cart::{items, kits, scan};
 use crate::pricing::limits;
 use crate::register::evolve_cart;
 use crate::{Context, decide, evolve, hints, price};
@@ -27,7 +26,7 @@ pub fn price_check(
     let code = code.trim();
     let open = register.cart.as_ref();
     let mut found = find_item(code, ctx)?;
-    let linked = items::linked(&found.item, ctx)?;
+    let linked = scan::linked(&found.item, ctx)?;
     let mut age_min = None;
     for found in [&found].into_iter().chain(&linked) {
         check_sellable(found, ctx)?;
@@ -47,7 +46,7 @@ pub fn price_check(
         lines[0].detail.gift_card.get_or_insert_default();
     }
     for (number, found) in (2..).zip(linked) {
-        let line = items::linked_line(&lines[0], found, number, open, ctx)?;
+        let line = scan::linked_line(&lines[0], found, number, open, ctx)?;
         lines.push(line);
     }
     let mut cart = scratch_cart(register, lines, ctx);
@@ -109,45 +108,5 @@ fn default_to_one_unit(found: &mut FoundItem) {
     let unit = found.item.sold_by;
     if unit.is_measured() && found.price.is_none() && found.quantity.is_none() {
         found.quantity = Some(Quantity::thousandths(1000, unit));
-    }
-}
-
-/// Builds a temporary cart that contains only these lines, with the open sale's customer.
-pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
-    let open = register.cart.as_ref();
-    let customer_snapshot = open.map_or(CustomerSnapshot::default(), |cart| {
-        cart.terms.customer_snapshot.clone()
-    });
-    let place = match open {
-        Some(cart) => cart.terms.place.clone(),
-        None => SaleSite::of(&ctx.reference.settings(), ctx.lane_number),
-    };
-    Cart {
-        offers: Vec::new(),
-        reservations: Vec::new(),
-        takeovers: 0,
-        id: CartId {
-            lane: ctx.lane,
-            number: register.carts + 1,
-        },
-        book: open.map_or(ctx.reference.version(), |cart| cart.book),
-        day: drawer::day(register, ctx),
-        opened_at: open.map_or(ctx.now, |cart| cart.promotions_at(ctx.now)),
-        reference: None,
-        lines,
-        customer: open.and_then(|cart| cart.customer.clone()),
-        age_confirmed: 0,
-        phase: CartPhase::Selling,
-        tenders: Vec::new(),
-        notes: Vec::new(),
-        terms: Terms {
-            place,
-            customer_snapshot,
-            ..Terms::default()
-        },
-        document: None,
-        ticket_secret: None,
-        refund_override: None,
-        voids: None,
     }
 }

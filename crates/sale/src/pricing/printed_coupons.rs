@@ -6,9 +6,9 @@
 use model::{Cart, LocalTime, PresentedCoupon, PrintedCoupon, Reason, Refusal, Totals};
 use promotions::{CompiledBook, evaluate};
 
-use crate::Context;
 use crate::pricing::price::{basket_of, shopper_of};
 use crate::returns::{history, lookup};
+use crate::{Context, context};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -88,7 +88,7 @@ pub(crate) fn verify(
             good: Box::new(Reason::ValidUntil(day.to_string())),
         });
     }
-    let here = cart.and_then(|cart| history::returns_in(cart).remove(sold.receipt.id.as_str()));
+    let here = cart.and_then(|cart| context::returns_in(cart).remove(sold.receipt.id.as_str()));
     for (line, milli) in here.unwrap_or_default() {
         *sold.returned_milli.entry(line).or_default() += milli;
     }

@@ -8,18 +8,16 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{CouponCode, Language, Purchases, Role};
+use catalog::{CouponCode, Language, Role};
 use model::{
     COUPONS_MAX, Cart, CartDiscount, CartEvent, CartPhase, DISCOUNTS_MAX, DiscountValue, Event,
-    PresentedCoupon, Reason, Refusal, Register, SERIAL_MARK, Terms, Totals, tender_name,
+    PresentedCoupon, Reason, Refusal, Register, SERIAL_MARK, Totals, tender_name,
 };
 use money::{Currency, Money, Rate};
-use promotions::{
-    Basket, CompiledBook, ManualDiscount, ManualDiscountValue, PromotionId,
-    refused_manual_discounts,
-};
+use promotions::{CompiledBook, PromotionId, refused_manual_discounts};
 
 use crate::Context;
+use crate::cart::open;
 use crate::cart::open::{editable_cart, with_cart};
 use crate::context::Decision;
 use crate::input::parse_amount;
@@ -29,39 +27,6 @@ use crate::session::employees::{Operator, require_reason};
 
 /// The maximum length of a tender name, in characters.
 const TENDER_CHARS_MAX: usize = 40;
-
-/// Copies a sale's terms into the promotion engine's basket.
-pub(crate) fn apply(terms: &Terms, basket: &mut Basket) {
-    basket.place = terms.place.place();
-    for coupon in &terms.coupons {
-        *basket.coupons.entry(coupon.code.clone()).or_default() += 1;
-        if let Some(asks) = &coupon.requirements {
-            let of_code = basket
-                .coupon_requirements
-                .entry(coupon.code.clone())
-                .or_default();
-            of_code.push(Purchases::clone(asks));
-        }
-    }
-    basket.tenders.extend(terms.tender.clone());
-    let rights = terms.remaining_uses.iter();
-    basket.reservations = rights
-        .map(|(id, left)| (PromotionId(id.clone()), *left))
-        .collect();
-    basket.manual = terms.discounts.iter().map(manual).collect();
-}
-
-fn manual(discount: &CartDiscount) -> ManualDiscount {
-    ManualDiscount {
-        line: discount.line,
-        off: match discount.value {
-            DiscountValue::Percent(rate) => ManualDiscountValue::Percent(rate),
-            DiscountValue::Amount(amount) => ManualDiscountValue::Amount(amount),
-        },
-        role: discount.role,
-        reason: discount.reason.clone(),
-    }
-}
 
 /// Looks up a coupon in the promotion book. `text` is the coupon's code, optionally followed by a colon and a
 /// serial number.
@@ -188,7 +153,7 @@ pub(crate) fn apply_discount(
 ) -> Decision {
     let cart = editable_cart(register)?;
     if let Some(line) = args.line {
-        let line = crate::cart::lines::sold_line(cart, line)?;
+        let line = open::sold_line(cart, line)?;
         gift_cards::check_price_editable(line)?;
     }
     let currency = ctx.reference.settings().currency;

@@ -8,7 +8,7 @@ use model::{
     Reservation, Tender, refund_by_returner,
 };
 
-use crate::{Context, price};
+use crate::{Context, price, register};
 
 /// Returns the reservations that a sale needs. Promotions are reserved at scan time, because the customer
 /// sees the price. Everything else is reserved when payment begins, so that an abandoned cart blocks nothing.
@@ -76,10 +76,7 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
             Some(_) if is_paying => ctx.queries.supply(&resource),
             _ => 0,
         };
-        let max = max.max(crate::reservations::gate::held_units(
-            &cart.reservations,
-            &resource,
-        ));
+        let max = max.max(register::held_units(&cart.reservations, &resource));
         let units = i64::try_from(milli.clamp(0, max.into())).unwrap_or(max);
         all.extend((units > 0).then(|| Demand::new(resource, units, 0)));
     }

@@ -5,74 +5,18 @@
 //! unaware of this: [`gate`] inspects the cart that results from their events. See
 //! `node/docs/concepts/reservations.md` for why nothing can be spent twice.
 
-use catalog::{OfflineRule, Permission, ResourceKind};
+use catalog::OfflineRule;
 use model::{
-    CardEvent, CardOperation, Cart, CartEvent, CartPhase, Command, DayRisk, Demand, DocumentKind,
-    Event, LimitedResource, OverrideReason, Refusal, Register, Reservation, Risk, SaleEvent, Share,
-    Shortage,
+    CardEvent, CardOperation, Cart, CartEvent, CartPhase, Demand, DocumentKind, Event,
+    LimitedResource, Refusal, Register, Reservation, Risk, SaleEvent, Share, Shortage,
 };
 use money::Money;
 
-use crate::context::Decision;
-use crate::decide::decide_as;
+use crate::context::{Decision, Reservations};
 use crate::office::drawer;
+use crate::register::{held_units, total_value};
 use crate::reservations::demand::{demands, stock_demands};
-use crate::session::employees::{Operator, require_reason};
 use crate::{Context, evolve};
-
-fn total_value(demands: &[Demand]) -> i64 {
-    demands
-        .iter()
-        .fold(0, |sum, one| sum.saturating_add(one.worth_minor))
-}
-
-/// Updates a register's daily risk total for an event.
-pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
-    if let Event::Cart(CartEvent::ReservationsHeld {
-        risk: Some(risk), ..
-    }) = event
-    {
-        let today = risked.take().filter(|risked| risked.day == risk.day);
-        let new = || DayRisk {
-            day: risk.day,
-            minor: 0,
-            open: Vec::new(),
-        };
-        risked
-            .insert(today.unwrap_or_else(new))
-            .open
-            .extend_from_slice(&risk.taken);
-    }
-    let Some(risked) = risked else { return };
-    match event {
-        Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) => {
-            risked.open.retain(|Demand { reservation, .. }| {
-                reservation.resource.kind() == ResourceKind::Sale
-                    || held_units(reservations, &reservation.resource) > 0
-            })
-        }
-        Event::Sale(SaleEvent::Completed { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
-            risked.minor = risked
-                .minor
-                .saturating_add(total_value(&std::mem::take(&mut risked.open)));
-        }
-        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Surrendered { .. }) => {
-            risked.open.clear()
-        }
-        _ => {}
-    }
-}
-
-/// The resources available to a lane while it decides a command.
-#[derive(Clone, Copy, Debug)]
-pub struct Reservations<'a> {
-    shares: Option<&'a [Share]>,
-    is_offline: bool,
-    /// The employee who accepts the risk for this command.
-    risked_by: Option<&'a OverrideReason>,
-    /// The amount the lane has risked today, in minor units.
-    risked_minor: i64,
-}
 
 impl<'a> Reservations<'a> {
     /// For a register that does not compete with other lanes, as in training mode.
@@ -137,13 +81,6 @@ impl<'a> Reservations<'a> {
 pub(crate) struct Allocation {
     drawn: Vec<Share>,
     risked: Vec<Demand>,
-}
-
-pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResource) -> i64 {
-    reservations
-        .iter()
-        .find(|reservation| reservation.resource == *resource)
-        .map_or(0, |reservation| reservation.units)
 }
 
 impl Allocation {
@@ -374,45 +311,8 @@ fn starts_reserving(event: &Event) -> bool {
     }
 }
 
-/// Executes a payment or resumes a sale, with an authorized employee accepting the risk.
-pub(crate) fn at_risk(
-    register: &Register,
-    operator: &Operator<'_>,
-    command: &Command,
-    reason: &str,
-    ctx: &Context<'_>,
-) -> Decision {
-    operator.require(Permission::AcceptRisk, ctx)?;
-    let by = OverrideReason {
-        by: operator.id(),
-        reason: require_reason(reason)?,
-    };
-    let reservations = Reservations {
-        risked_by: Some(&by),
-        ..ctx.reservations
-    };
-    let events = decide_as(
-        register,
-        operator,
-        command,
-        &Context {
-            reservations,
-            ..*ctx
-        },
-    )?;
-    // Approving a risk must not approve any other kind of command.
-    if events
-        .iter()
-        .any(|event| moves_money(event) || matches!(event, Event::Sale(SaleEvent::Resumed { .. })))
-    {
-        Ok(events)
-    } else {
-        Err(Refusal::NothingToPay)
-    }
-}
-
 /// Whether this event moves money or starts to.
-fn moves_money(event: &Event) -> bool {
+pub(crate) fn moves_money(event: &Event) -> bool {
     match event {
         Event::Cart(CartEvent::Tendered { .. }) | Event::Sale(SaleEvent::Completed { .. }) => true,
         Event::Card(CardEvent::CardRequested { request }) => {

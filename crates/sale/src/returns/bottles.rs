@@ -11,10 +11,11 @@ use model::{
 use money::Money;
 use promotions::CompiledBook;
 
-use crate::cart::open::{refuse_if_paying, with_cart_all};
-use crate::cart::scan::{FoundItem, find_item, line_for};
+use crate::cart::barcodes::find_item;
+use crate::cart::items::FoundItem;
+use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart_all};
+use crate::cart::scan::line_for;
 use crate::context::Decision;
-use crate::pricing::price_check::scratch_cart;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::Operator;
 use crate::{Context, price};

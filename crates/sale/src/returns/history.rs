@@ -13,6 +13,7 @@ use model::{
 use promotions::{CompiledBook, MonthlyTotals, TrackedPromotions, month_of};
 
 use crate::Context;
+use crate::context::returns_in;
 use crate::pricing::price::{basket_of, shopper_of};
 use crate::returns::receipted;
 
@@ -165,19 +166,6 @@ pub(crate) fn refreshed_snapshot(
             ..known.clone()
         })
     })
-}
-
-/// Returns the quantities being returned in this sale, by receipt.
-pub(crate) fn returns_in(cart: &Cart) -> BTreeMap<&str, ReturnedQuantities> {
-    let mut returns: BTreeMap<&str, ReturnedQuantities> = BTreeMap::new();
-    for (receipt, line, milli) in cart.live_lines().filter_map(Line::receipted_return) {
-        *returns
-            .entry(receipt.as_str())
-            .or_default()
-            .entry(line)
-            .or_default() += milli;
-    }
-    returns
 }
 
 /// Returns the stamp cards and allowances that a sale counts toward.

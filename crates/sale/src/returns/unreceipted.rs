@@ -12,12 +12,13 @@ use model::{
 };
 use money::Money;
 
+use crate::cart::barcodes::find_item;
 use crate::cart::items;
-use crate::cart::open::{refuse_if_paying, with_cart};
-use crate::cart::scan::{ScanDetails, find_item, line_for};
+use crate::cart::items::ScanDetails;
+use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart};
+use crate::cart::scan::line_for;
 use crate::context::Decision;
 use crate::office::drawer;
-use crate::pricing::price_check::scratch_cart;
 use crate::returns::receipted::uniform_refund;
 use crate::session::employees::{Operator, require_reason};
 use crate::{Context, price};

@@ -24,7 +24,7 @@ use crate::cart::open::open_cart;
 use crate::context::Decision;
 use crate::office::{customers, drawer};
 use crate::payment::tender::apply_accepted_tenders;
-use crate::payment::{card, gift_cards, points};
+use crate::payment::{gift_cards, points, tender};
 use crate::returns::lookup;
 use crate::returns::receipted::{build_return_line, uniform_refund};
 use crate::session::employees::{Operator, require_reason};
@@ -280,7 +280,7 @@ pub(crate) fn next_step(
     } else {
         refund(of, amount, card, terminal)
     };
-    let request = card::request(register, operator, cart.id, terminal, operation, ctx);
+    let request = tender::card_request(register, operator, cart.id, terminal, operation, ctx);
     Ok(vec![Event::Card(CardEvent::CardRequested { request })])
 }
 

@@ -13,12 +13,11 @@ use model::{
     SessionEvent, StockCommand,
 };
 
-use crate::context::Decision;
+use crate::context::{Decision, finish_decision};
 use crate::decide::decide_as;
-use crate::needs::finish_decision;
 use crate::session::employees;
 use crate::session::employees::Operator;
-use crate::{Context, DecideError};
+use crate::{Context, DecideError, decide};
 
 /// The requesting lane's state for an unanswered approval request.
 #[derive(Clone, Debug)]
@@ -114,12 +113,12 @@ impl OpenApprovalRequest {
             return Err(Refusal::ApprovalWithdrawn);
         }
         let cashier = employees::active_cashier(register, ctx).ok_or(Refusal::NotSignedIn)?;
-        let approval = employees::CommandApproval {
+        let approval = decide::CommandApproval {
             approver: approver.clone(),
             lane,
             reason: self.request.reason.clone(),
         };
-        employees::execute_approved(register, cashier, approval, &self.command, ctx)
+        decide::execute_approved(register, cashier, approval, &self.command, ctx)
     }
 }
 

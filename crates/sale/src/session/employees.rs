@@ -2,15 +2,11 @@
 
 use catalog::{Employee, EmployeeId, Permission, Role, RoleLimits};
 use model::{
-    Approver, Cashier, Command, Event, Pin, Refusal, Register, SessionCommand, SessionEvent,
-    placeholder, truncate_text,
+    Approver, Cashier, Command, Pin, Refusal, Register, SessionCommand, placeholder, truncate_text,
 };
 use money::Money;
 
 use crate::Context;
-use crate::context::Decision;
-use crate::decide::decide_as;
-use crate::session::training;
 
 /// The employees responsible for a command: the cashier and the approver, if any.
 pub(crate) struct Operator<'a> {
@@ -72,31 +68,6 @@ pub(crate) fn active_cashier<'a>(register: &'a Register, ctx: &Context<'_>) -> O
         known.is_some_and(|known| known.left || known.role < cashier.role)
     };
     (is_busy || !has_left()).then_some(cashier)
-}
-
-/// An approval for one command.
-pub(crate) struct CommandApproval {
-    pub approver: Approver,
-    /// The lane where the approval was given, if it was remote.
-    pub lane: Option<u32>,
-    pub reason: String,
-}
-
-/// Decides a command that someone approves on this lane.
-pub(crate) fn decide_with_approval(
-    register: &Register,
-    cashier: &Cashier,
-    (employee, pin): (&EmployeeId, &Pin),
-    (command, reason): (&Command, &str),
-    ctx: &Context<'_>,
-) -> Decision {
-    let approver = authenticate(register, employee, pin, ctx)?;
-    let granted = CommandApproval {
-        approver,
-        lane: None,
-        reason: approval_reason(command, reason)?,
-    };
-    execute_approved(register, cashier, granted, command, ctx)
 }
 
 /// Verifies an employee's PIN and checks that they have at least the given role.
@@ -162,37 +133,6 @@ pub(crate) fn attempt_counter_id(employee: &EmployeeId, ctx: &Context<'_>) -> Em
         Some(known) => known.id,
         None => placeholder((ctx.keyed_hash)(&format!("employee {employee}"))),
     }
-}
-
-/// Decides an approved command and prepends an event that records the approval.
-pub(crate) fn execute_approved(
-    register: &Register,
-    cashier: &Cashier,
-    granted: CommandApproval,
-    command: &Command,
-    ctx: &Context<'_>,
-) -> Decision {
-    let approval = Event::Session(SessionEvent::Approved {
-        by: granted.approver.employee.clone(),
-        name: granted.approver.name.clone(),
-        role: granted.approver.role,
-        requested_by: cashier.employee.clone(),
-        command: command.name().to_owned(),
-        at: ctx.now,
-        reason: granted.reason,
-        lane: granted.lane,
-    });
-    let mut events = if training::applies_to(register, command) {
-        vec![training::wrap(approval)]
-    } else {
-        vec![approval]
-    };
-    let operator = Operator {
-        cashier,
-        approver: Some(granted.approver),
-    };
-    events.extend(decide_as(register, &operator, command, ctx)?);
-    Ok(events)
 }
 
 /// Returns the reason for an approval: the command's own reason if it has one, and `reason` otherwise.

@@ -9,13 +9,12 @@
 use catalog::Permission;
 use model::{
     CartCommand, Command, Event, ItemCommand, PaymentMethod, Refusal, Register, SessionCommand,
-    TenderCommand, Training, TrainingEvent, is_ticket,
+    TenderCommand, TrainingEvent, is_ticket,
 };
 
+use crate::Context;
 use crate::context::Decision;
-use crate::decide::decide_on_register;
 use crate::session::employees::Operator;
-use crate::{Context, Reservations};
 
 pub(crate) fn begin(register: &Register, operator: &Operator<'_>, ctx: &Context<'_>) -> Decision {
     operator.require(Permission::Training, ctx)?;
@@ -42,26 +41,6 @@ pub(crate) fn end(register: &Register, operator: &Operator<'_>, ctx: &Context<'_
     }
 }
 
-/// Decides a command on the training register.
-pub(crate) fn decide(
-    training: &Training,
-    operator: &Operator<'_>,
-    command: &Command,
-    ctx: &Context<'_>,
-) -> Decision {
-    if has_external_effects(command) {
-        return Err(Refusal::InTraining);
-    }
-    let ctx = Context {
-        terminal: None,
-        in_training: true,
-        reservations: Reservations::UNCONTENDED,
-        ..*ctx
-    };
-    let events = decide_on_register(&training.register, operator, command, &ctx)?;
-    Ok(events.into_iter().map(wrap).collect())
-}
-
 /// Wraps an event in [`model::TrainingEvent::Training`].
 pub(crate) fn wrap(event: Event) -> Event {
     Event::Training(TrainingEvent::Training {
@@ -79,7 +58,7 @@ pub(crate) fn applies_to(register: &Register, command: &Command) -> bool {
     register.training.is_some() && !changes_mode
 }
 
-fn has_external_effects(command: &Command) -> bool {
+pub(crate) fn has_external_effects(command: &Command) -> bool {
     match command {
         Command::Session(SessionCommand::SignOut)
         | Command::Cart(CartCommand::Suspend)

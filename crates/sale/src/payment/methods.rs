@@ -1,0 +1,170 @@
+//! Dispatches a payment or refund to its payment method.
+
+use catalog::Permission;
+use model::{PaymentMethod, Reason, RefundMethod, RefundableTender, Refusal, Register, Tender};
+use money::Money;
+
+use crate::Context;
+use crate::context::Decision;
+use crate::input::{parse_amount, parse_number};
+use crate::office::drawer;
+use crate::payment::tender::{PaymentState, foreign_cash_tender, receipt_id};
+use crate::payment::{accounts, card, gift_cards, points, vouchers};
+use crate::returns::lookup::store_credit_number;
+use crate::session::employees::Operator;
+
+/// Pays or refunds with any method other than cash in the store's currency.
+pub(crate) fn pay_with(
+    register: &Register,
+    operator: &Operator<'_>,
+    with: &PaymentMethod,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    type Built = Result<Tender, Refusal>;
+    let pay = |build: &dyn Fn(&mut PaymentState<'_>) -> Built| {
+        let mut paying = PaymentState::begin(register, with.kind(), ctx)?;
+        if paying.remaining().is_negative() {
+            return refund(register, operator, paying, with, amount, ctx);
+        }
+        let tender = build(&mut paying)?;
+        paying.check_tender_rules(with.kind(), tender.amount())?;
+        paying.apply_tenders(register, operator, vec![tender], ctx)
+    };
+    // For methods whose amount is in the store's currency.
+    let spend = |build: &dyn Fn(&mut PaymentState<'_>, TenderAmounts) -> Built| {
+        pay(&|paying| {
+            let amounts = tender_amounts(paying, with, amount)?;
+            build(paying, amounts)
+        })
+    };
+    match with {
+        PaymentMethod::Card { tip } => card::pay(register, operator, tip.as_deref(), amount, ctx),
+        PaymentMethod::ForeignCash { currency } => pay(&|paying| {
+            drawer::check_assigned(register, operator, &paying.settings)?;
+            foreign_cash_tender(paying, currency, amount)
+        }),
+        PaymentMethod::Voucher { number } => spend(&|paying, due| {
+            vouchers::spend_voucher(&paying.cart, number, due.amount, due.max, ctx)
+        }),
+        PaymentMethod::Check { number } => spend(&|_, due| {
+            operator.require(Permission::AcceptCheck, ctx)?;
+            Ok(Tender::Check {
+                number: parse_number(number)?,
+                amount: due.amount,
+            })
+        }),
+        PaymentMethod::StoreCredit { number } => spend(&|paying, due| {
+            vouchers::spend_credit(&paying.cart, number, due.requested, due.left, ctx)
+        }),
+        PaymentMethod::GiftCard { number } => spend(&|paying, due| {
+            gift_cards::spend(&paying.cart, number, due.requested, due.left, ctx)
+        }),
+        PaymentMethod::Ebt => spend(&|paying, due| paying.ebt_tender(due.requested)),
+        PaymentMethod::Points => {
+            spend(&|paying, due| points::spend(&paying.cart, due.requested, due.left, ctx))
+        }
+        PaymentMethod::Account => {
+            spend(&|paying, due| accounts::charge(&paying.cart, due.amount, ctx))
+        }
+    }
+}
+
+/// The validated amounts of a payment.
+struct TenderAmounts {
+    /// The amount that the cashier entered.
+    requested: Option<Money>,
+    /// The part of the balance due that this method may pay.
+    left: Money,
+    /// The requested amount, or else `left`.
+    amount: Money,
+    /// The most that may be tendered with this method.
+    max: Money,
+}
+
+fn tender_amounts(
+    paying: &PaymentState<'_>,
+    with: &PaymentMethod,
+    entered: Option<&str>,
+) -> Result<TenderAmounts, Refusal> {
+    let requested = entered
+        .map(|text| parse_amount(text, paying.remaining()))
+        .transpose()?;
+    let left = paying.payable(with.kind())?;
+    let amount = requested.unwrap_or(left);
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::ZeroTender));
+    }
+    let max = paying.max_tender(with.kind());
+    if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
+        return Err(Refusal::OverTender { left: max });
+    }
+    Ok(TenderAmounts {
+        requested,
+        left,
+        amount,
+        max,
+    })
+}
+
+/// Refunds to store credit, points, a gift card, EBT or the customer's account.
+fn refund(
+    register: &Register,
+    operator: &Operator<'_>,
+    paying: PaymentState<'_>,
+    with: &PaymentMethod,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let method = match with {
+        PaymentMethod::StoreCredit { .. } => RefundMethod::StoreCredit,
+        PaymentMethod::GiftCard { .. } => RefundMethod::GiftCard,
+        PaymentMethod::Points => RefundMethod::Points,
+        PaymentMethod::Ebt => RefundMethod::Ebt,
+        PaymentMethod::Account => RefundMethod::Account,
+        PaymentMethod::ForeignCash { .. }
+        | PaymentMethod::Voucher { .. }
+        | PaymentMethod::Check { .. }
+        | PaymentMethod::Card { .. } => return Err(Refusal::NotForRefunds),
+    };
+    let owed = -paying.remaining();
+    let refunds = paying.refunds(ctx);
+    let amount = match amount {
+        Some(text) => parse_amount(text, owed)?,
+        None => refunds.default_amount(method),
+    };
+    if amount > owed {
+        return Err(Refusal::amount(Reason::RefundTooLarge(owed)));
+    }
+    if amount.is_zero() {
+        return Err(Refusal::amount(Reason::ZeroTender));
+    }
+    paying.check_unreceipted_limits(method, amount)?;
+    refunds.check_allowed(method, amount)?;
+    let source = refunds.source(method, amount);
+    let tender = match with {
+        PaymentMethod::GiftCard { number } => {
+            gift_cards::refund(&paying.cart, number, -amount, ctx)?
+        }
+        PaymentMethod::Ebt if source.is_none() && !ctx.in_training => {
+            return Err(Refusal::NotForRefunds);
+        }
+        PaymentMethod::Ebt => Tender::Ebt {
+            amount: -amount,
+            lines: Vec::new(),
+        },
+        PaymentMethod::Points => points::refund(&paying.cart, -amount, source, ctx)?,
+        PaymentMethod::Account => match source.and_then(RefundableTender::customer) {
+            Some(customer) => Tender::Account {
+                customer: customer.clone(),
+                amount: -amount,
+            },
+            None => accounts::charge(&paying.cart, -amount, ctx)?,
+        },
+        _ => Tender::StoreCredit {
+            number: store_credit_number(&receipt_id(register, ctx), &paying.cart, ctx),
+            amount: -amount,
+        },
+    };
+    paying.apply_tenders(register, operator, vec![tender], ctx)
+}
